@@ -164,3 +164,22 @@ func TestLabelsCannotControlATerminal(t *testing.T) {
 		t.Errorf("got %q, want %q", &b, want)
 	}
 }
+
+func TestTheMetricWithTheMostSeriesMakesRoom(t *testing.T) {
+	r := NewRegistry()
+	rare, crowded := must(t, r, "a.lua", "rare", Counter), must(t, r, "a.lua", "crowded", Gauge)
+	change(t, rare, 5)
+	for i := range 2 * MaxSeries {
+		label := Label{"n", fmt.Sprint(i)}
+		change(t, must(t, r, "b.lua", "rare", Counter), 1, label) // The series of other policies do not count.
+		change(t, crowded, 1, label)
+	}
+	change(t, rare, 1, Label{"n", "new"})
+
+	got := text(t, r.Families())
+	for part, want := range map[string]int{`rare{policy="a.lua"} 5`: 1, `n="new"`: 1, "crowded{": MaxSeries - 2} {
+		if n := strings.Count(got, part); n != want {
+			t.Errorf("%d series have %s, want %d", n, part, want)
+		}
+	}
+}

@@ -30,7 +30,24 @@ type Registry struct {
 	mu       sync.Mutex
 	families map[string]*family
 	names    map[string]map[string]bool // declared metrics, by policy
-	series   map[string]*list.List      // each *series of a policy, the least recently updated first
+	series   map[string]seriesByMetric  // by policy
+}
+
+// seriesByMetric lists each *series of one policy under the name of its metric, the least recently updated first.
+type seriesByMetric map[string]*list.List
+
+func (m seriesByMetric) isFull() bool {
+	total := 0
+	for _, byAge := range m {
+		total += byAge.Len()
+	}
+	return total >= MaxSeries
+}
+
+// oldestOfLargest returns the least recently updated series of a metric that has the most series.
+func (m seriesByMetric) oldestOfLargest() *series {
+	largest := slices.MaxFunc(slices.Collect(maps.Values(m)), func(a, b *list.List) int { return a.Len() - b.Len() })
+	return largest.Front().Value.(*series)
 }
 
 // A family has all time series of one name, of all policies.
@@ -49,7 +66,7 @@ type series struct {
 
 // NewRegistry returns a registry without metrics.
 func NewRegistry() *Registry {
-	return &Registry{families: map[string]*family{}, names: map[string]map[string]bool{}, series: map[string]*list.List{}}
+	return &Registry{families: map[string]*family{}, names: map[string]map[string]bool{}, series: map[string]seriesByMetric{}}
 }
 
 // A Metric is a metric that a policy has declared.
@@ -140,8 +157,8 @@ func (m *Metric) family() (*family, error) {
 }
 
 // Change sets the value for these labels to what change returns for the current value, which is 0
-// at first. If the policy has [MaxSeries] time series, a new one replaces the least recently updated.
-// It returns an error if a label is invalid.
+// at first. If the policy has [MaxSeries] time series, a new one replaces the least recently updated
+// of its largest metric. It returns an error if a label is invalid.
 func (m *Metric) Change(labels []Label, change func(float64) float64) error {
 	labels, err := m.seriesLabels(labels)
 	if err != nil {
@@ -160,7 +177,7 @@ func (m *Metric) Change(labels []Label, change func(float64) float64) error {
 		s = &series{policy: m.policy, family: f, Sample: Sample{Labels: labels}}
 		r.add(key, s)
 	}
-	r.series[m.policy].MoveToBack(s.place)
+	r.series[m.policy][m.name].MoveToBack(s.place)
 	s.Value = change(s.Value)
 	return nil
 }
@@ -183,19 +200,22 @@ func (m *Metric) Delete(labels []Label) error {
 // add adds a time series, and makes room for it if necessary. The caller must hold the lock.
 func (r *Registry) add(key string, s *series) {
 	if r.series[s.policy] == nil {
-		r.series[s.policy] = list.New()
+		r.series[s.policy] = seriesByMetric{}
 	}
-	byAge := r.series[s.policy]
-	if byAge.Len() >= MaxSeries {
-		r.remove(byAge.Front().Value.(*series))
+	byMetric := r.series[s.policy]
+	if byMetric.isFull() {
+		r.remove(byMetric.oldestOfLargest())
 	}
-	s.place = byAge.PushBack(s)
+	if byMetric[s.family.Name] == nil {
+		byMetric[s.family.Name] = list.New()
+	}
+	s.place = byMetric[s.family.Name].PushBack(s)
 	s.family.values[key] = s
 }
 
 // remove removes a time series. The caller must hold the lock.
 func (r *Registry) remove(s *series) {
-	r.series[s.policy].Remove(s.place)
+	r.series[s.policy][s.family.Name].Remove(s.place)
 	delete(s.family.values, labelText(s.Labels))
 }
 
@@ -203,11 +223,11 @@ func (r *Registry) remove(s *series) {
 func (r *Registry) Hint(policy string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if byAge := r.series[policy]; byAge == nil || byAge.Len() < MaxSeries {
+	if !r.series[policy].isFull() {
 		return ""
 	}
 	return fmt.Sprintf("the policy's metrics are at their limit of %d time series, so a new one replaces the least "+
-		"recently updated; remove old ones with delete(labels), or use fewer label values", MaxSeries)
+		"recently updated of the largest metric; remove old ones with delete(labels), or use fewer label values", MaxSeries)
 }
 
 // seriesLabels returns all labels of a time series: that of the policy, and then the given ones by name.
