@@ -117,10 +117,14 @@ func (d Digest) mainCause() string {
 	if commonest == "" {
 		return ""
 	}
+	label := ". Main cause"
 	if 2*servers[commonest] <= total {
-		return ". One of several causes: " + commonest
+		label = ". One of several causes"
 	}
-	return ". Main cause: " + commonest
+	if last := d.entries[len(d.entries)-1]; len(last.groups) == 0 {
+		label += " for the servers" // It would otherwise read as the cause of the last problem.
+	}
+	return label + ": " + commonest
 }
 
 // namesOnly says what has happened to the most urgent subjects, and only names the others.

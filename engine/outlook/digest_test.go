@@ -135,3 +135,13 @@ func TestAnOutageGivesEachCauseOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCauseOfServersIsNotGivenAsThatOfAnotherProblem(t *testing.T) {
+	overload := Statement{Subject: "p.lua", Effect: "is overloaded", Evidence: "its Lua needs more than one CPU core"}
+	d := DigestOf(append(downIn("shop", "has 1 of 2 servers up", "refused", "a"), overload))
+	want := "shop has 1 of 2 servers up. p.lua is overloaded. Main cause for the servers: refused"
+
+	if got := d.Headline(len(want)); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
