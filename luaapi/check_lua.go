@@ -113,7 +113,8 @@ func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result 
 func (rt *runtime) runCheckFunction(
 	ctx context.Context, what string, rs *realServer, f *lua.LFunction,
 	arguments func(L *lua.LState, rs lua.LValue) []lua.LValue,
-) checks.Result {
+) (result checks.Result) {
+	defer func() { rt.overload.noteCheck(owntime.Of(ctx), result) }()
 	name := func() string {
 		if rs.tracked {
 			return fmt.Sprintf("%s of track %s", what, rs.name)
@@ -127,7 +128,6 @@ func (rt *runtime) runCheckFunction(
 		hasStarted = true
 		return arguments(L, rs.object(L))
 	}
-	var result checks.Result
 	readResults := func(L *lua.LState, results []lua.LValue) (err error) {
 		result, err = checkspec.ParseResult(withCaughtFailure(L, results))
 		return err
@@ -135,7 +135,6 @@ func (rt *runtime) runCheckFunction(
 
 	ctx, progress := host.WithProgress(withDeadlineFor(ctx, f))
 	err := rt.Call(ctx, f, start, readResults)
-	rt.overload.noteCheck(owntime.Of(ctx).Waited())
 	switch {
 	case err == nil:
 		rt.LogResultIn(&rt.checkErrors, name, nil)

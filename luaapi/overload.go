@@ -4,12 +4,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/owntime"
 )
 
 const (
-	// maxBacklog is how long tasks may queue without a break before that is more than a burst.
+	// maxBacklog is how long all tasks may have long waits before that is more than a burst.
 	maxBacklog = 5 * time.Second
 
 	// overloadRecovery is how long the problem outlasts the last sign of overload, so that it does not flap.
@@ -21,9 +22,11 @@ type overload struct {
 	lastSeen atomic.Pointer[time.Time]
 }
 
-// noteCheck takes note of how long a run of a check has waited for other tasks.
-func (o *overload) noteCheck(waited time.Duration) {
-	if waited >= owntime.LongWait {
+// noteCheck takes note of how long a run of a check has waited for other tasks. Ordinary waits count only if they
+// may have spoiled the run, because the engine then discards its result and reports nothing itself.
+func (o *overload) noteCheck(clock *owntime.Clock, result checks.Result) {
+	isSpoiled := result.Cause == checks.Local && clock.Waited() >= owntime.LongWait
+	if isSpoiled || clock.Delayed() >= owntime.LongWait {
 		o.lastSeen.Store(new(time.Now()))
 	}
 }

@@ -269,7 +269,8 @@ var directorProblemKinds = []ProblemKind{
 	{
 		Name: ProblemPolicyOverloaded, Severity: Warning, After: debounce,
 		Effect: "is overloaded",
-		Advice: "Check less often, split the policy into several files, or use a built-in check such as check.http or check.tcp.",
+		Advice: "Run checks and jobs less often, move heavy jobs or some checks to another policy file, " +
+			"or use a built-in check such as check.http or check.tcp.",
 	},
 	{
 		Name: ProblemObserveLate, Severity: Warning, After: debounce,

@@ -15,6 +15,9 @@ import (
 // have closed the check's connection as idle.
 const LongWait = time.Second
 
+// OrdinaryWait is how long one task may run by default. A wait of up to this length is no sign of overload.
+const OrdinaryWait = 100 * time.Millisecond
+
 // A Clock adds up the waits of one run. It is safe for concurrent use, and a nil Clock never pauses.
 type Clock struct {
 	mu sync.Mutex
@@ -23,8 +26,8 @@ type Clock struct {
 	pauses   int
 	pausedAt time.Time
 
-	// waited is the sum of the pauses that have ended.
-	waited time.Duration
+	// waited is the sum of the pauses that have ended, and delayed that of those longer than [OrdinaryWait].
+	waited, delayed time.Duration
 }
 
 type clockKey struct{}
@@ -78,9 +81,24 @@ func (c *Clock) Resume() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pauses--
-	if c.pauses == 0 {
-		c.waited += time.Since(c.pausedAt)
+	if c.pauses > 0 {
+		return
 	}
+	pause := time.Since(c.pausedAt)
+	c.waited += pause
+	if pause > OrdinaryWait {
+		c.delayed += pause
+	}
+}
+
+// Delayed returns the sum of the pauses that have ended after more than [OrdinaryWait].
+func (c *Clock) Delayed() time.Duration {
+	if c == nil {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.delayed
 }
 
 // Waited returns for how long the clock has been paused so far.

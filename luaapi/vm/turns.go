@@ -12,7 +12,8 @@ import (
 type turns struct {
 	taken chan struct{}
 
-	// mu guards waiting, which counts the tasks in the queue, and since, which is when the queue was last empty.
+	// mu guards waiting, which counts the tasks in the queue, and since, which is when the queue was last empty or
+	// last gave a task its turn after an ordinary wait.
 	mu      sync.Mutex
 	waiting int
 	since   time.Time
@@ -29,21 +30,31 @@ func (t *turns) take(ctx context.Context) {
 	}
 	clock := owntime.Of(ctx)
 	clock.Pause()
-	t.addWaiting(1)
+	joinedAt := t.joinQueue()
 	t.taken <- struct{}{}
-	t.addWaiting(-1)
+	t.leaveQueue(joinedAt)
 	clock.Resume()
 }
 
 func (t *turns) release() { <-t.taken }
 
-func (t *turns) addWaiting(delta int) {
+func (t *turns) joinQueue() time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.waiting == 0 {
 		t.since = time.Now()
 	}
-	t.waiting += delta
+	t.waiting++
+	return time.Now()
+}
+
+func (t *turns) leaveQueue(joinedAt time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.waiting--
+	if time.Since(joinedAt) <= owntime.OrdinaryWait {
+		t.since = time.Now()
+	}
 }
 
 func (t *turns) backlog() time.Duration {
@@ -55,5 +66,6 @@ func (t *turns) backlog() time.Duration {
 	return time.Since(t.since)
 }
 
-// Backlog returns for how long there have been tasks waiting for their turn, without a break. It does not wait itself.
+// Backlog returns for how long tasks have queued without any getting its turn within [owntime.OrdinaryWait].
+// It does not wait itself.
 func (v *VM) Backlog() time.Duration { return max(v.lock.backlog(), v.cores.backlog()) }

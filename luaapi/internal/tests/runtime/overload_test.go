@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -147,4 +148,39 @@ func TestABusyPolicyDoesNotMakeAWatchedSourceLate(t *testing.T) {
 		l.ExpectLogged("no list within", 0)
 		l.ExpectIn("the table", l.Members(policytest.Service), "192.168.0.1")
 	})
+}
+
+func TestOnlyLongWaitsAreAnOverload(t *testing.T) {
+	const pollingCheck = `virtual_server "10.0.0.1:80" {
+		  check = check.lua { function() for i = 1, 80 do sleep "1ms" end return true end },
+		  real_server "192.168.0.1:80",
+		}`
+	spoiledCheck := strings.Replace(pollingCheck, "return true", `try(nil, "closed as idle", "local")`, 1)
+	overloaded := []model.ProblemName{model.ProblemPolicyOverloaded}
+	tests := []struct {
+		name, policy string
+		tasks        int
+		turn         time.Duration
+		want         []model.ProblemName
+	}{
+		{"many short waits of a check", pollingCheck, 1, 20 * time.Millisecond, nil},
+		{"many long waits of a check", pollingCheck, 1, 200 * time.Millisecond, overloaded},
+		{"short waits that spoil a check", spoiledCheck, 1, 20 * time.Millisecond, overloaded},
+		{"a short queue that never empties", `x = 1`, 3, 20 * time.Millisecond, nil},
+		{"a long queue", `x = 1`, 20, 20 * time.Millisecond, overloaded},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			policytest.WithActivePolicy(t, tt.policy, func(l *policytest.Live) {
+				for range tt.tasks {
+					stop := keepBusy(l, tt.turn)
+					defer stop()
+				}
+
+				l.Advance(time.Minute)
+
+				expectProblems(l, "after a minute", tt.want...)
+			})
+		})
+	}
 }
