@@ -30,12 +30,16 @@ const componentsIn56kB = 560
 
 // BenchmarkJSONCheck runs the Lua checks of one policy on all cores. The figures include the server.
 func BenchmarkJSONCheck(b *testing.B) {
-	for name, page := range map[string]string{"small": jsonPage(0), "56kB": jsonPage(componentsIn56kB)} {
-		b.Run(name, func(b *testing.B) {
-			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, page) }))
+	for _, row := range []struct{ name, page, options string }{
+		{"small", jsonPage(0), ""},
+		{"56kB", jsonPage(componentsIn56kB), ""},
+		{"56kB-parallel", jsonPage(componentsIn56kB), ", { parallel_json = true }"},
+	} {
+		b.Run(row.name, func(b *testing.B) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, row.page) }))
 			defer server.Close()
-			const format = `check.lua { timeout = "4s", function() return try(http.get(%q)):json().status == "ok" end }`
-			check := benched(b, fmt.Sprintf(format, server.URL))
+			const format = `check.lua { timeout = "4s", function() return try(http.get(%q%s)):json().status == "ok" end }`
+			check := benched(b, fmt.Sprintf(format, server.URL, row.options))
 
 			b.ReportAllocs()
 			b.ResetTimer()

@@ -26,8 +26,9 @@ type HTTPResult struct {
 	URL     string      // the URL that responded, after redirects
 	Took    float64     // seconds
 
-	maxBody   int
-	becameGet bool
+	maxBody      int
+	parallelJSON bool
+	becameGet    bool
 }
 
 // BecameGet reports whether a redirect has turned the request into a GET, which has no body. As a method, it
@@ -36,7 +37,7 @@ func BecameGet(r HTTPResult) bool { return r.becameGet }
 
 // JSON returns the body decoded, or nil and a reason.
 func (r HTTPResult) JSON(L *luar.LState) int {
-	v, err := codecOf(L.LState).decodeBody(L.LState, r.Body, r.maxBody)
+	v, err := codecOf(L.LState).decodeBody(L.LState, r)
 	if err != nil {
 		// The path and the query of a URL may hold a token, so the reason has only the host.
 		err = fmt.Errorf("cannot read the response of %s (status %d) as JSON: %w", hostOfURL(r.URL), r.Status, err)
@@ -96,7 +97,9 @@ func exchange(h *host.Host, L *lua.LState, r *httpRequest) int {
 		OK:      isSuccess(answer.status),
 		URL:     answer.url,
 		Took:    took.Seconds(),
-		maxBody: r.maxBody,
+
+		maxBody:      r.maxBody,
+		parallelJSON: r.parallelJSON,
 
 		becameGet: answer.becameGet,
 	})

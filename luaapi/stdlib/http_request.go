@@ -27,16 +27,17 @@ const (
 
 // An httpRequest is a request with the settings that a script gave.
 type httpRequest struct {
-	method, url string
-	headers     map[string]string
-	query       url.Values
-	body        []byte
-	contentType string // of the body; the script's own header has priority
-	auth        checks.Auth
-	timeout     time.Duration
-	maxBody     int
-	client      *resty.Client
-	lookup      lookupWatch
+	method, url  string
+	headers      map[string]string
+	query        url.Values
+	body         []byte
+	contentType  string // of the body; the script's own header has priority
+	auth         checks.Auth
+	timeout      time.Duration
+	maxBody      int
+	parallelJSON bool
+	client       *resty.Client
+	lookup       lookupWatch
 }
 
 // readRequest reads a request from its table, and raises a Lua error if that is invalid.
@@ -55,6 +56,8 @@ func requestOf(h *host.Host, f *args.Fields, method, address string, clients *ht
 		query:   readValues(f, "query"),
 		timeout: readTimeout(f),
 		maxBody: f.Int("max_body", defaultMaxBody, 1, largestMaxBody),
+
+		parallelJSON: f.Bool("parallel_json", false),
 	}
 	var err error
 	r.client, err = clients.client(readTransport(f), &h.TLS)

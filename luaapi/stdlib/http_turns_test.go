@@ -1,6 +1,7 @@
 package stdlib_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -33,5 +34,18 @@ func TestNoOtherTaskRunsWhileLessThan64kBOfJSONAreDecoded(t *testing.T) {
 		if err != nil || got != "7" || waits != want {
 			t.Errorf("%d bytes: got %q and %v after %d waits, want 7 after %d", size, got, err, waits, want)
 		}
+	}
+}
+
+func TestParallelJSONLetsOtherTasksRunWhileAnyBodyIsDecoded(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "[7]") }))
+	t.Cleanup(server.Close)
+	const format = `print(http.get(%q, { timeout = "3m", parallel_json = true }):json()[1])`
+	var waits waitCounter
+
+	got, err := scripttest.New(t).Run(t, vm.WithWaitWatcher(t.Context(), &waits), fmt.Sprintf(format, server.URL))
+
+	if err != nil || got != "7" || waits != 2 {
+		t.Errorf("got %q and %v after %d waits, want 7 after 2", got, err, waits)
 	}
 }

@@ -38,13 +38,14 @@ func (c *jsonCodec) decode(L *lua.LState, text string) (lua.LValue, error) {
 const longBody = 64 << 10
 
 // decodeBody is decode for the body of a response, whose limits grow with max_body. Other tasks run while a long body is
-// decoded.
-func (c *jsonCodec) decodeBody(L *lua.LState, text string, maxBody int) (v lua.LValue, err error) {
-	if len(text) < longBody {
+// decoded, or if the request has allowed it.
+func (c *jsonCodec) decodeBody(L *lua.LState, res HTTPResult) (v lua.LValue, err error) {
+	text := res.Body
+	if len(text) < longBody && !res.parallelJSON {
 		return c.decode(L, text)
 	}
 	const bytesPerItem = maxJSON / maxJSONItems
-	vm.Compute(L, func() { v, err = c.parse(L, text, max(maxJSONItems, maxBody/bytesPerItem)) })
+	vm.Compute(L, func() { v, err = c.parse(L, text, max(maxJSONItems, res.maxBody/bytesPerItem)) })
 	vm.Work(L, len(text))
 	return v, err
 }

@@ -21,6 +21,7 @@ http = {}
 ---@field bearer_file? string the absolute path of a file with that token, read for each request; needs --allow-files
 ---@field timeout? luavs.duration for request and response together; default 5 s or most of a longer check's, at least 1 ms
 ---@field max_body? integer the largest response body in bytes; default 1 MiB, at most 16 MiB
+---@field parallel_json? boolean res:json() lets other tasks run while it decodes a body of any size; default false
 ---@field verify? boolean whether the certificate must be valid; default true
 ---@field verify_name? boolean false verifies the CA in roots, but not the name
 ---@field server_name? string the name for SNI, which the certificate must be valid for; default the URL's host
