@@ -60,7 +60,8 @@ local repair = remedy {
   per     = "machine",       -- one program serves both ports
   once    = true,            -- both directors see the failure, but only the master acts
   settle  = "1h",            -- a restart counts even if it helps for a while
-  backoff = patience.status, -- a restarted server gets time to start too
+  grace   = patience.status, -- a resumed server gets time to start,
+  backoff = patience.status, -- and so does a restarted one
   only_if = function(ev)
     return ev.server.since >= (patience[ev.cause] or math.huge) and farm_is_healthy(ev.service)
   end,
@@ -106,11 +107,15 @@ local ports = {
 monitor "farm" {
   critical = true,
   real_server(address:format(vip, 80)) { name = "capacity" }, -- the address is only a label
-  check = check.lua { every = "10s", fall = 30, initial = "up", function(capacity)
+  check = check.lua { every = "10s", function(capacity)
     for _, vs in ipairs(ports) do
-      local up, down = #vs:up(), #vs:down()
-      local has_own_alert = (up == 0 or vs.failing_open) and not capacity.failed
-      if down > up and not has_own_alert then return false, ("%s has %d servers down and %d up"):format(vs.name, down, up) end
+      local lost, left = 0, 0
+      for _, rs in ipairs(vs.servers) do
+        if rs.state == "up" or rs.since < 5 * 60 then left = left + 1
+        elseif rs.state == "down" then lost = lost + 1 end
+      end
+      local has_own_alert = (#vs:up() == 0 or vs.failing_open) and not capacity.failed
+      if lost > left and not has_own_alert then return false, ("%s has %d servers down and %d up"):format(vs.name, lost, #vs:up()) end
     end
     return true
   end },

@@ -52,7 +52,9 @@ test("a farm that stays mostly down pages once, and is not restarted", function(
   if #servers < 3 then return end -- one of two is still half
   start(t)
   for _, name in ipairs(others) do t:server(name):answers { status = 500 } end
-  t:wait "4m"
+  t:wait "1m"
+  t:restart()
+  t:wait "3m"
   t:expect_called("http.post", page, 0)
   t:reload()
   t:wait "2m"
@@ -65,6 +67,16 @@ test("a farm that stays mostly down pages once, and is not restarted", function(
   for _, name in ipairs(others) do t:server(name):recovers() end
   t:wait "1m"
   t:expect_called("http.post", { url = "pagerduty", body = '"resolve"' }, 1)
+end)
+
+test("a resumed server that hangs while it starts is not restarted", function(t)
+  start(t)
+  t:server(first):drain()
+  t:server(first):hangs()
+  t:wait "20s"
+  t:server(first):resume()
+  t:wait "170s"
+  t:expect_called("exec.run", {}, 0)
 end)
 
 test("a deploy that drains most servers wakes nobody, although one is already down", function(t)

@@ -15,10 +15,11 @@ end
 local at_once = 5 -- requests in each round, which reach different servers
 local window = 30 -- the latest requests that count, which span much more time than a failover
 
+-- Returns whether the page was served, or nil if there was no response at all.
 local function get_page(url)
   local headers = { Host = host, Connection = "close" }
   local res, reason = http.get(url, { headers = headers, server_name = host, timeout = "5s" })
-  if not res then return false, reason end
+  if not res then return nil, reason end
   if not res.ok then return false, "status " .. res.status end
   if not res.body:find(marker, 1, true) then return false, ("the page lacks %q"):format(marker) end
   return true
@@ -35,9 +36,10 @@ local function most_requests_succeed(rs)
   for _, request in ipairs(requests) do
     local _, served, reason = assert(wait(request))
     round = round .. (served and "+" or "x")
+    is_online = is_online or served ~= nil
     if not served then detail = ": " .. reason end
   end
-  if doubt and round == ("x"):rep(at_once) then return nil, doubt, "local" end -- the state stays as it is
+  if not is_online then return nil, doubt, "local" end -- the state stays as it is
 
   local results = ((store.get(rs.addr) or "") .. round):sub(-window)
   assert(store.set(rs.addr, results)) -- the store outlasts a reload or restart

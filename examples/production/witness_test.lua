@@ -121,3 +121,11 @@ test("a dead reference neither resolves an outage nor keeps it open", function(t
   t:expect_called("http.post", resolve, 1)
   t:expect_problem("server-degraded", "cannot reach its reference")
 end)
+
+test("a site that responds with errors pages although the reference is dead", function(t)
+  start(t)
+  t:answer("http.get", { url = "reference" }, "hangs")
+  respond(t, { failure })
+  t:wait "1m"
+  t:expect_called("http.post", trigger, 1)
+end)
