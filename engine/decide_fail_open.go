@@ -37,19 +37,14 @@ func (s *service) recordReplaced(now time.Time) {
 	hasHealthy := s.facts().HasHealthyMember()
 	for _, srv := range s.roster.Listed() {
 		if srv.Failed() {
-			member, _ := plan.Find(s.members, srv.Addr())
-			srv.SetReplaced(hasHealthy && !hasWeight(member), now)
+			srv.SetReplaced(hasHealthy && !s.getsClients(srv), now)
 		}
 	}
 }
 
 // servesWhileDown reports whether a server that is down is in rotation, and still responds.
 func (s *service) servesWhileDown(srv *server.Server) bool {
-	if !srv.StillResponds() {
-		return false
-	}
-	member, _ := plan.Find(s.members, srv.Addr())
-	return hasWeight(member)
+	return srv.StillResponds() && s.getsClients(srv)
 }
 
 // leavesWhileDown reports whether a server, which may be nil, has only its time to finish when it drains. A drain that

@@ -142,8 +142,7 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 	}
 	for i, srv := range servers {
 		k.Servers[i] = srv.Saved(spare[i].Checks)
-		member, _ := plan.Find(s.members, srv.Addr())
-		k.Servers[i].Serves = member.Weight > 0
+		k.Servers[i].Serves = s.getsClients(srv)
 	}
 	return k
 }

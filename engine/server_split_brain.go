@@ -19,7 +19,7 @@ func (s *service) splitBrain() string {
 			continue
 		}
 		names = append(names, srv.Name())
-		if member, _ := plan.Find(s.members, srv.Addr()); member.Weight > 0 {
+		if s.getsClients(srv) {
 			serving = append(serving, srv)
 		} else {
 			idle = append(idle, srv)

@@ -28,23 +28,20 @@ func (d *declaredService) dropsSlowServers() bool {
 	if d.setsFailOpen || d.service.Spec.IsMonitor() {
 		return false
 	}
-	if len(d.service.Sources) > 0 && slices.ContainsFunc(d.checks, isImpatient) {
+	if len(d.service.Sources) > 0 && slices.ContainsFunc(flattenChecks(d.checks), isImpatient) {
 		return true
 	}
 	exposed := 0
 	for _, rs := range d.servers {
-		if slices.ContainsFunc(rs.checks, isImpatient) {
+		if slices.ContainsFunc(flattenChecks(rs.checks), isImpatient) {
 			exposed++
 		}
 	}
 	return exposed > 1
 }
 
-// isImpatient reports whether a check is an HTTP check with the default timeout, or a group that contains one.
+// isImpatient reports whether a single check is an HTTP check with the default timeout.
 func isImpatient(c *checkObject) bool {
-	if c.group != nil {
-		return slices.ContainsFunc(c.group.parts, isImpatient)
-	}
 	_, isHTTP := c.Probe.(*checks.HTTPCheck)
 	return isHTTP && c.HasDefaultTimeout()
 }
