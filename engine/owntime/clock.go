@@ -9,6 +9,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"luavs/checks/check"
 )
 
 // LongWait is the wait from which a check shows that its policy is overloaded. After such a wait, a healthy server may
@@ -17,6 +19,12 @@ const LongWait = time.Second
 
 // OrdinaryWait is how long one task may run by default. A wait of up to this length is no sign of overload.
 const OrdinaryWait = 100 * time.Millisecond
+
+// IsSpoiled reports whether a run of a check has met a fault of the director after a long wait for its policy. The
+// engine discards such a run, and the policy reports one overload instead, so both must use the same test.
+func IsSpoiled(cause check.Cause, waited time.Duration) bool {
+	return cause == check.Local && waited >= LongWait
+}
 
 // A Clock adds up the waits of one run. It is safe for concurrent use, and a nil Clock never pauses.
 type Clock struct {
