@@ -13,7 +13,7 @@ import (
 )
 
 func TestAServerTakesLittleMemory(t *testing.T) {
-	const servers, maxBytes = 10_000, 1296
+	const servers, maxBytes = 10_000, 1312
 	for _, services := range []int{1, 2000} {
 		got := bytesPerServer(t, services, servers/services)
 

@@ -185,8 +185,7 @@ func (m *Monitor) copyHistory(old *Monitor) {
 	m.advice = old.advice
 	m.last = old.last
 	m.failures = old.failures.clone()
-	m.took = old.took
-	m.endedAt = old.endedAt
+	m.lastRun = old.lastRun
 	m.outage = old.outage
 	m.resultIgnored = old.resultIgnored
 	m.runs = old.runs

@@ -180,7 +180,7 @@ func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (
 	}
 
 	isFailure := result.Outcome == checks.Fail
-	startedAt := now.Add(-result.Took - result.Waited)
+	startedAt := timesOf(result, now).startedAt()
 
 	// The run began while the network was still lost, so a failure says nothing about the server.
 	if startedAt.Before(s.isolation.restoredAt) {

@@ -35,7 +35,7 @@ func (m *Monitor) PrepareRun(now time.Time) (*model.Check, checks.Target) {
 // OwnRun returns the result of the run that this director finished at the given time, even if the other directors of a
 // cluster outvote it. It returns false if the last run ended at another time, or if only the others run the check.
 func (m *Monitor) OwnRun(endedAt time.Time) (result checks.Result, ok bool) {
-	if m.isResting() || !m.endedAt.Equal(endedAt) {
+	if m.isResting() || !m.lastRun.endedAt.Equal(endedAt) {
 		return checks.Result{}, false
 	}
 	return m.ownResult(), true

@@ -169,7 +169,7 @@ func (m *Monitor) settleVerdictRequest(result checks.Result) {
 
 		// The others need Fall runs to vote down, and run at other moments than this director, so one more is allowed.
 		hadEnoughRuns := v.verdictRequest.failures > m.check.Limits.Fall
-		hadEnoughTime := m.endedAt.Sub(v.verdictRequest.since) >= voteLag
+		hadEnoughTime := m.lastRun.endedAt.Sub(v.verdictRequest.since) >= voteLag
 		if !hadEnoughRuns || !hadEnoughTime {
 			return
 		}

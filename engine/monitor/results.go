@@ -81,8 +81,7 @@ func (s *Set) logResult(m *Monitor, result checks.Result) {
 // storeResult makes a result the monitor's last one.
 func (m *Monitor) storeResult(result checks.Result, endedAt time.Time, cache resultCache) {
 	m.hasResult = true
-	m.endedAt = endedAt
-	m.took = result.Took
+	m.lastRun = timesOf(result, endedAt)
 	if failure := m.latestFailure(); failure != nil {
 		m.ensureFailures().earlier = failure
 	}

@@ -52,6 +52,6 @@ func (s *Set) rerunIfRequested(m *Monitor, now time.Time) {
 }
 
 func (s *Set) scheduleExtraRun(m *Monitor, now time.Time) {
-	earliest := m.startedAt().Add(MinFileInterval)
+	earliest := m.lastRun.startedAt().Add(MinFileInterval)
 	s.Queue.Schedule(m, schedule.Latest(earliest, now))
 }

@@ -34,7 +34,7 @@ func (m *Monitor) Kept() model.KeptCheck {
 		Orphan:  explanation.Orphan,
 		Busy:    explanation.Busy,
 		Memory:  m.Result().Memory,
-		At:      m.endedAt,
+		At:      m.lastRun.endedAt,
 
 		StandbyRun: m.standbyRun(),
 		HasVerdict: m.failures != nil && m.failures.hasVerdict,
@@ -61,7 +61,7 @@ func (m *Monitor) Restore(saved []model.KeptCheck, state health.State, reason st
 		Progress: min(max(kept.Lean, 0), health.FullProgress-1),
 	}
 	m.last = new(kept.Result())
-	m.endedAt = kept.At
+	m.lastRun = runTimes{endedAt: kept.At}
 	m.setAdvice(kept.Advice)
 }
 

@@ -26,7 +26,7 @@ func (m *Monitor) needsSecondTry(result checks.Result) bool {
 // waits until its own timeout has passed since the first one began, to give the fault time to clear.
 func (s *Set) scheduleSecondTry(m *Monitor, first checks.Result, now time.Time) {
 	m.triedTwice = true
-	due := now.Add(m.timeout() - first.Took)
+	due := timesOf(first, now).startedAt().Add(m.timeout())
 	s.Queue.Schedule(m, schedule.Latest(now, due))
 }
 

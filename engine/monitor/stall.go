@@ -57,7 +57,7 @@ func (s *Set) rescheduleAfterStall(m *Monitor, now time.Time) {
 // ignoreAfterStall reports whether to ignore a result, and increments ignoredFailures if so. A failure is ignored if
 // its run began before the last stall ended, or soon afterwards.
 func (s *Set) ignoreAfterStall(m *Monitor, result checks.Result, now time.Time) bool {
-	startedAt := now.Add(-result.Took - result.Waited)
+	startedAt := timesOf(result, now).startedAt()
 	overlapsStall := s.lastStall.Number > 0 && startedAt.Before(s.lastStall.Ended.Add(stallGrace))
 	isUnreliable := result.Outcome == checks.Fail && overlapsStall
 	if !isUnreliable || m.ignoredFailures == maxIgnoredFailures {

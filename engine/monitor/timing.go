@@ -34,11 +34,11 @@ func (m *Monitor) advanceSchedule(now time.Time) time.Time {
 		if m.check.Fast <= 0 {
 			return m.scheduledAt
 		}
-		fast := schedule.Latest(m.startedAt().Add(m.check.Fast), now)
+		fast := schedule.Latest(m.lastRun.startedAt().Add(m.check.Fast), now)
 		return schedule.Earliest(m.scheduledAt, fast)
 	}
 	if m.health.State == health.StateDown && m.check.Slow > 0 {
-		slow := m.startedAt().Add(m.check.Slow + m.jitter())
+		slow := m.lastRun.startedAt().Add(m.check.Slow + m.jitter())
 		return schedule.Latest(slow, now)
 	}
 	if m.scheduledAt.IsZero() {
@@ -88,5 +88,5 @@ func (m *Monitor) IsFallingSlowly() bool {
 		return false
 	}
 	due := m.owningSet().Queue.When(m)
-	return due.Sub(m.endedAt) > longRecheckDelay
+	return due.Sub(m.lastRun.endedAt) > longRecheckDelay
 }

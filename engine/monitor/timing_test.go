@@ -46,7 +46,8 @@ func TestTheStateOfACheckChoosesItsNextRun(t *testing.T) {
 	for _, tt := range tests {
 		tt.check.Schedule = model.Every(every)
 		endedAt := noon.Add(tt.took)
-		m := &Monitor{check: &tt.check, health: tt.health, took: tt.took, endedAt: endedAt, scheduledAt: noon}
+		run := runTimes{endedAt: endedAt, took: tt.took}
+		m := &Monitor{check: &tt.check, health: tt.health, lastRun: run, scheduledAt: noon}
 
 		got := m.advanceSchedule(endedAt).Sub(noon)
 
@@ -78,7 +79,8 @@ func TestJitterStaysBelowItsLimitAndDoesNotAddUp(t *testing.T) {
 
 func TestJitterAlsoDelaysTheRunsOfACheckThatIsDown(t *testing.T) {
 	check := model.Check{Schedule: model.Every(10 * time.Second), Slow: time.Minute, Jitter: 3 * time.Second}
-	m := &Monitor{check: &check, health: health.Health{State: health.StateDown}, scheduledAt: noon, endedAt: noon}
+	m := &Monitor{check: &check, health: health.Health{State: health.StateDown}, scheduledAt: noon}
+	m.lastRun.endedAt = noon
 
 	delay := m.advanceSchedule(noon).Sub(noon.Add(check.Slow))
 

@@ -63,6 +63,7 @@ func (s *stuckRuns) run(ctx context.Context, m *Monitor, check *model.Check, tar
 	}()
 	result := stuckResult(check)
 	result.Took = limit
+	result.Waited = owntime.Of(ctx).Waited()
 	return result
 }
 

@@ -170,8 +170,7 @@ func (s *Set) applyVerdict(m *Monitor, now time.Time) {
 	if replacesResult {
 		// The monitor has no current result of its own, so the verdict takes the place of one.
 		s.adoptVerdict(m, v.verdict)
-		m.endedAt = now
-		m.took = 0
+		m.lastRun = runTimes{endedAt: now}
 	}
 	m.publishVote()
 	s.notifyOwner(m, Checked{At: now, First: isFirst, Counted: true})
