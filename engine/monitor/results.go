@@ -17,6 +17,7 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 	worseningBefore := m.worsening
 	standbyRunBefore := m.standbyRun()
 	resultBefore := m.last
+	wasAskedForRole := m.answerRoleRequest()
 
 	result = s.ignoreBlockedReply(m, result)
 	if m.check.Tracked {
@@ -38,7 +39,7 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 	hasChanged := m.health != healthBefore || m.worsening != worseningBefore || m.standbyRun() != standbyRunBefore
 	s.notifyOwner(m, Checked{At: now, First: isFirst, Counted: hasChanged})
 	s.logResult(m, result)
-	s.followSwitchover(m, resultBefore, now)
+	s.followSwitchover(m, resultBefore, wasAskedForRole, now)
 }
 
 // countResult updates the counters, the health, the advice and the vote of a monitor.

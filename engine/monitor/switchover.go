@@ -14,10 +14,16 @@ import (
 // down in the same step, so that no decision sees both or neither. A predecessor that has only failed a check may still
 // be the primary, so it yields only if [Monitor.WasPromoted]. In any other situation results count as usual.
 
+// answerRoleRequest is called when a result arrives, and reports whether the monitor was asked for its role. A run that
+// began before the request may have missed the switchover, so the request then stays open for the run that follows.
+func (m *Monitor) answerRoleRequest() (wasAsked bool) {
+	wasAsked = m.isAskedForRole
+	m.isAskedForRole = wasAsked && m.rerunRequested
+	return wasAsked
+}
+
 // followSwitchover is called after each result of a monitor, with the result before that, which may be nil.
-func (s *Set) followSwitchover(m *Monitor, before *checks.Result, now time.Time) {
-	wasAsked := m.isAskedForRole
-	m.isAskedForRole = false
+func (s *Set) followSwitchover(m *Monitor, before *checks.Result, wasAsked bool, now time.Time) {
 	hasNewRole := before != nil && isRoleChange(*before, *m.last)
 	isInvolved := wasAsked || hasNewRole || m.risesWithNewRole() || m.isDemoted()
 	if !isInvolved || m.check.Role == model.RoleReplica {

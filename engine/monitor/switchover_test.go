@@ -64,6 +64,18 @@ func TestASwitchoverIsImmediateOnlyIfExactlyOnePrimaryIsKnown(t *testing.T) {
 	}
 }
 
+func TestARunFromBeforeThePromotionDoesNotDelayTheSwitchover(t *testing.T) {
+	primary, replica := databases(true)
+	primary.owningSet().Queue.Remove(primary) // Its check is running.
+
+	report(replica, passed)
+	report(primary, passed, refused)
+
+	expect(t, "the old primary", primary.State(), stateDown)
+	expect(t, "the old replica", replica.State(), stateUp)
+	expect(t, "still asked", primary.isAskedForRole, false)
+}
+
 func TestAReplacedPrimaryDoesNotCountAsFailedYet(t *testing.T) {
 	primary, replica := databases(true)
 
