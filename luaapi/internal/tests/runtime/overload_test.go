@@ -184,3 +184,40 @@ func TestOnlyLongWaitsAreAnOverload(t *testing.T) {
 		})
 	}
 }
+
+func TestABusyPolicyDoesNotMakeTheDirectorIneligible(t *testing.T) {
+	policytest.WithActivePolicy(t, "", func(l *policytest.Live) {
+		// The test calls the function itself, so that the machine's addresses stay untouched.
+		l.Adjust = func(config *model.Config) { config.VIPs = nil }
+		l.Load(`announce "203.0.113.10" { fit = function() sleep "1s" return true end }`)
+		stop := keepBusy(l, time.Minute)
+		defer stop()
+
+		isEligible, _, err := l.Policy.Config().VIPs[0].Fit(l.Context())
+
+		if err != nil || !isEligible {
+			l.Errorf("got %v and %v, want an eligible director", isEligible, err)
+		}
+	})
+}
+
+func TestABusyPolicyDoesNotMakeANotifierFail(t *testing.T) {
+	const policy = `
+		pager = notify.call { function(message)
+		  sleep "1s"
+		  if message.text:find "disk" then print "delivered" end
+		end }`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		stop := keepBusy(l, time.Minute)
+		defer stop()
+
+		l.RunLua(`pager "the disk is full"`)
+		l.Advance(10 * time.Minute)
+		l.ExpectLogged("delivered", 1)
+
+		err := l.Policy.Notifiers()[0].Test(l.Context())
+		if err != nil {
+			l.Errorf("sending a test: %v", err)
+		}
+	})
+}
