@@ -110,7 +110,7 @@ not play deploy.yml -e luavs_recovery_seconds=2
 not grep '^web2 ' said
 
 : a valid policy that takes all servers down reaches only one director
-sed -i 's|"/healthz"|"/missing", every = "1s"|' policies/web.lua.j2
+sed -i 's|check.http {.*}|check.http { path = "/missing", every = "1s" }|' policies/web.lua.j2
 settle=10
 not play site.yml
 grep 'lb1 is not healthy' said
