@@ -65,6 +65,19 @@
     luavs_package_sufficed: "{{ luavs_differs.package and not luavs_differs.running_flags }}"
   when: not (ansible_check_mode and luavs_differs.package) # The unit may not exist yet.
 
+# The package only asks the proxy to hand over. Until that is done, commands reach the old version or none.
+- name: Wait until the installed version of the proxy has taken over
+  ansible.builtin.shell: cmp /usr/bin/luavs "/proc/$(systemctl show --property MainPID --value luavs.service)/exe"
+  register: luavs_comparison
+  until: luavs_comparison.rc == 0
+  retries: "{{ luavs_handover_seconds // luavs_poll_seconds }}"
+  delay: "{{ luavs_poll_seconds }}"
+  changed_when: false
+  when:
+    - luavs_differs.package
+    - luavs_flag_line is search('--dataplane[= ]proxy')
+    - not ansible_check_mode
+
 - name: Reload the policies
   ansible.builtin.shell:
     cmd: luavs reload && rm {{ luavs_reload_marker }}

@@ -14,6 +14,9 @@ luavs_yield_reason: restart by Ansible
 # This has the servers that were failing before a change, until that change has been verified.
 luavs_baseline_file: /run/luavs-ansible-baseline
 
+# The old proxy lets its jobs finish for up to a minute, and the new one may take another minute to start.
+luavs_handover_seconds: 150
+
 luavs_poll_seconds: 5
 luavs_job_polls: "{{ luavs_job_seconds | int // luavs_poll_seconds + 1 }}"
 luavs_check_polls: "{{ luavs_check_seconds | int // luavs_poll_seconds + 1 }}"

@@ -111,15 +111,19 @@ not grep '^web2 ' said
 
 : a valid policy that takes all servers down reaches only one director
 sed -i 's|check.http {.*}|check.http { path = "/missing", every = "1s" }|' policies/web.lua.j2
+echo 'cron("0 0 29 2 *", { name = "endless" }, function() sleep "1d" end)' >>policies/web.lua.j2
 settle=10
 not play site.yml
 grep 'lb1 is not healthy' said
 on lb2 grep /healthz /etc/luavs/web.lua
 
 : an upgrade stops at an unhealthy director, also when it is repeated
+# The job delays the handover of the proxy for a minute, in which the playbook must not judge the old version.
+on lb1 luavs jobs --run endless &
+wait_for status lb1 'any(.policies[].work[]?; .name == "endless")'
 cp "$NEWER" luavs.deb
 for _ in first second; do
-	not play site.yml
+	not play site.yml -e luavs_job_seconds=5
 	grep 'fatal: \[lb1\]' said
 	status lb1 '.version == "99.0.0"'
 	status lb2 '.version != "99.0.0"'
