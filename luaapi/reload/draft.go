@@ -18,6 +18,9 @@ const (
 
 	// allFiles is the scope of a start, and of a reload that an operator has requested.
 	allFiles
+
+	// beforeUpgrade also loads all files, but does not confirm that a list of servers was emptied on purpose.
+	beforeUpgrade
 )
 
 // A draft is one reload in progress: the files as they were at one moment, and the policies that are not active yet.
@@ -39,7 +42,7 @@ type draft struct {
 
 // newDraft reads the policy files, and finds the active ones that were removed.
 func (s *Set) newDraft(which scope) *draft {
-	if which == allFiles {
+	if which != changedFiles {
 		s.snapshot = nil
 	}
 	d := &draft{scan: s.scan(), scope: which, loaded: map[string]*Policy{}, lastGood: map[string]*Policy{}}

@@ -27,7 +27,7 @@ func (s *Set) postponeBusy(d *draft) {
 
 		// Each request adds the work that is running at its time to what the reload waits for.
 		deadline := cmp.Or(active.reloadDeadline, time.Now().Add(maxPostponement))
-		if !active.isPostponed() || d.scope == allFiles {
+		if !active.isPostponed() || d.scope != changedFiles {
 			active.DelayReload(deadline)
 		}
 		if !active.DelaysReload() {

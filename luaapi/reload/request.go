@@ -14,6 +14,13 @@ func (s *Set) Reload(ctx context.Context) error {
 	return s.finishSlowLoads(ctx, err)
 }
 
+// ReloadBeforeUpgrade is like [Set.Reload], but rejects a data file that takes the last server from a virtual server,
+// because an upgrade may be unattended.
+func (s *Set) ReloadBeforeUpgrade(ctx context.Context) error {
+	err := s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, beforeUpgrade) })
+	return s.finishSlowLoads(ctx, err)
+}
+
 // ReloadNow is like [Set.Reload], but cancels all running work, even in unchanged policies and despite reload_grace.
 func (s *Set) ReloadNow(ctx context.Context) error {
 	s.cancellingReloads.Add(1)

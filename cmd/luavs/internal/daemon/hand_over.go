@@ -74,8 +74,8 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-requested:
-			// Reload logs the details of any error.
-			err := p.policies.Reload(ctx)
+			// The reload logs the details of any error.
+			err := p.policies.ReloadBeforeUpgrade(ctx)
 			if err != nil {
 				p.log.Error("not handing over to another version, because policies have mistakes")
 				continue

@@ -161,3 +161,37 @@ func TestProxyEndsWhileItHandsOver(t *testing.T) {
 		t.Errorf("%v\n%s", err, log())
 	}
 }
+
+// A package may be upgraded unattended, so an upgrade does not confirm that a list was emptied on purpose.
+func TestProxyDoesNotHandOverToAnEmptiedList(t *testing.T) {
+	dir := t.TempDir()
+	write := func(name, text string) {
+		err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("web.txt", webServer(t, "web1").Addr().String())
+	write("web.lua", `
+		local farm = {}
+		for i, addr in ipairs(data.load "web.txt") do farm[i] = real_server(addr) end
+		virtual_server "127.77.0.1:7093" (farm)`)
+	_, process, logFile := startProxy(t, filepath.Join(dir, "web.lua"), 1, "--watch=false")
+
+	write("web.txt", "")
+	process.Process.Signal(syscall.SIGUSR2)
+	until(t, func() bool {
+		log, _ := os.ReadFile(logFile)
+		return strings.Contains(string(log), "not handing over") || strings.Contains(string(log), "another process serves")
+	}, logFile)
+
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	err := fetchFrom(client, "http://127.77.0.1:7093/")
+	if err != nil {
+		t.Errorf("a client got %v, want a response", err)
+	}
+
+	// Unlike the cleanup, this also stops a successor.
+	process.Process.Signal(syscall.SIGTERM)
+	process.Wait()
+}
