@@ -42,6 +42,7 @@ func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
 		release07: "0177c81d",
 		release08: "b05724b2",
 		release09: "b38bb058",
+		release10: "81f1468c",
 	}
 	for version, commit := range commits {
 		releasedNames, err := os.ReadFile("../cmd/luavs/released/testdata/" + commit + "/lua.txt")
