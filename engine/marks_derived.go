@@ -72,6 +72,16 @@ func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, 
 	for _, src := range s.listed.Sources() {
 		update(src.ID(), src.Members())
 	}
+
+	// A server that the policy declares has no entry, but may have had one before a reload or restart.
+	for addr, current := range s.marks {
+		if current.Of(model.OwnerSource).Kind == "" {
+			continue
+		}
+		if srv := s.server(addr); srv != nil && srv.Origin() == "" {
+			set(srv, current.With(model.Mark{Owner: model.OwnerSource}))
+		}
+	}
 }
 
 // listedMark returns the drain or maintenance that a server's entry asks for. If kind is empty, the result serves only

@@ -1,13 +1,16 @@
 package engine
 
 import (
+	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"luavs/engine/internal/commands"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/tabletest"
+	"luavs/ipvs"
 )
 
 // idlePool returns a loop that does not run, and its only service, whose servers are all in rotation.
@@ -126,5 +129,38 @@ func TestALargePoolFindsItsServersAfterAReload(t *testing.T) {
 
 	if s.server(poolAddr(size)) == nil {
 		t.Error("the server that the reload has added was not found")
+	}
+}
+
+func TestAListedMarkEndsWhenThePolicyDeclaresItsServer(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			kernel, saved := ipvs.NewMemory(), newMemoryKeeper()
+			start := func() (*Engine, func()) {
+				e := New(kernel, slog.New(slog.DiscardHandler))
+				e.UseKeeper(saved)
+				return e, startEngine(t, e)
+			}
+			discovering := farms(1)
+			web := &discovering.Services[0]
+			b := web.Servers[1]
+			web.Servers = web.Servers[:1]
+			web.Join = func(model.Member) (model.Server, error) { return b, nil }
+			listed := model.Member{Addr: b.Destination.Addr, Weight: b.Destination.Weight, Mark: model.MarkMaintenance}
+			web.Sources = []model.Discovery{{ID: "registry", Source: sourceOf(listed), Every: time.Minute, Timeout: time.Second}}
+			e, stop := start()
+			mustLoad(t, e, discovering)
+			advance(5 * time.Second)
+			expectTable(t, kernel, "1 wrr: 1=1")
+
+			if restarts {
+				stop()
+				e, _ = start()
+			}
+			mustLoad(t, e, farms(1))
+			advance(5 * time.Second)
+
+			expectTable(t, kernel, "1 wrr: 1=1 2=3")
+		})
 	}
 }
