@@ -130,11 +130,14 @@ func (s *Set) WithProblems(ofConfig []model.Problem, activated, now time.Time) [
 	for _, j := range s.listed(now) {
 		failure := j.record.Failure()
 		at := slices.IndexFunc(all, func(p model.Problem) bool { return p.Name == model.ProblemFunctionFailed && p.Part == j.Name })
+		hasFailed := failure.Result != ""
 		switch {
-		case at >= 0:
+		case at >= 0 && (hasFailed || !s.hasFailedJob(j.Name)):
 			all[at] = model.NewProblem(model.ProblemJobFailed, failureText(j.Tracking.Name, failure, all[at])).About(j.Tracking.ID)
-		case failure.Result != "" && failure.Started.Before(activated):
+		case hasFailed && failure.Started.Before(activated):
 			all = append(all, model.NewProblem(model.ProblemJobFailed, failedBefore(j.Tracking.Name, failure)).About(j.Tracking.ID))
+		case hasFailed:
+			all = append(all, model.NewProblem(model.ProblemJobFailed, failureText(j.Tracking.Name, failure, model.Problem{})).About(j.Tracking.ID))
 		}
 	}
 	for _, warning := range s.env.JobLog.Problems(s.env.Policy, now) {
@@ -146,6 +149,17 @@ func (s *Set) WithProblems(ofConfig []model.Problem, activated, now time.Time) [
 		}
 	}
 	return all
+}
+
+// hasFailedJob reports whether a job has failed whose function has a name. The jobs that one line creates in a loop
+// share that name, so only their records tell which of them have failed.
+func (s *Set) hasFailedJob(function string) bool {
+	for _, j := range s.tracked {
+		if j.Name == function && j.record.Failure().Result != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // IsBlocked reports whether a job has skipped a run for one that has been in progress since a time, or for longer.

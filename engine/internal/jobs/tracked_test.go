@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -40,5 +41,29 @@ func TestJobsStillRunOnTimeAfterTheClockWasSet(t *testing.T) {
 
 		l.expectRunning(time.Hour-time.Second, 0)
 		l.expectRunning(time.Second, 2)
+	})
+}
+
+// Jobs that one line creates in a loop have the same name as functions, so the config has at most one problem for all
+// of them, and none after one of them has succeeded.
+func TestJobsOfOneLineFailSeparately(t *testing.T) {
+	withLoop(t, func(l *fakeLoop) {
+		activated := time.Now()
+		for name, result := range map[string]error{"report": nil, "report#2": errors.New("disk full")} {
+			job := l.tracking(result)
+			job.Tracking.ID, job.Tracking.Name = name, name
+			l.Start(job)
+		}
+		l.expectRunning(time.Hour, 2)
+		l.finish()
+
+		ofFunction := model.NewProblem(model.ProblemFunctionFailed, "disk full").About("report")
+		for _, ofConfig := range [][]model.Problem{nil, {ofFunction}} {
+			got := l.WithProblems(ofConfig, activated, time.Now())
+
+			if len(got) != 1 || got[0].Part != "report#2" || got[0].Evidence != "job report#2 failed: disk full" {
+				l.t.Errorf("with %d problems of the config: got %+v, want only that of report#2", len(ofConfig), got)
+			}
+		}
 	})
 }
