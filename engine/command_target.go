@@ -49,11 +49,13 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 			if !wanted(addr, srv.Name()) {
 				continue
 			}
+			// This includes the marks that wait for a removed server while its sticky clients keep it in the table.
+			kept := s.allMarks(addr)
 			all = append(all, commandTarget{
 				serverRef: l.refOf(s, srv),
 				key:       serverKey{s.key(), addr},
-				mark:      cmp.Or(srv.Mark(), s.markOf(addr)),
-				marks:     s.marks[addr],
+				mark:      cmp.Or(srv.Mark(), kept.InEffect()),
+				marks:     kept,
 				tags:      cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[addr]),
 				state:     srv.State(),
 				removed:   srv.Removed(),
