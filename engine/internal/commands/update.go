@@ -147,7 +147,9 @@ func (u *update) appliesHere(r *Record) bool {
 	}
 	srv := u.servers.Find(r.Server)
 	if srv != nil && srv.Removed() {
-		return matchesDeclaredWeight(r, srv.Declared().Destination.Weight)
+		// A sticky server may drain for longer than its commands wait for its return.
+		hasWaitedTooLong := isAbsent(r) && u.now.Sub(r.Absence.Since) >= maxAbsence
+		return !hasWaitedTooLong && matchesDeclaredWeight(r, srv.Declared().Destination.Weight)
 	}
 	if srv != nil && srv.Origin() != model.OriginAdded {
 		return r.Do != DoAdd && matchesDeclaredWeight(r, srv.Declared().Destination.Weight)
