@@ -73,7 +73,8 @@ func (s *Set) findMonitor(monitors []*Monitor, id string) *Monitor {
 // monitorFor returns the monitor for one check of a server. In order of preference, that is a monitor that the server
 // can share, its old monitor, or a new one. The argument old is nil if the server did not have the check.
 func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state health.State, now time.Time) *Monitor {
-	if shared := s.shareable.find(check, server.Declared().Destination.Addr); shared != nil && !shared.stopped {
+	shared := s.shareable.find(check, server.Declared().Destination.Addr)
+	if shared != nil && !shared.stopped && !shared.assumesOpposite(old, state) {
 		shared.servers = append(shared.servers, server)
 		if !shared.hasResult && shared != old {
 			s.inherit(shared, old, state, now)
@@ -91,6 +92,19 @@ func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state 
 	s.inherit(m, old, state, now)
 	s.shareable.add(m, m.addr())
 	return m
+}
+
+// assumesOpposite reports whether m has started as up for another server while this one needs it to start as down, or
+// the reverse, and no result says who is right. The servers then share the check only from a later reload on. The
+// arguments are those of [Set.inherit].
+func (m *Monitor) assumesOpposite(old *Monitor, state health.State) bool {
+	hasEvidence := m.hasResult
+	if old != nil {
+		hasEvidence = hasEvidence || old.hasResult
+		state = old.health.State
+	}
+	bothAreKnown := state != health.StateUnknown && m.health.State != health.StateUnknown
+	return !hasEvidence && bothAreKnown && state != m.health.State
 }
 
 // newMonitor adds a monitor to the set, and schedules its first run.

@@ -49,7 +49,11 @@ func (m *Monitor) Restore(saved []model.KeptCheck, state health.State, reason st
 	}
 	i := slices.IndexFunc(saved, func(kept model.KeptCheck) bool { return kept.ID == historyID(m.check) })
 	if i < 0 {
-		m.Assume(state, reason)
+		// A new check must not take down another server that shares it, and that was restored as up.
+		isUpForAnother := len(m.servers) > 1 && m.health.State == health.StateUp && m.health != health.Start(m.check.Initial)
+		if !isUpForAnother {
+			m.Assume(state, reason)
+		}
 		return
 	}
 
