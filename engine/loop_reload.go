@@ -153,6 +153,7 @@ func (l *loop) updateServers(s *service, now time.Time) {
 	if s.isManaged() {
 		for _, srv := range s.roster.All() {
 			l.updateServer(srv, s, now)
+			l.catchUpCombiner(srv, s)
 		}
 	}
 }

@@ -29,9 +29,14 @@ func (l *loop) runCombiner(srv *server.Server, s *service) {
 			if changed || isFirst {
 				l.changes.add(s, inputChanged)
 			}
-			if srv.CombineAgain() {
-				l.runCombiner(srv, s)
-			}
+			l.catchUpCombiner(srv, s)
 		}
 	})
+}
+
+// catchUpCombiner calls the function if it has missed results, because the next one may be hours away.
+func (l *loop) catchUpCombiner(srv *server.Server, s *service) {
+	if srv.CombineAgain() {
+		l.runCombiner(srv, s)
+	}
 }

@@ -170,3 +170,55 @@ func TestAHangingCombinerKeepsItsLastVerdictAndIsNotCalledTwice(t *testing.T) {
 		r.expect(health.StateDown, "neither")
 	})
 }
+
+// dailyFarm returns services that share a daily check of one server, whose state a Combiner decides.
+func dailyFarm(services int, combiner model.Combiner) model.Config {
+	check := farmCheck(passes)
+	check.Schedule = model.Every(24 * time.Hour)
+	check.Shared = true
+	config := sharingFarm(services, 1, check)
+	for _, s := range config.Services {
+		s.Servers[0].Combiner = combiner
+	}
+	return config
+}
+
+func TestACombinerDoesNotWaitForTheNextRunToSeeExistingResults(t *testing.T) {
+	agrees := combineFunc(func(context.Context, *model.ServerView) checks.Result {
+		return checks.Result{Outcome: checks.Pass}
+	})
+	hangs := combineFunc(func(ctx context.Context, _ *model.ServerView) checks.Result {
+		<-ctx.Done()
+		return checks.Result{}
+	})
+	discovering := dailyFarm(2, agrees)
+	second := &discovering.Services[1]
+	discovered := second.Servers[0]
+	second.Servers = nil
+	second.Join = func(model.Member) (model.Server, error) { return discovered, nil }
+	source := sourceOf(model.Member{Addr: discovered.Destination.Addr, Weight: 1})
+	second.Sources = []model.Discovery{{ID: "list", Source: source, Every: time.Hour, Timeout: time.Minute}}
+
+	tests := map[string]struct{ before, after model.Config }{
+		"a reload cancels its call":    {dailyFarm(1, hangs), dailyFarm(1, agrees)},
+		"a new service shares a check": {dailyFarm(1, agrees), dailyFarm(2, agrees)},
+		"a new server shares a check":  {dailyFarm(1, agrees), discovering},
+	}
+	for name, tt := range tests {
+		t.Run(name, func(t *testing.T) {
+			withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+				mustLoad(t, e, tt.before)
+				advance(3 * time.Second)
+
+				mustLoad(t, e, tt.after)
+				advance(time.Minute)
+
+				for _, s := range mustStatus(t, e).Policies[0].Services {
+					if got := s.Servers[0].State; got != health.StateUp {
+						t.Errorf("service %s: got the state %v, want up", s.Name, got)
+					}
+				}
+			})
+		})
+	}
+}

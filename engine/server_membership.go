@@ -137,6 +137,7 @@ func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now t
 	if s.isManaged() {
 		l.updateServer(srv, s, now)
 		l.updateSharers(srv, s, now)
+		l.catchUpCombiner(srv, s)
 	}
 	return srv
 }

@@ -54,6 +54,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		l.restoreServer(srv, s, saved.Server(srv.Addr()), now)
 		l.updateSharers(srv, s, now)
 		l.updateServer(srv, s, now)
+		l.catchUpCombiner(srv, s)
 	}
 }
 

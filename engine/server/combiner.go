@@ -29,7 +29,7 @@ type combinerState struct {
 	isRunning bool
 	calledAt  time.Time
 
-	// needsRerun is true if a check has got a new result during the call.
+	// needsRerun is true if the checks may have results that no call has been given.
 	needsRerun bool
 
 	// discardNext is true if the running call was given failures that have since been reverted.
@@ -75,8 +75,9 @@ func (srv *Server) Combined(r checks.Result, now time.Time) (first bool) {
 	return first
 }
 
-// CombineAgain reports whether the Combiner must be called again, because a check got a new result while it ran.
-func (srv *Server) CombineAgain() bool { return srv.combined.needsRerun }
+// CombineAgain reports whether the Combiner must be called without waiting for another result. That is so if a check
+// got a result while it ran, if a reload has cancelled its call, or if it is new.
+func (srv *Server) CombineAgain() bool { return srv.combined != nil && srv.combined.needsRerun }
 
 // update applies a result of the Combiner. An unknown result leaves the state and the advice as they are.
 func (c *combinerState) update(r checks.Result, now time.Time) {
@@ -111,8 +112,8 @@ func (c *combinerState) assume(state health.State, reason string) {
 
 // forgetCall gives up on a running call, because the loop ignores the result of a call from before a reload.
 func (c *combinerState) forgetCall() {
+	c.needsRerun = c.needsRerun || c.isRunning
 	c.isRunning = false
-	c.needsRerun = false
 	c.discardNext = false
 }
 
