@@ -224,12 +224,19 @@ func (s *Set) dueAfterReload(m, old *Monitor, oldCheck *model.Check, now time.Ti
 		return now
 	case !old.hasResult:
 		return schedule.Earliest(s.Queue.When(old), m.schedule().First(now))
-	case hasIntervalChanged:
+	case hasIntervalChanged, m.hasNewIntervalForState(oldCheck):
 		return m.schedule().First(now)
 	case hasInterval:
 		return s.Queue.When(old)
 	}
 	return s.cronDueAfterReload(m, old, oldCheck, now)
+}
+
+// hasNewIntervalForState reports whether a reload has changed the Fast or Slow interval while it applies.
+func (m *Monitor) hasNewIntervalForState(oldCheck *model.Check) bool {
+	hasNewFast := m.isContradicted() && m.check.Fast > 0 && m.check.Fast != oldCheck.Fast
+	hasNewSlow := m.health.State == health.StateDown && m.check.Slow != oldCheck.Slow
+	return hasNewFast || hasNewSlow
 }
 
 // Release stops the monitors of a server, except for those that other servers share.

@@ -72,10 +72,7 @@ func (s *Set) hasExtraRun(m *Monitor) bool {
 // cronDueAfterReload is [Set.dueAfterReload] for cron checks. It keeps a pending retry or a delayed run.
 func (s *Set) cronDueAfterReload(m, old *Monitor, oldCheck *model.Check, now time.Time) time.Time {
 	next := m.check.Schedule.Next(now)
-	hasNewSlowInterval := m.health.State == health.StateDown && m.check.Slow != oldCheck.Slow
 	switch {
-	case hasNewSlowInterval:
-		return m.schedule().First(now)
 	case next.Equal(oldCheck.Schedule.Next(now)):
 		return s.Queue.When(old)
 	case s.hasExtraRun(old):

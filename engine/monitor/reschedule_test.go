@@ -93,3 +93,30 @@ func TestASetWithoutAPollerHasNothingToWaitFor(t *testing.T) {
 	expect(t, "the next flush", set.Flush(), time.Time{})
 	expect(t, "the channel", set.Ready(), nil)
 }
+
+func TestAReloadAppliesANewIntervalForThePresentState(t *testing.T) {
+	setSlow := func(c *model.Check) { c.Slow = time.Second }
+	setFast := func(c *model.Check) { c.Fast = time.Second }
+	tests := []struct {
+		name    string
+		history results
+		edit    func(*model.Check)
+		want    bool
+	}{
+		{"slow while down", results{refused}, setSlow, true},
+		{"slow while up", results{passed}, setSlow, false},
+		{"fast while falling", results{passed, refused}, setFast, true},
+		{"fast while up", results{passed}, setFast, false},
+		{"no edit while falling", results{passed, refused}, func(*model.Check) {}, false},
+	}
+	for _, tt := range tests {
+		check := patientCheck()
+		check.Schedule = model.Every(time.Hour)
+		m := monitorAfter(check, tt.history...)
+		tt.edit(&check)
+
+		m.owningSet().reuseMonitor(m, m.servers[0], &check, noon)
+
+		expect(t, tt.name, runsSoon(m, noon), tt.want)
+	}
+}
