@@ -120,3 +120,13 @@ func TestAReloadAppliesANewIntervalForThePresentState(t *testing.T) {
 		expect(t, tt.name, runsSoon(m, noon), tt.want)
 	}
 }
+
+func TestASavedRunFromTheFutureDoesNotPostponeARequestedOne(t *testing.T) {
+	m := monitorAfter(tcpCheck())
+	now := time.Now()
+	m.Restore([]model.KeptCheck{{ID: m.check.ID, State: stateUp, At: now.Add(time.Hour)}}, stateUp, "")
+
+	m.owningSet().scheduleExtraRun(m, now)
+
+	expect(t, "runs soon", runsSoon(m, now), true)
+}

@@ -52,6 +52,10 @@ func (s *Set) rerunIfRequested(m *Monitor, now time.Time) {
 }
 
 func (s *Set) scheduleExtraRun(m *Monitor, now time.Time) {
-	earliest := m.lastRun.startedAt().Add(MinFileInterval)
-	s.Queue.Schedule(m, schedule.Latest(earliest, now))
+	// Before the first result, lastRun is from the saved state, and lies in the future if the clock was set back.
+	due := now
+	if m.hasResult {
+		due = schedule.Latest(m.lastRun.startedAt().Add(MinFileInterval), now)
+	}
+	s.Queue.Schedule(m, due)
 }

@@ -61,7 +61,8 @@ func (srv *Server) startRecovery(before snapshot, now time.Time) {
 			// The server has to return as soon as it is needed.
 			holdDown = health.HoldDown{}
 		}
-		uptime := now.Sub(before.since)
+		// A saved time lies in the future if the clock was set back.
+		uptime := max(now.Sub(before.since), 0)
 		r.recordDown(holdDown, uptime, now)
 		return
 	}

@@ -260,18 +260,22 @@ func (srv *Server) restoreRecovery(saved *model.KeptServer, now time.Time) {
 		return
 	}
 
-	// The clock may have been set back since the state was saved, which must not prolong a hold-down indefinitely.
+	// The clock may have been set back since the state was saved, which must prolong neither of the two.
 	heldUntil := schedule.Monotonic(saved.HeldUntil, now)
 	latestEnd := now.Add(srv.decl.HoldDown.Max)
 	if heldUntil.After(latestEnd) {
 		heldUntil = latestEnd
+	}
+	slowStartSince := schedule.Monotonic(saved.RampSince, now)
+	if slowStartSince.After(now) {
+		slowStartSince = now
 	}
 
 	srv.recovery = &recovery{
 		flaps:          saved.Flaps,
 		heldFor:        saved.Held,
 		heldUntil:      heldUntil,
-		slowStartSince: schedule.Monotonic(saved.RampSince, now),
+		slowStartSince: slowStartSince,
 		isCold:         heldUntil.After(now),
 	}
 	srv.pruneRecovery()
