@@ -33,7 +33,7 @@ func (m *Monitor) Kept() model.KeptCheck {
 		Standby: explanation.Standby,
 		Orphan:  explanation.Orphan,
 		Busy:    explanation.Busy,
-		Memory:  m.Result().Memory,
+		Memory:  m.ownResult().Memory,
 		At:      m.lastRun.endedAt,
 
 		StandbyRun: m.standbyRun(),

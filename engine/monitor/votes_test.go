@@ -153,3 +153,15 @@ func TestWhichChangesInTheClusterCallForARun(t *testing.T) {
 		expect(t, tt.name, tt.before.needsRun(tt.latest), tt.want)
 	}
 }
+
+func TestACheckSavesItsMemoryWhileTheVerdictReplacesItsResult(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		drained := checks.Result{Outcome: checks.Pass, Memory: "drain"}
+		c := newCluster(t, drained, drained)
+
+		c[0].finds = checks.Result{Outcome: checks.Unknown, Memory: "drain"}
+		c.settle()
+
+		expect(t, "the saved memory", c[0].monitor.Kept().Memory, "drain")
+	})
+}
