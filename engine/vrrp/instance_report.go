@@ -102,10 +102,10 @@ func (in *instance) reportFitness() {
 	}
 	in.reportedFit = isFit
 	if isFit {
-		in.record(journal.Fit, "")
+		in.record(event{Kind: journal.Fit})
 	} else {
 		isPlanned := in.Yield.isActive()
-		in.loop.record(event{Name: in.Spec.Name, Kind: journal.Unfit, Reason: in.groupFitness.Unfit, IsPlanned: isPlanned})
+		in.record(event{Kind: journal.Unfit, Reason: in.groupFitness.Unfit, IsPlanned: isPlanned})
 	}
 }
 
@@ -124,7 +124,7 @@ func (in *instance) reportState() {
 	if isNew || m.out.repeatMaster {
 		isReturn := !isNew && m.out.sawReturn
 		isPlanned := isNew && m.holds && !m.replacedLostMaster
-		in.loop.record(event{Name: in.Spec.Name, Kind: state, Reason: m.reason, IsReturn: isReturn, IsPlanned: isPlanned})
+		in.record(event{Kind: state, Reason: m.reason, IsReturn: isReturn, IsPlanned: isPlanned})
 	}
 	in.reportedState = state
 	m.out.repeatMaster = false
@@ -190,10 +190,13 @@ func (in *instance) setProblem(kind problemKind, text string) {
 	}
 	in.problems[kind] = text
 	if text != "" {
-		in.record(journal.Problem, text)
+		in.record(event{Kind: journal.Problem, Reason: text})
 	}
 }
 
-func (in *instance) record(kind journal.Kind, reason string) {
-	in.loop.record(event{Name: in.Spec.Name, Kind: kind, Reason: reason})
+// record queues an event as one of this instance.
+func (in *instance) record(e event) {
+	e.Name = in.Spec.Name
+	e.IsUndeclared = in.end == removed
+	in.loop.record(e)
 }

@@ -74,7 +74,7 @@ func (s *Set) notify(e event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := s.declared[e.Name]
-	if d == nil {
+	if d == nil || e.IsUndeclared {
 		return
 	}
 	if e.Kind == journal.Master || e.Kind == journal.Backup {

@@ -49,6 +49,22 @@ func TestAReloadThatCancelsAHandlerRepeatsTheState(t *testing.T) {
 	})
 }
 
+// An undeclared master waits for a successor, and so ends after the new declaration has become master.
+func TestAVRRPThatIsDeclaredAgainGetsNoEventOfItsPredecessor(t *testing.T) {
+	withLoneDirector(t, func(t *testing.T, l *lone) {
+		spec := l.spec("web", 7)
+		l.Declare([]Spec{spec})
+		l.settle("web backup", "web master")
+		l.Declare(nil)
+		synctest.Wait()
+
+		spec.Every = 100 * time.Millisecond
+		l.Declare([]Spec{spec})
+
+		l.settle("web backup", "web master")
+	})
+}
+
 func TestOnlyAnnouncedAddressesAreWithdrawnAtTheEnd(t *testing.T) {
 	for withdraw, want := range map[bool][]string{false: nil, true: {"anycast backup"}} {
 		withLoneDirector(t, func(t *testing.T, l *lone) {

@@ -50,6 +50,9 @@ type event struct {
 	Reason    string
 	IsReturn  bool
 	IsPlanned bool
+
+	// IsUndeclared is true if the instance is stopping because its spec was removed. Another may have the name by now.
+	IsUndeclared bool
 }
 
 // Work is the main function of [Options.Worker]. If its input ends without the instruction to leave, the daemon has
