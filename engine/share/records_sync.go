@@ -71,8 +71,9 @@ func (r *Records) read(e etcd.Entry) {
 		next.At = known.At
 	}
 	s.InUse = s.InUse && next.Stamp == known.Stamp
+	keepsUnsent := !exists && r.replacesExpiredValue(s)
 	r.store(s, next, e.Revision, exists)
-	if s.Unsent != nil && r.yields(s) {
+	if s.Unsent != nil && !keepsUnsent && r.yields(s) {
 		r.dropUnsent(k, s)
 	}
 	r.save(k, s)
@@ -90,6 +91,14 @@ func (r *Records) store(s *slot, next Record, revision int64, exists bool) {
 		s.Revision = 0
 		s.Deleted = revision
 	}
+}
+
+// replacesExpiredValue reports whether a new value waits to replace one that has expired. Any director deletes the
+// expired one, and that is no change to which the new value has to yield.
+func (r *Records) replacesExpiredValue(s *slot) bool {
+	hasNewValue := !r.areOrders() && s.Unsent != nil && s.Unsent.Value != nil
+	hasExpired := s.Stored.TTL != 0 && !time.Now().Before(s.Stored.Expires())
+	return hasNewValue && hasExpired
 }
 
 // yields reports whether an unsent record gives way to the one that was just stored.

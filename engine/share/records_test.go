@@ -113,6 +113,37 @@ func TestARecordWithATTLSettlesAndThenExpires(t *testing.T) {
 	})
 }
 
+func TestAWaitingValueOutlastsTheExpiryOfTheOldOne(t *testing.T) {
+	withEither(t, func(c *cluster) {
+		lb1, lb2 := c.joinTwo()
+		lb1.Values.Put(keyOf(0), []byte("1"), time.Minute)
+		propagate()
+		c.cut(lb1)
+
+		put(lb1.Values, 0, "2")
+		time.Sleep(time.Minute)
+		c.reconnect(lb1)
+
+		c.expect("value on lb1", valueOf(lb1.Values, 0), "2")
+		c.expect("value on lb2", valueOf(lb2.Values, 0), "2")
+	})
+}
+
+func TestAValueSetWithoutEtcdYieldsToADeletion(t *testing.T) {
+	withEtcd(t, func(c *cluster) {
+		lb1, lb2 := c.joinTwo()
+		lb1.Values.Put(keyOf(0), []byte("1"), time.Hour)
+		propagate()
+		c.cut(lb1)
+
+		put(lb1.Values, 0, "2")
+		lb2.Values.Put(keyOf(0), nil, 0)
+		c.reconnect(lb1)
+
+		c.expect("value on lb1", valueOf(lb1.Values, 0), "")
+	})
+}
+
 func TestAVersionOfAnotherDirectorIsNotInUse(t *testing.T) {
 	withEither(t, func(c *cluster) {
 		lb1, lb2 := c.joinTwo()
