@@ -105,12 +105,12 @@ func (c *client) Simulate(ctx context.Context, _ check.Target, a check.Reply) ch
 	switch {
 	case c.set.Role != AnyRole && isRole:
 		err = judgeRole(r, role, c.set.Role)
+	case c.set.Role != AnyRole && a.Text == "busy":
+		err = tooManyConnections{check.Faultf(check.Status, "too many connections")}
 	case c.set.Query != "" && a.Text != "":
 		v := &rowValidator{set: &c.set}
 		v.add(row{{column: c.set.Column, text: a.Text}})
 		err = v.conclude(r)
-	case c.set.Role != AnyRole && a.Text == "busy":
-		err = tooManyConnections{check.Faultf(check.Status, "too many connections")}
 	case c.set.Role != AnyRole && a.Text != "":
 		err = check.Faultf(check.Protocol, "role %s, want %s or %s", check.Quote(a.Text), Primary, Replica)
 	}

@@ -20,6 +20,7 @@ func TestASimulatedReplyIsARoleOrAValue(t *testing.T) {
 		{Settings{Role: Primary}, "primary", passed},
 		{Settings{Role: Primary}, "replica", check.Result{Outcome: check.Fail, Standby: true}},
 		{Settings{Role: Primary}, "busy", check.Result{Outcome: check.Fail, Busy: true}},
+		{Settings{Role: Primary, Query: query}, "busy", check.Result{Outcome: check.Fail, Busy: true}},
 		{Settings{Role: Primary}, "leader", check.Result{Outcome: check.Fail}},
 		{Settings{Query: query}, "", passed},
 		{Settings{Query: query, Column: "ok"}, "1", passed},
