@@ -25,10 +25,16 @@ func DecodeJSON(L *lua.LState, text json.RawMessage) (lua.LValue, error) {
 }
 
 // ReadDownload reads the options of http.get, raises all errors of their table, and returns a function that gets the
-// complete document at a URL.
+// complete document at a URL. That function follows renewed certificates, and is not safe for concurrent use.
 func ReadDownload(h *host.Host, f *args.Fields, url string) func(context.Context) ([]byte, error) {
-	r := readRequest(h, f, http.MethodGet, url, newHTTPClients(h.World))
+	clients := newHTTPClients(h.World)
+	r := readRequest(h, f, http.MethodGet, url, clients)
 	return func(ctx context.Context) ([]byte, error) {
+		client, err := clients.client(r.transport, &h.TLS)
+		if err != nil {
+			return nil, err
+		}
+		r.client = client
 		answer, err := r.do(ctx)
 		switch {
 		case err != nil:

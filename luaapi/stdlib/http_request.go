@@ -36,7 +36,8 @@ type httpRequest struct {
 	timeout      time.Duration
 	maxBody      int
 	parallelJSON bool
-	client       *resty.Client
+	transport    transport
+	client       *resty.Client // for transport, with the certificates of the moment at which it was chosen
 	lookup       lookupWatch
 }
 
@@ -60,7 +61,8 @@ func requestOf(h *host.Host, f *args.Fields, method, address string, clients *ht
 		parallelJSON: f.Bool("parallel_json", false),
 	}
 	var err error
-	r.client, err = clients.client(readTransport(f), &h.TLS)
+	r.transport = readTransport(f)
+	r.client, err = clients.client(r.transport, &h.TLS)
 	settings.NoteSettings(f, err)
 	if err := checkURL(address); err != nil {
 		f.Mistake("", "url: %v", err)
