@@ -78,6 +78,10 @@ func fileYAML(h *host.Host, L *lua.LState) int {
 		return host.ReturnError(L, err)
 	}
 	value, err := decodeData(L, ".yaml", []byte(text))
+	if err != nil && isDocument([]byte(text)) {
+		// The YAML parser lacks some escapes of JSON, such as \/ and surrogate pairs.
+		value, err = decodeData(L, ".json", []byte(text))
+	}
 	if err != nil {
 		return host.ReturnError(L, fmt.Errorf("%s: %w", L.Get(1), err))
 	}

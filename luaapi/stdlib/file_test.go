@@ -47,6 +47,15 @@ func TestFile(t *testing.T) {
 	})
 }
 
+func TestFileYAMLReadsJSONThatTheYAMLParserRejects(t *testing.T) {
+	dir := put(t, map[string]string{"slash": `{"url": "http:\/\/a"}`, "pair": `["\ud83d\ude00"]`, "neither": `{"a": "\q"}`})
+	scripttest.Run(t, func(b *scripttest.Bench) { b.Set("dir", dir+"/") }, []scripttest.Case{
+		{Name: "an escaped slash", Script: `print(assert(file.yaml(dir .. "slash")).url)`, Want: "http://a"},
+		{Name: "a surrogate pair", Script: `print(assert(file.yaml(dir .. "pair"))[1])`, Want: "\U0001F600"},
+		{Name: "neither format", Script: `assert(file.yaml(dir .. "neither"))`, Err: "not valid YAML"},
+	})
+}
+
 func TestTheLinesOfAFileAreBounded(t *testing.T) {
 	path := filepath.Join(put(t, map[string]string{"p": strings.Repeat("\n", 1<<18+1), "q": strings.Repeat("\n", 1<<18)}), "p")
 	b := scripttest.New(t)
