@@ -185,7 +185,7 @@ func (e *expression) captures(L *lua.LState, text string, at []int) *lua.LTable 
 	t := L.NewTable()
 	for n, name := range e.SubexpNames() {
 		t.RawSetInt(n, group(text, at, n))
-		if name != "" {
+		if name != "" && at[2*n] >= 0 { // several alternatives may use the same name
 			t.RawSetString(name, group(text, at, n))
 		}
 	}

@@ -11,6 +11,7 @@ func TestRegularExpressions(t *testing.T) {
 	scripttest.Run(t, nil, []scripttest.Case{
 		{Name: "a match", Script: `print(re.match("load: 1.25", "[0-9.]+"), re.match("x", "y"))`, Want: "1.25\tnil"},
 		{Name: "groups", Script: `print(re.match("GET /a 200", "^(\\w+) (\\S+) (\\d+)( .*)?$"))`, Want: "GET\t/a\t200\tnil"},
+		{Name: "a name in two alternatives", Script: `for _, text in ipairs { "5s", "in 5" } do print(re.captures(text, "(?P<n>\\d)s|in (?P<n>\\d)").n) end`, Want: "5\n5"},
 		{Name: "captures", Script: `local c = re.captures("k = v", "(?P<key>\\w+) *= *(?P<value>\\w*)(x)?") print(c[0], c[1], c.key, c.value, c[3], re.captures("", "x"))`, Want: "k = v\tk\tk\tv\tnil\tnil"},
 		{Name: "find all", Script: `print(table.concat(re.find_all("a1b22c333", "\\d+"), ","), #re.find_all("aaa", "a", 2), #re.find_all("x", "y"), #re.find_all("ab", ""))`, Want: "1,22,333\t2\t0\t3"},
 		{Name: "find all with groups", Script: `for _, c in ipairs(re.find_all("a=1 b=2", "(?P<name>\\w)=(\\d)")) do print(c.name, c[2]) end`, Want: "a\t1\nb\t2"},
