@@ -1,6 +1,7 @@
 package stdlib
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -19,9 +20,10 @@ import (
 func newURL(L *lua.LState) *lua.LTable {
 	return L.SetFuncs(L.NewTable(), map[string]lua.LGFunction{
 		"parse": func(L *lua.LState) int {
-			u, err := url.Parse(object.ArgText(L, 1, "url.parse"))
+			text := object.ArgText(L, 1, "url.parse")
+			u, err := url.Parse(text)
 			if err != nil {
-				return host.ReturnError(L, urlReason(err))
+				return host.ReturnError(L, urlReason(text, err))
 			}
 			return pushURL(L, u)
 		},
@@ -41,8 +43,12 @@ func newURL(L *lua.LState) *lua.LTable {
 	})
 }
 
-// urlReason returns an error without the URL, which the caller knows.
-func urlReason(err error) error {
+// urlReason returns an error without the URL, which the caller knows. If the text may have a password, it has no
+// details either, because those quote the invalid part.
+func urlReason(text string, err error) error {
+	if strings.Contains(text, "@") {
+		return errors.New("not a URL; special characters in a user or a password need url.escape")
+	}
 	if e, ok := err.(*url.Error); ok {
 		return fmt.Errorf("not a URL: %w", e.Err)
 	}

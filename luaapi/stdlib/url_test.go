@@ -14,6 +14,9 @@ func TestURL(t *testing.T) {
 		{Name: "what is not there", Script: `local u = url.parse("/just/a/path") print(u.scheme, u.host, u.port, u.user, u.path, next(u.query))`, Want: "nil\tnil\tnil\tnil\t/just/a/path\tnil"},
 		{Name: "no url", Script: `print(url.parse("http://[::1")) print(url.parse("http://h:port/"))`,
 			Want: "nil\tnot a URL: missing ']' in host\nnil\tnot a URL: invalid port \":port\" after host"},
+		{Name: "a password that is not escaped", Script: `print(url.parse("postgres://u:sec/ret@h/db")) print(url.parse("postgres://u:%secret@h/db"))`,
+			Want: "nil\tnot a URL; special characters in a user or a password need url.escape\n" +
+				"nil\tnot a URL; special characters in a user or a password need url.escape"},
 		{Name: "a query that is none", Script: `print(url.parse("/?a=%zz"))`, Want: "nil\tthe query: invalid URL escape \"%zz\""},
 		{Name: "built", Script: `print(url.build { scheme = "http", user = "u", password = "p w", host = "::1", port = 80, path = "/a b", query = { b = "x&y", a = { "1", "2" } }, fragment = "f" })`,
 			Want: "http://u:p%20w@[::1]:80/a%20b?a=1&a=2&b=x%26y#f"},
