@@ -81,14 +81,20 @@ func timeFormat(L *lua.LState) int {
 func timeParse(L *lua.LState) int {
 	const what = "time.parse"
 	layout, zone := argLayout(L, 2, what), argZone(L, 3, what)
-	if layout == httpLayout {
+	switch layout {
+	case httpLayout:
 		zone = time.UTC
+	case time.RFC1123Z:
+		layout = lenientMailLayout
 	}
 	t, err := time.ParseInLocation(layout, object.ArgText(L, 1, what), zone)
 	if err != nil {
 		return host.ReturnError(L, fmt.Errorf("not a time in the layout %s: %s", object.TextOr(L, 2, what, "rfc3339"), args.Show(L.Get(1))))
 	}
-	if name, _ := t.Zone(); strings.Contains(layout, "MST") && name != "UTC" && t.Location() != zone {
+	name, _ := t.Zone()
+	hasOnlyName := strings.Contains(layout, goVerb('Z')) && !strings.Contains(layout, goVerb('z'))
+	isKnown := name == "UTC" || name == "GMT" || t.Location() == zone
+	if hasOnlyName && !isKnown {
 		return host.ReturnError(L, fmt.Errorf("time zone %s is ambiguous: give its full name as argument 3, or the offset in the text (%%z)", name))
 	}
 	L.Push(seconds(t))

@@ -14,6 +14,9 @@ import (
 // httpLayout is the date of HTTP (RFC 9110, 5.6.7), which is always in UTC.
 const httpLayout = http.TimeFormat
 
+// lenientMailLayout parses the date of a mail, whose day has one or two digits (RFC 5322, 3.3).
+const lenientMailLayout = "Mon, 2 Jan 2006 15:04:05 -0700"
+
 // namedLayout returns Go's layout for a name such as "rfc3339"; empty if there is none.
 func namedLayout(name string) string {
 	switch name {
