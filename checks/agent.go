@@ -53,12 +53,13 @@ func (c Agent) result(r *check.Run, t check.Target, line string, err error) chec
 	if err != nil {
 		return state.withoutLine(r.Failed(err), t.Memory)
 	}
-	next, wordErr := state.update(line)
-	if wordErr != nil && next == state {
+	said, wordErr := parseAgentState(line)
+	if wordErr != nil && said == (agentState{}) {
 		// A line with nothing but errors probably belongs to another protocol.
 		failure := check.FailResult(check.Protocol, "agent: %v", wordErr)
 		return state.withoutLine(failure, t.Memory)
 	}
+	next, _ := state.update(line)
 	return next.result(line, wordErr)
 }
 

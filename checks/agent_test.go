@@ -80,6 +80,13 @@ var agentCases = []struct {
 		`agent: up cpu:3 70% (unknown word "cpu:3")`,
 	},
 	{
+		"an unknown word in a line that is repeated",
+		"down overloaded|down overloaded",
+		check.Fail,
+		check.Advice{},
+		`agent: down (unknown word "overloaded")`,
+	},
+	{
 		"a # inside a word",
 		"down#oops",
 		check.Pass,
