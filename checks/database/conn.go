@@ -15,6 +15,8 @@ import (
 // maxReceived bounds what a server may send in one run, in bytes.
 const maxReceived = 1 << 20
 
+var errExhausted = fmt.Errorf("more than %d bytes", maxReceived)
+
 // A serverConn is the connection that a driver uses. It limits what the server may send, and
 // remembers why reading ended, since drivers replace that error by one of their own.
 type serverConn struct {
@@ -38,7 +40,7 @@ func (c *serverConn) Read(p []byte) (int, error) {
 	c.reading.Lock()
 	defer c.reading.Unlock()
 	if c.left == 0 {
-		return 0, c.ended(fmt.Errorf("more than %d bytes", maxReceived))
+		return 0, c.ended(errExhausted)
 	}
 	n, err := c.Conn.Read(p[:min(len(p), c.left)])
 	c.left -= n
@@ -48,11 +50,26 @@ func (c *serverConn) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// isExhausted reports whether the server has sent as much as it may.
+// isExhausted reports whether reading has ended at the limit. It does not wait for a read that is under way.
 func (c *serverConn) isExhausted() bool {
-	c.reading.Lock()
-	defer c.reading.Unlock()
-	return c.left == 0
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.end == errExhausted
+}
+
+// firstRowsDecide returns run without the error for a result that exceeds the limit after some rows.
+func (c *serverConn) firstRowsDecide(run queryFunc) queryFunc {
+	return func(query string, each func(row)) error {
+		hasRows := false
+		err := run(query, func(values row) {
+			hasRows = true
+			each(values)
+		})
+		if hasRows && c.isExhausted() {
+			return nil
+		}
+		return err
+	}
 }
 
 func (c *serverConn) ended(err error) error {

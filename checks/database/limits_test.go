@@ -1,6 +1,7 @@
 package database
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/go-sql-driver/mysql"
@@ -34,6 +35,25 @@ func TestOnlyALimitOfOpenConnectionsMeansAFullServer(t *testing.T) {
 		got := resultOf(r, tt.fault)
 		if got.Outcome != tt.want || got.Busy != tt.wantBusy {
 			t.Errorf("%v: got %v and busy %v, want %v and %v", tt.fault, got.Outcome, got.Busy, tt.want, tt.wantBusy)
+		}
+	}
+}
+
+// A table that the query reads may outgrow the limit on all servers at once.
+func TestTheFirstRowDecidesAResultBeyondTheLimit(t *testing.T) {
+	c, err := NewPostgreSQL(Settings{Query: "SELECT a FROM growing"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const oneColumn = "T\x00\x01a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19\xff\xff\xff\xff\xff\xff\x00\x00"
+	for value, want := range map[string]check.Cause{"1": check.NoCause, "0": check.Verdict} {
+		oneRow := messages("D\x00\x01\x00\x00\x00\x01" + value)
+		rows := bytes.Repeat(oneRow, 2*maxReceived/len(oneRow))
+
+		got := talkTo(t, c.talk, postgresqlLogin, messages("CSET\x00", oneColumn), rows)
+
+		if got.Cause != want {
+			t.Errorf("rows of %s: got %+v, want the cause %q", value, got, want)
 		}
 	}
 }

@@ -53,18 +53,12 @@ func (c *MySQL) talk(r *check.Run, server *serverConn) error {
 		return mysqlFault(r, server, err)
 	}
 	defer session.Close()
-	run := func(query string, each func(row)) error {
-		hasRows := false
-		err := queryMySQL(r.Context, session, query, func(values row) {
-			hasRows = true
-			each(values)
-		})
-		isLongResult := hasRows && server.isExhausted() // its first rows decide
-		if err != nil && !isLongResult {
+	run := server.firstRowsDecide(func(query string, each func(row)) error {
+		if err := queryMySQL(r.Context, session, query, each); err != nil {
 			return mysqlFault(r, server, err)
 		}
 		return nil
-	}
+	})
 	fault := c.examine(r, mysqlReplicaQuery, run)
 	server.runID = c.askRunID(fault, mysqlStartQuery, run)
 	return fault

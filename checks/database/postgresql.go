@@ -72,12 +72,12 @@ func (c *PostgreSQL) talk(r *check.Run, server *serverConn) error {
 		server.Close() // ends what the driver may still do after an error
 		<-session.CleanupDone()
 	}()
-	run := func(query string, each func(row)) error {
+	run := server.firstRowsDecide(func(query string, each func(row)) error {
 		if err := queryPostgreSQL(r.Context, session, query, each); err != nil {
 			return postgresqlFault(r, server, err)
 		}
 		return nil
-	}
+	})
 	fault := c.examine(r, postgresqlReplicaQuery, run)
 	server.runID = c.askRunID(fault, postgresqlStartQuery, run)
 	return fault

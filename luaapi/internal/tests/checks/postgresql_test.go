@@ -135,6 +135,7 @@ func testPostgresQuery(t *testing.T, addr string) {
 		{postgresQuery("SELECT NULL"), "fail verdict: query: NULL"},
 		{postgresQuery("SELECT * FROM orders"), "fail status: 42P01: "},
 		{postgresQuery("SELECT repeat('x', 2000000)"), "fail protocol: "},
+		{postgresQuery("SELECT generate_series(1, 200000)"), "pass"},
 		{postgresQuery("SELECT 1", `user = "scram"`), needsPassword},
 
 		{postgresQuery("SELECT 1 AS x", `role = "primary"`), "pass"},
