@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/checks/secret"
 )
 
 // MaxRedirects is the largest number of redirects that a check can follow.
@@ -26,12 +27,12 @@ func (c *HTTPCheck) nextRequest(req *request, response *http.Response, redirects
 	code := response.StatusCode
 	if redirectsLeft == 0 {
 		return nil, check.Faultf(check.Status, "status %d: more than %d redirects, the last one to %s",
-			code, c.settings.Redirects, check.Quote(location))
+			code, c.settings.Redirects, check.Quote(secret.Location(location)))
 	}
 	path, isSameServer := req.resolveLocation(location)
 	if !isSameServer {
 		return nil, check.Faultf(check.Status, "status %d: a redirect to %s, which is not this server",
-			code, check.Quote(location))
+			code, check.Quote(secret.Location(location)))
 	}
 	next := *req
 	next.path = path

@@ -10,6 +10,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/checktest"
+	"luavs/checks/secret"
 	"luavs/checks/servertest"
 )
 
@@ -51,7 +52,7 @@ func TestRedirectsWithNginx(t *testing.T) {
 		{
 			"too many",
 			HTTP{Path: "/two", Redirects: 1},
-			checktest.Fail(check.Status, `status 302: more than 1 redirects, the last one to "/end?a=b"`),
+			checktest.Fail(check.Status, `status 302: more than 1 redirects, the last one to "/end?a=`+secret.Mark("b")+`"`),
 		},
 		{
 			"a loop",
@@ -75,7 +76,7 @@ func TestRedirectsWithNginx(t *testing.T) {
 		},
 		{"another scheme", HTTP{Path: "/secure", Redirects: 1}, away("301", "https://"+at+"/end")},
 		{"a URL without a scheme", HTTP{Path: "/network", Redirects: 1}, away("302", "//127.0.0.1:1/end")},
-		{"a URL with credentials", HTTP{Path: "/user", Redirects: 1}, away("302", "http://a:b@"+at+"/end")},
+		{"a URL with credentials", HTTP{Path: "/user", Redirects: 1}, away("302", "http://"+secret.Mark("a:b")+"@"+at+"/end")},
 		{"a file", HTTP{Path: "/file", Redirects: 1}, away("302", "file:///etc/passwd")},
 		{"a path with dots", HTTP{Path: "/dots", Redirects: 1, BodyContains: "end"}, checktest.Pass},
 		{"a fragment", HTTP{Path: "/fragment", Redirects: 1, BodyContains: "end"}, checktest.Pass},
@@ -165,6 +166,17 @@ func TestRedirectsAreFollowedUpToTheLimit(t *testing.T) {
 		got := ask(t, newHTTP(t, HTTP{Version: HTTP10, Redirects: limit}), addr)
 
 		checktest.Expect(t, got, want)
+	}
+}
+
+// A redirect to HTTPS repeats the query of the check, and reasons appear in logs and alerts.
+func TestTheReasonHidesATokenThatARedirectRepeats(t *testing.T) {
+	c := newHTTP(t, HTTP{Redirects: 1})
+	req := &request{scheme: "http", authority: "web", path: "/health?token=hunter2"}
+	for _, redirectsLeft := range []int{0, 1} {
+		_, err := c.nextRequest(req, redirectTo(http.StatusMovedPermanently, "https://web"+req.path), redirectsLeft)
+
+		expectMatch(t, "reason", fmt.Sprint(err), `"https://web/health\?token=hidden:[0-9a-f]+"`)
 	}
 }
 

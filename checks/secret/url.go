@@ -53,12 +53,29 @@ func URL(text string) string {
 	if !ok {
 		return Mark(text)
 	}
-	end := strings.IndexAny(rest+"/", "/?#")
-	host := rest[:end]
+	return scheme + "://" + hostAndPath(rest)
+}
+
+// beforeHost matches what precedes the host of a URL, whose scheme may be left out (RFC 3986, 4.2).
+var beforeHost = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9+.-]*:)?//`)
+
+// Location is [URL] for the target of a redirect, which may be relative. It often repeats the query of the request.
+func Location(text string) string {
+	prefix := beforeHost.FindString(text)
+	if prefix == "" {
+		return Path(text)
+	}
+	return prefix + hostAndPath(text[len(prefix):])
+}
+
+// hostAndPath redacts what follows the two slashes of a URL.
+func hostAndPath(text string) string {
+	end := strings.IndexAny(text+"/", "/?#")
+	host := text[:end]
 	if at := strings.LastIndexByte(host, '@'); at >= 0 {
 		host = Mark(host[:at]) + host[at:]
 	}
-	return scheme + "://" + host + Path(rest[end:])
+	return host + Path(text[end:])
 }
 
 // Source returns the identity of a source of servers, as 45d910f saved it, with its URL as [URL] has

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 
 	"luavs/checks/secret"
 )
@@ -50,13 +49,11 @@ func redactRequestHeader(name, value string) string {
 
 // redactResponseHeader hides new credentials, and those of the request that a redirect repeats.
 func redactResponseHeader(name, value string) string {
-	switch {
-	case name == "Set-Cookie":
+	switch name {
+	case "Set-Cookie":
 		return secret.Mark(value)
-	case name == "Location" && strings.Contains(value, "://"):
-		return secret.URL(value)
-	case name == "Location":
-		return secret.Path(value)
+	case "Location":
+		return secret.Location(value)
 	}
 	return value
 }

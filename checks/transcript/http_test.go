@@ -23,6 +23,8 @@ func TestAResponseIsShownWithoutCredentials(t *testing.T) {
 		{"Set-Cookie", "id=hunter2", "Set-Cookie: hidden"},
 		{"Location", "https://user:hunter2@web/", "https://"},
 		{"Location", "/login?token=hunter2", "/login"},
+		{"Location", "/login?token=hunter2&next=https://web/", "/login"},
+		{"Location", "//user:hunter2@web/", "@web/"},
 		{"Link", "https://web/?page=2", "https://web/?page=2"},
 	}
 	for _, tt := range tests {
