@@ -17,7 +17,7 @@ const (
 // there, not even after a redirect back. A redirect that would repeat a body elsewhere is the answer.
 func followRedirect(next *http.Request, via []*http.Request) error {
 	switch {
-	case len(via) >= maxRedirects:
+	case len(via) > maxRedirects: // via includes the first request, which is no redirect
 		return fmt.Errorf("stopped after %d redirects", maxRedirects)
 	case !leftOrigin(next):
 		return nil

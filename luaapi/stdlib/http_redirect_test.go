@@ -89,6 +89,14 @@ func TestRedirectsHandNothingOfTheCallerToAnotherOrigin(t *testing.T) {
 	})
 }
 
+func TestTenRedirectsAreFollowed(t *testing.T) {
+	const follow = `local function follow(n) return http.get(url .. ("/to/"):rep(n) .. "/", { follow = true }) end `
+	scripttest.Run(t, webServer(t, redirector), []scripttest.Case{
+		{Name: "ten", Script: follow + `print(follow(10).status)`, Want: "200"},
+		{Name: "eleven", Script: follow + `print(follow(11))`, Want: "nil\tstopped after 10 redirects\tprotocol"},
+	})
+}
+
 // A proxy sees the request that opens a tunnel.
 func TestUserAgentOfATunnel(t *testing.T) {
 	agents := make(chan string, 1)
