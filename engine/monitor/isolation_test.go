@@ -42,11 +42,10 @@ func TestWhatAResultSaysAboutTheNetwork(t *testing.T) {
 	}
 }
 
-// newIsolatedLoop returns a loop with four servers that pass at noon, and then time out one after the other. The first
-// two go down, and the third begins isolation.
-func newIsolatedLoop() *fakeLoop {
+// newLoopOfServers returns a loop with servers that have passed at noon.
+func newLoopOfServers(count int) *fakeLoop {
 	var servers []*fakeServer
-	for i := range 4 {
+	for i := range count {
 		servers = append(servers, newServer(fmt.Sprintf("192.168.0.%d", i+1), tcpCheck()))
 	}
 	rule := model.Isolation{Hosts: 3, Services: 2, Hold: time.Minute}
@@ -56,6 +55,13 @@ func newIsolatedLoop() *fakeLoop {
 	for _, m := range loop.set.all {
 		loop.set.Report(m, passed, noon)
 	}
+	return loop
+}
+
+// newIsolatedLoop returns a loop with four servers that pass at noon, and then time out one after the other. The first
+// two go down, and the third begins isolation.
+func newIsolatedLoop() *fakeLoop {
+	loop := newLoopOfServers(4)
 	for i, m := range loop.set.all {
 		loop.set.Report(m, timedOut, noon.Add(time.Duration(i+1)*time.Second))
 	}
@@ -162,5 +168,47 @@ func TestTheProblemCountsTheSilenceFromTheLastReply(t *testing.T) {
 
 	if want := "no server has responded for 10s,"; !strings.HasPrefix(got, want) {
 		t.Errorf("got %q, want it to begin with %q", got, want)
+	}
+}
+
+func TestOnlyAFalseAlarmKeepsTheSameSilentServersFromBeginningAnotherHold(t *testing.T) {
+	tests := []struct {
+		name                     string
+		wasSilent, becomesSilent bool // the fifth server, whose reply ends the first hold
+		wantHold                 bool
+	}{
+		{name: "the fifth server always responds"},
+		{name: "it was silent too", wasSilent: true, wantHold: true},
+		{name: "it becomes silent", becomesSilent: true, wantHold: true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			loop := newLoopOfServers(5)
+			now := noon
+			report := func(result checks.Result, monitors ...*Monitor) {
+				for _, m := range monitors {
+					now = now.Add(time.Second)
+					loop.set.Report(m, result, now)
+				}
+			}
+			four, fifth := loop.set.all[:4], loop.set.all[4]
+			report(timedOut, four...)
+			if tt.wasSilent {
+				report(timedOut, fifth)
+			}
+			report(passed, fifth)
+			for _, m := range four {
+				m.RevertFailures(noon)
+			}
+
+			report(timedOut, four...)
+			if tt.becomesSilent {
+				report(timedOut, fifth)
+			}
+
+			if got := loop.set.IsIsolated(now); got != tt.wantHold {
+				t.Errorf("isolated is %v, want %v", got, tt.wantHold)
+			}
+		})
 	}
 }
