@@ -1,13 +1,19 @@
 package tlsclient_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"luavs/checks/checktest"
 	"luavs/checks/tlsclient"
@@ -40,5 +46,87 @@ func TestARefusedTunnelNamesTheProxy(t *testing.T) {
 	want := "proxy " + proxy.Host + " responded to CONNECT with status 401 Unauthorized"
 	if err == nil || !strings.HasSuffix(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
 		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestASetUpThatHangsEndsWithItsRequest(t *testing.T) {
+	tests := []struct {
+		name, url, proxy string
+		isSilent         bool   // the connection does not open
+		reply            string // to the first bytes; after that, the server is frozen
+	}{
+		{name: "a dial", url: "http://server", isSilent: true},
+		{name: "a handshake", url: "https://server"},
+		{name: "a handshake with a proxy", url: "http://server", proxy: "https"},
+		{name: "a tunnel", url: "https://server", proxy: "http"},
+		{name: "a handshake in a tunnel", url: "https://server", proxy: "http", reply: "HTTP/1.1 200 OK\r\n\r\n"},
+		{name: "SOCKS", url: "http://server", proxy: "socks5"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ended := make(chan struct{})
+				dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+					if tt.isSilent {
+						defer close(ended)
+						<-ctx.Done()
+						return nil, ctx.Err()
+					}
+					near, far := net.Pipe()
+					go func() {
+						defer close(ended)
+						if tt.reply != "" {
+							far.Read(make([]byte, 4096))
+							io.WriteString(far, tt.reply)
+						}
+						io.Copy(io.Discard, far)
+					}()
+					return near, nil
+				}
+				var proxy *url.URL
+				if tt.proxy != "" {
+					proxy = &url.URL{Scheme: tt.proxy, Host: "proxy"}
+				}
+				transport := tlsclient.NewClient(tlsclient.TLSSettings{}).Transport(tlsclient.NewHTTPTransport(dial, proxy))
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+
+				_, err := transport.RoundTrip(httptest.NewRequestWithContext(ctx, "GET", tt.url, nil))
+				synctest.Wait()
+
+				if !errors.Is(err, context.DeadlineExceeded) {
+					t.Errorf("got %v, want the request's own timeout", err)
+				}
+				select {
+				case <-ended:
+				default:
+					t.Error("the connection has outlived its request")
+				}
+			})
+		})
+	}
+}
+
+func TestAConnectionThatHasServedARequestOutlivesIt(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Client", r.RemoteAddr)
+	}))
+	defer server.Close()
+	base := tlsclient.NewHTTPTransport(new(net.Dialer).DialContext, nil)
+	transport := tlsclient.NewClient(tlsclient.TLSSettings{InsecureSkipVerify: true}).Transport(base)
+	clients := map[string]bool{}
+
+	for range 3 {
+		ctx, cancel := context.WithCancel(t.Context())
+		response, err := transport.RoundTrip(httptest.NewRequestWithContext(ctx, "GET", server.URL, nil))
+		cancel()
+		if err != nil {
+			t.Fatal(err)
+		}
+		clients[response.Header.Get("Client")] = true
+	}
+
+	if len(clients) != 1 {
+		t.Errorf("got %d connections, want 1", len(clients))
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"time"
 
 	"github.com/go-resty/resty/v2"
 
@@ -18,13 +17,8 @@ import (
 	"luavs/engine/model"
 )
 
-const (
-	// maxPages limits the pages of a list.
-	maxPages = 1000
-
-	maxHeaderBytes = 64 << 10
-	idleTimeout    = 30 * time.Second
-)
+// maxPages limits the pages of a list.
+const maxPages = 1000
 
 // HTTP reads a JSON list from an HTTP endpoint. Create one with [NewHTTP].
 type HTTP struct {
@@ -67,12 +61,7 @@ type HTTPOptions struct {
 // environment.
 func NewHTTP(o HTTPOptions) *HTTP {
 	o.TLS.InsecureSkipVerify = o.TLS.InsecureSkipVerify || o.Insecure
-	transport := tlsclient.NewClient(o.TLS).Transport(&http.Transport{
-		DialContext:            dns.Dialer{}.DialContext,
-		Proxy:                  http.ProxyURL(o.Proxy),
-		MaxResponseHeaderBytes: maxHeaderBytes,
-		IdleConnTimeout:        idleTimeout,
-	})
+	transport := tlsclient.NewClient(o.TLS).Transport(tlsclient.NewHTTPTransport(dns.Dialer{}.DialContext, o.Proxy))
 	client := resty.NewWithClient(&http.Client{Transport: transport}).
 		SetDisableWarn(true).
 		SetHeader("User-Agent", "luavs").

@@ -22,7 +22,8 @@ local function service()
 end
 
 local function healthy(ip)
-  local res = http.get("http://" .. ip .. "/", { timeout = "1s" })
+  -- Only a new connection shows that the server still accepts clients.
+  local res = http.get("http://" .. ip .. "/", { timeout = "1s", headers = { Connection = "close" } })
   return res ~= nil and res.status == 200
 end
 

@@ -10,9 +10,6 @@ import (
 	"luavs/luaapi/settings"
 )
 
-// maxResponseHeader limits the header of a response, in bytes.
-const maxResponseHeader = 64 << 10
-
 // readTransport reads the fields that say how to connect to an HTTP server. After a configuration error, which it
 // records in f, it returns nil.
 func readTransport(f *args.Fields) http.RoundTripper {
@@ -22,12 +19,9 @@ func readTransport(f *args.Fields) http.RoundTripper {
 	if isInvalid {
 		return nil
 	}
-	return client.Transport(&http.Transport{
-		DialContext:            dns.Dialer{}.DialContext,
-		Proxy:                  http.ProxyURL(proxy),
-		DisableKeepAlives:      true,
-		MaxResponseHeaderBytes: maxResponseHeader,
-	})
+	base := tlsclient.NewHTTPTransport(dns.Dialer{}.DialContext, proxy)
+	base.DisableKeepAlives = true
+	return client.Transport(base)
 }
 
 // An authTransport adds credentials to every request, and reads them anew each time, because their files may have

@@ -39,6 +39,9 @@ type httpRequest struct {
 	transport    transport
 	client       *resty.Client // for transport, with the certificates of the moment at which it was chosen
 	lookup       lookupWatch
+
+	// gotClosedConn is true if the latest connection that the request got was closed before anything was sent on it.
+	gotClosedConn bool
 }
 
 // readRequest reads a request from its table, and raises a Lua error if that is invalid.

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"luavs/checks/servertest"
 	"luavs/luaapi/scripttest"
 	"luavs/luaapi/vm"
 )
@@ -216,6 +217,28 @@ func TestHTTPConnectionsAreUsedAgain(t *testing.T) {
 	b.Must(t, `for i = 1, 5 do assert(http.get(url, { follow = true })) end`)
 	if n := opened.Load(); n != 2 {
 		t.Errorf("%d connections were opened, want 2", n)
+	}
+}
+
+func TestAHandshakeEndsWithItsRequest(t *testing.T) {
+	for _, function := range []string{"get", "stream"} {
+		var begun, ended atomic.Int64
+		b := scripttest.New(t)
+		b.Set("frozen", scripttest.Listener(t, func(conn net.Conn) {
+			begun.Add(1)
+			io.Copy(io.Discard, conn)
+			ended.Add(1)
+		}))
+
+		// On a busy machine, a request may time out before it connects.
+		servertest.Await(t, func() error {
+			b.Must(t, `assert(not http.`+function+`("https://" .. frozen, { timeout = "50ms" }))`)
+			return servertest.Want(begun.Load() > 0, "http.%s has not connected", function)
+		})
+
+		servertest.Await(t, func() error {
+			return servertest.Want(ended.Load() == begun.Load(), "http.%s has left its connection open", function)
+		})
 	}
 }
 

@@ -1,6 +1,8 @@
 package stdlib
 
 import (
+	"bufio"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -9,9 +11,14 @@ import (
 	"net/http"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-resty/resty/v2"
 
 	"luavs/checks"
 	"luavs/checks/tlsclient"
+	"luavs/luaapi/internal/calltime"
 )
 
 func TestHTTPTransportsAreBounded(t *testing.T) {
@@ -44,5 +51,61 @@ func TestCausesOfFailedRequests(t *testing.T) {
 		if got := httpCause(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)
 		}
+	}
+}
+
+// servePipe responds to each request on conn with the number of the connection and the size of the request's body.
+func servePipe(conn net.Conn, number int) {
+	defer conn.Close()
+	for reader := bufio.NewReader(conn); ; {
+		request, err := http.ReadRequest(reader)
+		if err != nil {
+			return
+		}
+		size, _ := io.Copy(io.Discard, request.Body)
+		body := fmt.Sprint(number, size)
+		fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+	}
+}
+
+func TestOnlyACheckReplacesAConnectionAfterThirtySeconds(t *testing.T) {
+	asJob := func(ctx context.Context) context.Context { return ctx }
+	tests := []struct {
+		name     string
+		enter    func(context.Context) context.Context
+		bodySize int
+		want     []int // the connection of each request, of which there is one every ten seconds
+	}{
+		{"a check", calltime.WithScriptDeadline, 0, []int{1, 1, 1, 2, 2, 2, 3}},
+		{"a check with a small body", calltime.WithScriptDeadline, 10, []int{1, 1, 1, 2}},
+		{"a check with a large body", calltime.WithCheckDeadline, 1 << 16, []int{1, 1, 1, 2}},
+		{"a job", asJob, 0, []int{1, 1, 1, 1, 1}},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				opened := 0
+				wire := tlsclient.NewHTTPTransport(func(context.Context, string, string) (net.Conn, error) {
+					near, far := net.Pipe()
+					opened++
+					go servePipe(far, opened)
+					return near, nil
+				}, nil)
+				defer wire.CloseIdleConnections()
+				client := resty.NewWithClient(&http.Client{Transport: wire})
+
+				for i, number := range tt.want {
+					r := &httpRequest{method: "POST", url: "http://server", body: make([]byte, tt.bodySize), client: client}
+					r.timeout, r.maxBody = time.Minute, defaultMaxBody
+					ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+					response, err := r.do(tt.enter(ctx))
+					cancel()
+					if want := fmt.Sprint(number, tt.bodySize); string(response.body) != want {
+						t.Fatalf("request %d: got %q and %v, want %q", i, response.body, err, want)
+					}
+					time.Sleep(10 * time.Second)
+				}
+			})
+		})
 	}
 }

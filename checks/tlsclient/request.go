@@ -1,0 +1,77 @@
+package tlsclient
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"sync"
+	"time"
+)
+
+// Package net/http continues to connect after a request has ended, in case another request wants the connection. A
+// silent or frozen server would thus hold one more socket for each request. Here, a connection belongs to the request
+// that dialled it, and is closed when that ends, unless a request has claimed it by then.
+
+type requestKey struct{}
+
+// ForRequest returns the context for a request on a [NewHTTPTransport]. When ctx ends, so do the dials, handshakes and
+// tunnels that the request has begun. The request must call [Claim] in the hook GotConn of its trace.
+func ForRequest(ctx context.Context) context.Context {
+	// A dial gets the values of the request's context, but does not end with it.
+	return context.WithValue(ctx, requestKey{}, ctx)
+}
+
+// A dialFunc is like [net.Dialer.DialContext].
+type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// forRequest dials a connection that ends with the request in ctx; see [ForRequest].
+func (dial dialFunc) forRequest(ctx context.Context, network, address string) (net.Conn, error) {
+	request, ok := ctx.Value(requestKey{}).(context.Context)
+	if !ok {
+		return dial(ctx, network, address)
+	}
+
+	// With the deadline of the request, the dial could time out just before the request, and replace its error.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stop := context.AfterFunc(request, cancel)
+	defer stop()
+	conn, err := dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+
+	detach := context.AfterFunc(request, func() { conn.Close() })
+	return &requestConn{Conn: conn, openedAt: time.Now(), detach: sync.OnceValue(detach)}, nil
+}
+
+// A requestConn is a connection that a request has dialled.
+type requestConn struct {
+	net.Conn
+	openedAt time.Time
+
+	// detach lets the connection outlive that request. It reports whether the first call came in time.
+	detach func() bool
+}
+
+// Close implements [net.Conn].
+func (c *requestConn) Close() error {
+	c.detach()
+	return c.Conn.Close()
+}
+
+// Claim keeps a connection open beyond the request that dialled it, and returns its age. If that request has already
+// ended, the connection is closed, so that nothing can be sent on it, and isOpen is false.
+func Claim(conn net.Conn) (age time.Duration, isOpen bool) {
+	switch conn := conn.(type) {
+	case *tls.Conn:
+		return Claim(conn.NetConn())
+	case *requestConn:
+		isOpen = conn.detach()
+		if !isOpen {
+			conn.Close()
+		}
+		return time.Since(conn.openedAt), isOpen
+	}
+	return 0, true
+}
