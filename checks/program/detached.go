@@ -13,6 +13,7 @@ func (c Command) Start() (wait func() (Output, error), err error) {
 	}
 	return func() (Output, error) {
 		err := waitError(cmd.Wait(), c.Args[0])
+		go groupOf(cmd).reapAll()
 		return output(cmd, &limitedBuffer{}, &limitedBuffer{}), err
 	}, nil
 }

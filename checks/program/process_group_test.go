@@ -105,6 +105,63 @@ func TestTimeBetweenTermAndKill(t *testing.T) {
 	}
 }
 
+// The outer shell exits at SIGTERM. Its child begins to clean up only when the shell has been reaped.
+func TestChildrenOfAStoppedProgramMayCleanUp(t *testing.T) {
+	c := script(t, `(trap 'while kill -0 $$; do :; done; echo clean; exit' TERM; : >"$1"; while :; do :; done) & wait`)
+	path := filepath.Join(t.TempDir(), "ready")
+	c.Args = append(c.Args, path)
+	began := time.Now()
+	out, err := c.Run(untilFileExists(t, path))
+	hadItsTime := string(out.Stdout) == "clean\n" || time.Since(began) >= termGrace // a busy machine may need longer
+	if !errors.Is(err, ErrStopped) || !hadItsTime {
+		t.Errorf("got the output %q, and %v", out.Stdout, err)
+	}
+}
+
+// A subreaper inherits orphans, as process 1 of a container does.
+func TestOrphansInTheGroupLeaveNoZombies(t *testing.T) {
+	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
+
+	const ready = `: >"$1.ready"; `
+	const outlivesItsParent = `(while kill -0 $$; do :; done) & echo $! >"$1"`
+	stop := func(t *testing.T, c Command) { c.Run(untilFileExists(t, c.Args[len(c.Args)-1]+".ready")) }
+	run := func(t *testing.T, c Command) { c.Run(t.Context()) }
+	start := func(_ *testing.T, c Command) {
+		if wait, err := c.Start(); err == nil {
+			wait()
+		}
+	}
+	tests := []struct {
+		name, text string
+		execute    func(*testing.T, Command)
+	}{
+		{"a child exits at SIGTERM", `sleep 1000 & echo $! >"$1"; ` + ready + `exec sleep 1000`, stop},
+		{"a child ignores SIGTERM", `trap "" TERM; sleep 1000 & echo $! >"$1"; trap - TERM; ` + ready + `wait`, stop},
+		{"a child is left behind", `sleep 1000 & echo $! >"$1"`, run},
+		{"a child exits late", outlivesItsParent, run},
+		{"a child of a detached program exits late", outlivesItsParent, start},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			c := script(t, tt.text)
+			path := filepath.Join(t.TempDir(), "pid")
+			c.Args = append(c.Args, path)
+			tt.execute(t, c)
+			pid, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			servertest.Await(t, func() error {
+				stat, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/stat")
+				return servertest.Want(err != nil, "the child still exists: %.30s", stat)
+			})
+		})
+	}
+}
+
 // expectNoProcess fails the test if a process in the file still exists. Init reaps
 // orphans when it gets to it.
 func expectNoProcess(t *testing.T, pids string) {

@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"luavs/checks/program"
 )
 
-const (
-	killAfter = 10 * time.Second // how long a command and its children have to exit after SIGTERM
-	exitPoll  = 50 * time.Millisecond
-)
+// killAfter is how long a command and its children have to exit after SIGTERM.
+const killAfter = 10 * time.Second
 
 // A Command is a program that updates a server. No shell interprets its arguments.
 type Command struct {
@@ -36,8 +36,12 @@ func (c Command) Run(ctx context.Context, s Server) error {
 }
 
 func (c Command) run(ctx context.Context, s Server, grace time.Duration) error {
-	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	cmd := exec.Command(c.Args[0], c.Args[1:]...)
 	cmd.Stdout, cmd.Stderr = c.Out, c.Err
+	cmd.WaitDelay = grace
 	cmd.Env = append(os.Environ(),
 		"LUAVS_SERVICE="+s.Service.Name,
 		"LUAVS_SERVER="+s.Addr,
@@ -50,27 +54,14 @@ func (c Command) run(ctx context.Context, s Server, grace time.Duration) error {
 	// In a session of its own, a timeout also reaches the program's children, and a prompt for a password
 	// fails instead of hanging.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	var killAt time.Time
-	cmd.Cancel = func() error {
-		killAt = time.Now().Add(grace)
-		return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM)
+	if err := cmd.Start(); err != nil {
+		return err
 	}
-	cmd.WaitDelay = grace
-	err := cmd.Run()
-	if !killAt.IsZero() {
-		killGroup(cmd.Process.Pid, killAt)
+
+	// A child that survived a stop could take its server down after the next roll has resumed it.
+	stopped, err := program.WaitOrStop(ctx, cmd, grace)
+	if stopped && err == nil {
+		return ctx.Err()
 	}
 	return err
-}
-
-// killGroup kills the processes that are still in a group at a given time. Package exec kills only the
-// program itself, and a child that survives could stop its server after the next roll has resumed it.
-func killGroup(leader int, at time.Time) {
-	for syscall.Kill(-leader, 0) == nil {
-		if time.Now().After(at) {
-			_ = syscall.Kill(-leader, syscall.SIGKILL) // they may just have exited
-			return
-		}
-		time.Sleep(exitPoll)
-	}
 }
