@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"os"
 	"os/signal"
 	"strconv"
 	"syscall"
@@ -68,8 +69,17 @@ func (o *rollOptions) run(args []string, env Env) error {
 	}
 	ctx, stop := untilSignal()
 	defer stop()
-	ctx, stopHangup := signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE) // a lost terminal must not strand a drain
+	ctx, stopHangup := signal.NotifyContext(ctx, lostTerminalSignals()...) // a lost terminal must not strand a drain
 	defer stopHangup()
 	o.Service, o.Update, o.Progress = args[0], program.Run, terminal.Writer{Writer: env.Out}
 	return roll.Run(ctx, client, o.Options)
+}
+
+// lostTerminalSignals returns the signals that stop a roll whose operator is gone. It leaves out SIGHUP if that is
+// ignored, because a handler would undo nohup. SIGPIPE always counts: it would kill the next update that prints.
+func lostTerminalSignals() []os.Signal {
+	if signal.Ignored(syscall.SIGHUP) {
+		return []os.Signal{syscall.SIGPIPE}
+	}
+	return []os.Signal{syscall.SIGHUP, syscall.SIGPIPE}
 }
