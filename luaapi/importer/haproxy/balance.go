@@ -63,7 +63,7 @@ func (b *backend) algorithm() algorithm {
 		return roundRobin
 	case algo == "random(2)":
 		return random
-	case algo == sourceHash, algo == "hash" && l.arg(1) == "src":
+	case l.hashesSource():
 		b.remarks.Note(l.at, draft.Changed, "balance %s: each client still keeps one server, but the hash function differs", algo)
 		if factor := b.last("hash-balance-factor"); factor.name != "" && factor.arg(0) != "0" {
 			b.remarks.Note(factor.at, draft.Impossible, "hash-balance-factor: IPVS does not move clients away from a busy server; remove it, or use leastconn")
@@ -74,6 +74,11 @@ func (b *backend) algorithm() algorithm {
 	}
 	b.remarks.Note(l.at, draft.Impossible, `balance %s: IPVS has no such scheduler; keep "wrr" to take turns, or use "mh" to hash the client's address`, algo)
 	return roundRobin
+}
+
+// hashesSource reports whether a balance line hashes the address of the client.
+func (l *line) hashesSource() bool {
+	return algorithm(l.arg(0)) == sourceHash || l.arg(0) == "hash" && l.arg(1) == "src"
 }
 
 func (a algorithm) scheduler() (string, ipvs.SchedFlags) {

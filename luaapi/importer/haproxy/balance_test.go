@@ -73,3 +73,47 @@ func TestBalancingThatNeedsADecision(t *testing.T) {
 		}
 	}
 }
+
+// HAProxy chooses a server once for a whole backend, and each virtual server chooses for itself.
+func TestABackendWithSeveralVirtualServersSaysThatTheyChooseSeparately(t *testing.T) {
+	const (
+		ports     = "bind 10.0.0.1:443\n"
+		addresses = "bind 10.0.0.2:80\n"
+		frontend  = "\nfrontend other\nbind 10.0.0.1:443\ndefault_backend db"
+	)
+	for _, tt := range []struct {
+		directives, serverPort, after string
+		wantsNote, wantsDecision      bool
+	}{
+		{ports + "stick on src", "", "", true, true},
+		{ports + "stick on src", ":8080", "", true, true},
+		{"bind 10.0.0.1:81-90\nstick on src", "", "", true, true},
+		{"stick on src", "", frontend, true, true},
+		{ports + "stick on dst", "", "", true, true},
+		{ports + "stick on int(1)", "", "", true, true},
+		{ports + "stick on fe_id", "", "", true, true},
+		{ports + "balance source", "", "", true, true},
+		{ports + "balance hash src", ":+1000", "", true, true},
+		{addresses + "stick on src", "", "", true, false},
+		{addresses + "stick on dst_port", "", "", true, false},
+
+		{"stick on src", "", "", false, false},
+		{ports, "", "", false, false},
+		{ports + "stick on dst_port", "", "", false, false},
+		{ports + "stick on so_id", "", "", false, false},
+		{"stick on fe_id", "", frontend, false, false},
+		{"bind 10.0.0.2:443\nstick on dst", "", "", false, false},
+		{ports + "balance source", ":8080", "", false, false},
+		{addresses + "balance source", "", "", false, false},
+	} {
+		text := fmt.Sprintf("listen db\nbind 10.0.0.1:80\n%s\nserver a 192.168.0.1%s\nserver b 192.168.0.2%[2]s%s\n", tt.directives, tt.serverPort, tt.after)
+		p := &draft.Policy{}
+		if err := Import(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+			t.Fatal(err)
+		}
+		hasNote := strings.Contains(p.Text(), "separately")
+		if hasNote != tt.wantsNote || p.Complete() == tt.wantsDecision {
+			t.Errorf("%+v: got\n%s", tt, p.Text())
+		}
+	}
+}

@@ -164,6 +164,7 @@ func (b *backend) write(p *draft.Policy, entrances []entrance) error {
 	if mode := b.last("mode"); mode.arg(0) == "http" {
 		b.remarks.Note(mode.at, draft.Changed, "mode http: all requests on a connection now go to the same server")
 	}
+	b.noteSeparateChoices(entrances)
 	for _, e := range entrances {
 		s := draft.Service{At: b.head.at, Name: b.name()}
 		if len(entrances) > 1 {
