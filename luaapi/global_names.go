@@ -295,17 +295,20 @@ func (v *nameValidator) validateFallbackField(u globalUse, g *global) {
 }
 
 // validateCallPermissions reports a call whose literal arguments name a variable, a program or a file that the policy
-// is not allowed to use. It skips a line that already has an error, which is probably the same one.
+// is not allowed to use, and adds a hint for a program that cannot start. It skips a line that already has an error,
+// which is probably the same one.
 func (v *nameValidator) validateCallPermissions(u globalUse) {
 	needsPermission := u.Name == "env" || u.Name == "exec" || u.Name == "file"
 	if !needsPermission || v.reporter.hasErrorAt(u.position()) {
 		return
 	}
-	calls := v.files.find(u.file).ModuleCalls(u.Line, u.Name+"."+u.Field)
-	for _, call := range calls {
+	function := u.Name + "." + u.Field
+	for _, call := range v.files.find(u.file).ModuleCalls(u.Line, function) {
 		if err := v.rt.Allow.ForbidsCall(u.Name, u.Field, call); err != nil {
 			v.reporter.errorf(u.position(), "%s", err)
+			continue
 		}
+		v.hints.inspectProgram(u.position(), function, call)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/undo"
+	"luavs/luaapi/syntax"
 )
 
 // likelyMillisecondsOfRecovery is the number from which a plain number in slow_start or hold_down was probably meant as
@@ -60,6 +61,14 @@ func (h *hintList) inspectCheck(c *checkObject, t *lua.LTable) {
 	}
 	for _, field := range []string{"every", "timeout", "fastinter", "downinter"} {
 		h.inspectDuration(c.at, field, t.RawGetString(field), args.LikelyMilliseconds)
+	}
+}
+
+// inspectProgram adds a hint if a call of a function, such as "exec.run", names a program that cannot start. Otherwise
+// a remedy would reveal that only during an outage.
+func (h *hintList) inspectProgram(at host.Position, function string, call syntax.ModuleCall) {
+	if err := h.rt.Allow.Programs.CannotStart(function, call); err != nil {
+		h.add(at, "this program cannot run on this machine: "+err.Error())
 	}
 }
 

@@ -1,6 +1,8 @@
 package luaapi_test
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -59,6 +61,36 @@ func TestACronScheduleWithBothDayFieldsGetsAHint(t *testing.T) {
 	} {
 		expectHints(t, code, want)
 	}
+}
+
+func TestAProgramThatCannotStartGetsAHint(t *testing.T) {
+	chdirToArchive(t, modulesWithChecks)
+	plain := filepath.Join(t.TempDir(), "plain")
+	if err := os.WriteFile(plain, []byte("#!/bin/sh\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	const hint, none = `^line 2: this program cannot run on this machine: exec [^\n]*`, `^$`
+
+	for call, want := range map[string]string{
+		`exec.run { "./restart" }`:                     hint + "relative path",
+		`exec.run { "/no/such/restart" }`:              hint + "correct the path",
+		`exec.run { "systemctl restart app" }`:         hint + "does not exist",
+		`exec.run { "true", user = "no-such-user" }`:   hint + "no-such-user",
+		`exec.start { "` + plain + `" }`:               hint + "chmod",
+		`exec.shell("true", { dir = "tmp" })`:          hint + "directory tmp: relative path",
+		`exec.run { "true", dir = "/tmp" }`:            none,
+		`exec.run { "true", user = ev.name }`:          none,
+		`exec.run { ev.name }`:                         none,
+		`exec.run { "tool", env = { PATH = "/opt" } }`: none,
+		`exec.shell "no-such-program || true"`:         none,
+		`exec.quote "no-such-program"`:                 none,
+	} {
+		expectHints(t, `on("down", function(ev) `+call+` end)`, want)
+	}
+
+	const service = `require "keepalived"; virtual_server "10.0.0.1 80" { real_server "192.168.0.1 80" { TCP_CHECK {}, `
+	expectHints(t, service+`notify_down "/no/such/notify down" } }`, hint+"correct the path")
+	expectHints(t, service+`notify_down "true down" } }`, none)
 }
 
 func TestPlausibleChecksAndSchedulesGetNoHint(t *testing.T) {

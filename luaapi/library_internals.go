@@ -32,7 +32,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 
 		"advise":         ld.hints.advise,
 		"omit_absent":    ld.checks.omitAbsent,
-		"forbidden":      ld.rt.forbidden,
+		"forbidden":      ld.hints.forbidden,
 		"is_local":       isLocalTo(checks.NewMachine()),
 		"declare_remedy": ld.declareRemedy,
 		"problem":        ld.rt.setProblem,
@@ -77,18 +77,19 @@ func argPosition(L *lua.LState, n int) host.Position {
 }
 
 // forbidden implements forbidden(COMMAND), where COMMAND is a table for exec.run. It returns why the policy is not
-// allowed to run the command, or nil if it is allowed.
-func (rt *runtime) forbidden(L *lua.LState) int {
+// allowed to run the command, or nil if it is allowed. An allowed program that cannot start gets a hint.
+func (h *hintList) forbidden(L *lua.LState) int {
 	command := L.CheckTable(1)
 	program := lua.LVAsString(command.RawGetInt(1))
 	call := syntax.ModuleCall{Text: program, Options: map[string]string{}}
 	command.ForEach(func(name, value lua.LValue) { call.Options[name.String()] = lua.LVAsString(value) })
 
-	err := rt.Allow.Forbids("exec", "run")
+	err := h.rt.Allow.Forbids("exec", "run")
 	if err == nil {
-		err = rt.Allow.ForbidsCall("exec", "run", call)
+		err = h.rt.Allow.ForbidsCall("exec", "run", call)
 	}
 	if err == nil {
+		h.inspectProgram(host.Here(L), "exec.run", call)
 		return 0
 	}
 	L.Push(lua.LString(err.Error()))

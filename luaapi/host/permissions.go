@@ -35,9 +35,8 @@ func (p *Permissions) AddFolder(folder string) error {
 // policy that needs more permissions fails to load, and not when it calls the function.
 func (p Permissions) Forbids(module, function string) error {
 	what := module + "." + function
-	runsProgram := what == "exec.run" || what == "exec.start" || what == "exec.shell"
 	switch {
-	case runsProgram && !p.Programs.Allowed:
+	case runsProgram(what) && !p.Programs.Allowed:
 		return fmt.Errorf("%s: %s", what, noPrograms)
 	case len(p.Folders) == 0 && module == "file" && function != "":
 		return fmt.Errorf("%s: files are not allowed here: start luavs with --allow-files=DIR", what)
@@ -52,13 +51,8 @@ func (p Permissions) Forbids(module, function string) error {
 func (p Permissions) ForbidsCall(module, function string, call syntax.ModuleCall) (err error) {
 	what := module + "." + function
 	switch {
-	case what == "exec.run", what == "exec.start":
-		if _, ownPath := call.Options["env"]; ownPath && !strings.Contains(call.Text, "/") {
-			call.Text = "" // it may be looked up elsewhere
-		}
-		err = p.Programs.forbids(call.Text, call.Options["user"])
-	case what == "exec.shell":
-		err = p.Programs.forbids(Shell, call.Options["user"])
+	case runsProgram(what):
+		err = p.Programs.forbids(programOf(what, call), call.Options["user"])
 	case module == "file" && call.Text != "":
 		_, err = p.File(call.Text)
 	case what == "env.get" && call.Text != "":

@@ -14,6 +14,7 @@ import (
 
 	"luavs/checks"
 	"luavs/luaapi/args"
+	"luavs/luaapi/syntax"
 	"luavs/luaapi/trust"
 )
 
@@ -79,14 +80,10 @@ func (p Programs) Settings(f *args.Fields) checks.Command {
 	command := checks.Command{
 		Dir:     f.String("dir", ""),
 		Stdin:   []byte(f.String("stdin", "")),
-		User:    p.user(f),
 		Folders: p.Folders,
-
-		OutputLimit: f.Int("output_limit", 0, 1, 16<<20),
 	}
-	if isDaemon(command.User) {
-		command.Vet = checkNotWritable
-	}
+	p.runAs(&command, p.user(f))
+	command.OutputLimit = f.Int("output_limit", 0, 1, 16<<20)
 	for name, value := range f.StringMap("env") {
 		command.Env = append(command.Env, name+"="+value)
 	}
@@ -124,13 +121,21 @@ func checkNotWritable(path string) error {
 	return nil
 }
 
-// user reads the user that a program runs as.
+// runAs sets the user of a command. An empty name is the default.
+func (p Programs) runAs(command *checks.Command, name string) {
+	command.User = p.orDefaultUser(name)
+	if isDaemon(command.User) {
+		command.Vet = checkNotWritable
+	}
+}
+
+// user reads the user that a policy names for a program, which is empty for the default.
 func (p Programs) user(f *args.Fields) string {
 	name := f.String("user", "")
 	if err := p.forbidsUser(name); err != nil {
 		f.Mistake("user", "%v", err)
 	}
-	return p.orDefaultUser(name)
+	return name
 }
 
 // orDefaultUser replaces an empty name with that of the default user, if there is one.
@@ -157,6 +162,40 @@ func (p Programs) forbids(program, user string) error {
 	command := checks.Command{Args: []string{program}, User: p.orDefaultUser(user), Folders: p.Folders}
 	p.report(command)
 	return command.Forbidden()
+}
+
+// CannotStart returns why the program that a call names would not start now. It returns nil if the function, such as
+// "exec.run", starts no program, or if the code computes the name.
+func (p Programs) CannotStart(function string, call syntax.ModuleCall) error {
+	program := programOf(function, call)
+	if program == "" {
+		return nil
+	}
+	command := checks.Command{Args: []string{program}, Dir: call.Options["dir"]}
+	name, hasUser := call.Options["user"]
+	isUserComputed := hasUser && name == ""
+	if !isUserComputed {
+		p.runAs(&command, name)
+	}
+	return command.CannotStart()
+}
+
+// runsProgram reports whether a function, such as "exec.run", starts a program.
+func runsProgram(function string) bool {
+	return function == "exec.run" || function == "exec.start" || function == "exec.shell"
+}
+
+// programOf returns the program that a call starts, or "" if its text does not say which file that is.
+func programOf(function string, call syntax.ModuleCall) string {
+	_, hasEnv := call.Options["env"]
+	mayHaveOwnPath := hasEnv && !strings.Contains(call.Text, "/")
+	switch {
+	case function == "exec.shell":
+		return Shell
+	case !runsProgram(function), mayHaveOwnPath:
+		return ""
+	}
+	return call.Text
 }
 
 // report passes a program to Named.
