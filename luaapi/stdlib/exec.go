@@ -1,6 +1,7 @@
 package stdlib
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,12 +30,18 @@ type ExecResult struct {
 	Took           float64
 }
 
+// defaultOutputLimit is how many bytes of each output a run keeps, which is as much as the modules file and http read.
+const defaultOutputLimit = 1 << 20
+
 // execModule starts programs.
-type execModule struct{ host *host.Host }
+type execModule struct {
+	host      *host.Host
+	discarded discardLog
+}
 
 // newExec returns the module exec.
 func newExec(h *host.Host, L *lua.LState) *lua.LTable {
-	m := &execModule{host: h}
+	m := &execModule{host: h, discarded: newDiscardLog(h.Log)}
 	return L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
 		"run":   m.luaRun,
 		"start": m.luaStart,
@@ -106,6 +113,7 @@ func argWord(L *lua.LState, n int, what string) string {
 
 // run runs a program to its end and returns the result to Lua.
 func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Duration) int {
+	command.OutputLimit = cmp.Or(command.OutputLimit, defaultOutputLimit)
 	awaitOwnWrites(L)
 	var out checks.Output
 	var err error
@@ -123,16 +131,17 @@ func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Dur
 		return host.ReturnError(L, &host.Failure{Cause: checks.Timeout, Reason: reason, Killed: true})
 	}
 	if err != nil {
-		return host.ReturnError(L, startFailure(err))
+		return host.ReturnError(L, localFailure(err))
 	}
+	m.discarded.report(L, command, out)
 	result := object.View(L, "exec result", execResultOf(out, took))
 	simhooks.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")
 	L.Push(result)
 	return 1
 }
 
-// startFailure blames the director for a program that cannot start, so that a health check takes no server down for it.
-func startFailure(err error) error {
+// localFailure blames the director for an error, so that a health check takes no server down for it.
+func localFailure(err error) error {
 	return &host.Failure{Cause: checks.Local, Reason: err.Error()}
 }
 

@@ -48,7 +48,7 @@ func (m *execModule) start(command checks.Command) (<-chan error, error) {
 	wait, err := startCommand(m.host.World, command)
 	if err != nil {
 		processes.Free(1)
-		return nil, startFailure(err)
+		return nil, localFailure(err)
 	}
 	ended := make(chan error, 1)
 	go func() {

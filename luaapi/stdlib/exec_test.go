@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"luavs/luaapi/scripttest"
@@ -30,8 +31,9 @@ func TestExec(t *testing.T) {
 		{Name: "the environment is its own", Script: `print(exec.run { "env", env = { B = "2", A = "1 =" } }.stdout)`,
 			Want: "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\nLANG=C\nA=1 =\nB=2\n"},
 		{Name: "the folder", Script: `print(exec.run { "pwd" }.stdout, exec.run { "pwd", dir = "/usr" }.stdout)`, Want: "/\n\t/usr\n"},
-		{Name: "too much output is cut and said", Script: `local r = exec.run { "head", "-c", "10000000", "/dev/zero" } print(r.ok, r.truncated, #r.stdout < 10000000)`,
-			Want: "true\ttrue\ttrue"},
+		{Name: "too much output is cut and said", Script: `local r = exec.run { "head", "-c", "10000000", "/dev/zero" } print(r.ok, r.truncated, #r.stdout)`,
+			Want: "true\ttrue\t1048576"},
+		{Name: "a shell has the same limit", Script: `local r = exec.shell "head -c 1048576 /dev/zero >&2" print(r.truncated, #r.stderr)`, Want: "false\t1048576"},
 		{Name: "the output that is kept", Script: `local r = exec.run { "echo", "abcdef", output_limit = 3 } print(r.stdout, r.truncated)`, Want: "abc\ttrue"},
 		{Name: "a shell", Script: `local r = exec.shell("echo $A | tr a-z A-Z; exit 3", { env = { A = "x" } }) print(r.code, r.stdout)`, Want: "3\tX\n"},
 		{Name: "quoted words", Script: `local word = "it's $HOME; *\n" print(exec.quote("a b", word), exec.shell("printf %s " .. exec.quote(word)).stdout == word, exec.quote())`,
@@ -47,6 +49,37 @@ func TestExec(t *testing.T) {
 		{Name: "too slow", Script: `print(exec.run { "sleep", "1000", timeout = "50ms" })`, Want: "nil\texec sleep: killed, it ran longer than 50ms\ttimeout"},
 		{Name: "an unknown field", Script: `print(exec.run { "true" }.exit)`, Err: `exec result has no field "exit"`},
 	})
+}
+
+func TestExecWarnsOfWhatItDiscards(t *testing.T) {
+	const (
+		truncated = `level=WARN msg="output of a program was truncated; raise output_limit" policy=test.lua `
+		killed    = `level=WARN msg="killed the processes that a program left running; use exec.start to keep them" policy=test.lua `
+	)
+	tests := []struct {
+		name, script string
+		want         []string
+	}{
+		{"nothing", `exec.shell("printf abc & wait", { output_limit = 3 })`, nil},
+		{"a timeout, which the caller sees", `exec.shell("yes & wait", { timeout = "50ms", output_limit = 3 })`, nil},
+		{"output", `exec.run { "head", "-c", "1048577", "/dev/zero" }`, []string{truncated + "at=test.lua:1 program=head output_limit=1048576"}},
+		{"processes", `exec.shell "nohup sleep 1000 &"`, []string{killed + "at=test.lua:1 program=/bin/sh"}},
+		{"both, repeatedly and in two lines", `for _ = 1, 2 do exec.shell("echo abc; sleep 1000 &", { output_limit = 1 }) end
+			exec.shell("echo abc >&2", { output_limit = 2 })`, []string{
+			truncated + "at=test.lua:1 program=/bin/sh output_limit=1",
+			killed + "at=test.lua:1 program=/bin/sh",
+			truncated + "at=test.lua:2 program=/bin/sh output_limit=2",
+		}},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			b := scripttest.New(t)
+			b.Must(t, tt.script)
+			if got, want := strings.TrimSpace(b.Logged.String()), strings.Join(tt.want, "\n"); got != want {
+				t.Errorf("logged\n%s\nwant\n%s", got, want)
+			}
+		})
+	}
 }
 
 // A program of a cancelled task ends with it.

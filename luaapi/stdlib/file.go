@@ -51,6 +51,15 @@ func ArgFile(h *host.Host, L *lua.LState, what string) host.AllowedFile {
 	return p
 }
 
+// returnFileError returns an error about a file to Lua. It is a fault of the director unless the file is missing,
+// because policies use a missing file as a switch that takes a server down.
+func returnFileError(L *lua.LState, err error) int {
+	if errors.Is(err, fs.ErrNotExist) {
+		return host.ReturnError(L, err)
+	}
+	return host.ReturnError(L, localFailure(err))
+}
+
 // fileText reads the file in argument 1, up to the size in the options of argument 2.
 func fileText(h *host.Host, L *lua.LState, what string) (text string, err error) {
 	h.RequireActive(L, what)
@@ -65,7 +74,7 @@ func fileText(h *host.Host, L *lua.LState, what string) (text string, err error)
 func fileRead(h *host.Host, L *lua.LState) int {
 	text, err := fileText(h, L, "file.read")
 	if err != nil {
-		return host.ReturnError(L, err)
+		return returnFileError(L, err)
 	}
 	L.Push(lua.LString(text))
 	return 1
@@ -75,7 +84,7 @@ func fileRead(h *host.Host, L *lua.LState) int {
 func fileYAML(h *host.Host, L *lua.LState) int {
 	text, err := fileText(h, L, "file.yaml")
 	if err != nil {
-		return host.ReturnError(L, err)
+		return returnFileError(L, err)
 	}
 	value, err := decodeData(L, ".yaml", []byte(text))
 	if err != nil && isDocument([]byte(text)) {
@@ -83,7 +92,7 @@ func fileYAML(h *host.Host, L *lua.LState) int {
 		value, err = decodeData(L, ".json", []byte(text))
 	}
 	if err != nil {
-		return host.ReturnError(L, fmt.Errorf("%s: %w", L.Get(1), err))
+		return returnFileError(L, fmt.Errorf("%s: %w", L.Get(1), err))
 	}
 	L.Push(value)
 	return 1
@@ -94,12 +103,12 @@ func fileYAML(h *host.Host, L *lua.LState) int {
 func fileLines(h *host.Host, L *lua.LState) int {
 	text, err := fileText(h, L, "file.lines")
 	if err != nil {
-		return host.ReturnError(L, err)
+		return returnFileError(L, err)
 	}
 	t := L.NewTable()
 	for line := range strings.Lines(text) {
 		if t.Len() == maxLines {
-			return host.ReturnError(L, fmt.Errorf("%s has more than %d lines", L.Get(1), maxLines))
+			return returnFileError(L, fmt.Errorf("%s has more than %d lines", L.Get(1), maxLines))
 		}
 		t.Append(copyOf(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r")))
 	}
@@ -119,7 +128,7 @@ func stat(h *host.Host, L *lua.LState, what string) (info os.FileInfo, err error
 func fileExists(h *host.Host, L *lua.LState) int {
 	_, err := stat(h, L, "file.exists")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return host.ReturnError(L, err)
+		return returnFileError(L, err)
 	}
 	L.Push(lua.LBool(err == nil))
 	return 1
@@ -129,7 +138,7 @@ func fileExists(h *host.Host, L *lua.LState) int {
 func luaFileInfo(h *host.Host, L *lua.LState) int {
 	info, err := stat(h, L, "file.info")
 	if err != nil {
-		return host.ReturnError(L, err)
+		return returnFileError(L, err)
 	}
 	L.Push(object.View(L, "file info", FileInfo{int(info.Size()), float64(seconds(info.ModTime())), info.IsDir()}))
 	return 1

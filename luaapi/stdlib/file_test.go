@@ -38,8 +38,8 @@ func TestFile(t *testing.T) {
 		{Name: "exists", Script: `print(file.exists(dir .. "list"), file.exists(dir .. "none"), file.exists(dir))`, Want: "true\tfalse\ttrue"},
 		{Name: "info", Script: `local i = file.info(dir .. "list") print(i.size, i.folder, math.abs(os.time() - i.modified) < 60, file.info(dir).folder)`, Want: "15\tfalse\ttrue\ttrue"},
 		{Name: "what is not there", Script: `print(file.read(dir .. "none")) print((file.info(dir .. "none")))`, Want: "nil\tno such file: " + dir + "/none\nnil"},
-		{Name: "too large", Script: `print(file.read(dir .. "big")) print(#file.read(dir .. "big", { max = 2e6 }))`, Want: "nil\t" + dir + "/big is larger than max, which is 1048576 bytes\n1048577"},
-		{Name: "no plain file", Script: `print(file.read(dir .. "pipe")) print(file.read(dir))`, Want: "nil\t" + dir + "/pipe: not a regular file\nnil\t" + dir + ": not a regular file"},
+		{Name: "too large", Script: `print(file.read(dir .. "big")) print(#file.read(dir .. "big", { max = 2e6 }))`, Want: "nil\t" + dir + "/big is larger than max, which is 1048576 bytes\tlocal\n1048577"},
+		{Name: "no plain file", Script: `print(file.read(dir .. "pipe")) print(file.read(dir))`, Want: "nil\t" + dir + "/pipe: not a regular file\tlocal\nnil\t" + dir + ": not a regular file\tlocal"},
 		{Name: "a link that leads out", Script: `for _, name in ipairs { "out", "up" } do local text, why = file.read(dir .. name) print(text, why:match("escapes"), (file.exists(dir .. name))) end`,
 			Want: "nil\tescapes\tnil\nnil\tescapes\tnil"},
 		{Name: "a path that leads out", Script: `file.read(dir .. "../../../etc/passwd")`, Err: "is not in " + os.TempDir()},
@@ -56,11 +56,32 @@ func TestFileYAMLReadsJSONThatTheYAMLParserRejects(t *testing.T) {
 	})
 }
 
+// The cause "local" keeps a health check from blaming the server. A missing file has none, because it may be a switch.
+func TestAFileThatCannotBeReadIsAFaultOfTheDirector(t *testing.T) {
+	dir := put(t, map[string]string{"invalid": "a: [", "empty": ""})
+	if err := os.Symlink("loop", filepath.Join(dir, "loop")); err != nil { // not even root can read it
+		t.Fatal(err)
+	}
+	causes := func(name string) string {
+		return `for _, f in ipairs { file.read, file.lines, file.yaml, file.info, file.exists } do
+			local _, _, cause = f(dir .. "` + name + `")
+			print(cause or "-")
+		end`
+	}
+	scripttest.Run(t, func(b *scripttest.Bench) { b.Set("dir", dir+"/") }, []scripttest.Case{
+		{Name: "unreadable", Script: causes("loop"), Want: "local\nlocal\nlocal\nlocal\nlocal"},
+		{Name: "invalid", Script: causes("invalid"), Want: "-\n-\nlocal\n-\n-"},
+		{Name: "empty", Script: causes("empty"), Want: "-\n-\nlocal\n-\n-"},
+		{Name: "missing", Script: causes("none"), Want: "-\n-\n-\n-\n-"},
+		{Name: "in a missing directory", Script: causes("none/none"), Want: "-\n-\n-\n-\n-"},
+	})
+}
+
 func TestTheLinesOfAFileAreBounded(t *testing.T) {
 	path := filepath.Join(put(t, map[string]string{"p": strings.Repeat("\n", 1<<18+1), "q": strings.Repeat("\n", 1<<18)}), "p")
 	b := scripttest.New(t)
 	b.Set("path", path)
-	if got := b.Must(t, `print(file.lines(path)) print(#file.lines((path:gsub("p$", "q"))))`); got != "nil\t"+path+" has more than 262144 lines\n262144" {
+	if got := b.Must(t, `print(file.lines(path)) print(#file.lines((path:gsub("p$", "q"))))`); got != "nil\t"+path+" has more than 262144 lines\tlocal\n262144" {
 		t.Errorf("printed %q", got)
 	}
 }

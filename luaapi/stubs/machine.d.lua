@@ -28,7 +28,7 @@ exec = {}
 ---@field env? table<string, string|number> environment variables, in addition to PATH and LANG=C
 ---@field dir? string the working directory; default /
 ---@field user? string the user to run as, one of --exec-user; default the first of them
----@field output_limit? integer bytes to keep of stdout and of stderr; default 65536, up to 16 MiB
+---@field output_limit? integer bytes to keep of stdout and of stderr; default 1 MiB, up to 16 MiB
 
 ---@param command luavs.exec.command
 ---@param options? luavs.exec.options
@@ -76,6 +76,7 @@ file = {}
 ---@param options? { max?: integer } the largest file to read, in bytes; default 1 MiB, at most 16 MiB
 ---@return string?
 ---@return string? reason
+---@return "local"? cause unless the file is missing
 function file.read(path, options) end
 
 ---Returns the content of a YAML or JSON file.
@@ -83,6 +84,7 @@ function file.read(path, options) end
 ---@param options? { max?: integer }
 ---@return any value
 ---@return string? reason
+---@return "local"? cause unless the file is missing
 function file.yaml(path, options) end
 
 ---Returns the lines of a file, without line ends.
@@ -90,11 +92,13 @@ function file.yaml(path, options) end
 ---@param options? { max?: integer }
 ---@return string[]?
 ---@return string? reason
+---@return "local"? cause unless the file is missing
 function file.lines(path, options) end
 
 ---@param path string
 ---@return boolean?
 ---@return string? reason
+---@return "local"? cause
 function file.exists(path) end
 
 ---Read-only.
@@ -106,6 +110,7 @@ function file.exists(path) end
 ---@param path string
 ---@return luavs.file.info?
 ---@return string? reason
+---@return "local"? cause unless the file is missing
 function file.info(path) end
 
 ---Calls f when the file is created, changed or deleted. For file systems that report no

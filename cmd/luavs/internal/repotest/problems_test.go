@@ -65,6 +65,8 @@ var otherWarnings = []string{
 	"log lines dropped",
 	"log reader is too slow",
 	"program failed",
+	"output of a program was truncated",
+	"killed the processes that a program left running",
 	"notification rejected",
 	"order given without etcd is dropped",
 	"order of another director does not fit",
