@@ -13,6 +13,7 @@ func programs() map[string]string {
 		"ansible-core":        "/usr/bin/ansible-playbook",
 		"ansible-lint":        "/usr/bin/ansible-lint",
 		"busybox-static":      "/bin/busybox",
+		"catatonit":           "/usr/bin/catatonit",
 		"chromium":            "/usr/bin/chromium",
 		"chrony":              "/usr/sbin/chronyd",
 		"curl":                "/usr/bin/curl",
