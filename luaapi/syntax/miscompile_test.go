@@ -167,6 +167,38 @@ func TestJumpsBackToABreak(t *testing.T) {
 	}
 }
 
+// Later variables take the registers of those that break has left, so a closure must no longer refer to the registers.
+func TestBreakLeavesVariablesToTheirClosures(t *testing.T) {
+	const (
+		keep  = "local x = 'kept' f = function() return x end "
+		start = "local f, n = nil, 0 local function count() n = n + 1 end "
+		end   = " local a, b, c, d, e, g, h, i, j, k, l, m = 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1 count() print(f(), n)"
+	)
+	for _, loop := range []string{
+		"for i = 1, 3 do BODY end",
+		"for _ in pairs({ 1, 2 }) do BODY end",
+		"while true do BODY end",
+		"repeat BODY until n > 5",
+		"while true do for i = 1, 3 do BODY end if f then local y = 1 local g = function() return y end break end end",
+		"while true do if f then local y = 1 local g = function() return y end break end repeat BODY until false end",
+	} {
+		for _, body := range []string{
+			"count() KEEP if f then break end",
+			"count() if n == 1 then KEEP break end",
+			"count() if n > 1 then count() else KEEP break end",
+			"count() do KEEP if n > 1 then count() elseif f then do break end end end",
+			"count() if true then KEEP for i = 1, 2 do break end break end",
+			"count() if n == 1 then local function kept() return kept and 'kept' end f = kept break end",
+			"count() if n == 1 then KEEP if n > 1 then goto continue end break end ::continue::",
+		} {
+			src := strings.Replace(loop, "BODY", strings.Replace(body, "KEEP", keep, 1), 1)
+			if got, want := printed(t, start+src+end), "kept\t2"; got != want {
+				t.Errorf("%s: printed %q, want %q", src, got, want)
+			}
+		}
+	}
+}
+
 func TestLineNumbersSurvive(t *testing.T) {
 	const src = `local a, b = 1, 2
 a, b =

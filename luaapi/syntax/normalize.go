@@ -28,6 +28,8 @@ type normalizer struct {
 type funcInfo struct {
 	constants map[string]struct{}
 	gotos     bool
+	closures  int  // how many functions it has created so far
+	hasExit   bool // the innermost loop needs the label of replaceBreaks
 }
 
 // chunk rewrites the main chunk.
@@ -46,6 +48,9 @@ func (n *normalizer) function(stmts []ast.Stmt, line int) []ast.Stmt {
 	}
 	return stmts
 }
+
+// current returns the innermost function.
+func (n *normalizer) current() *funcInfo { return n.funcs[len(n.funcs)-1] }
 
 // enter increases the depth. It returns false if that is too deep, or after a mistake.
 func (n *normalizer) enter(at ast.PositionHolder) bool {
@@ -67,7 +72,7 @@ func (n *normalizer) fail(at ast.PositionHolder, format string, args ...any) {
 
 // constant counts the different constants of a function.
 func (n *normalizer) constant(at ast.PositionHolder, value string) {
-	c := n.funcs[len(n.funcs)-1].constants
+	c := n.current().constants
 	c[value] = struct{}{}
 	if len(c) > maxConstants {
 		n.fail(at, "more than %d different values are written in one function: compute them in a loop, or split it into several functions", maxConstants)
@@ -95,14 +100,28 @@ func (n *normalizer) stmt(stmt ast.Stmt) ast.Stmt {
 	case *ast.FuncCallStmt:
 		s.Expr = n.expr(s.Expr)
 	case *ast.DoBlockStmt:
-		s.Stmts = n.block(s.Stmts)
+		s.Stmts = n.innerBlock(s.Stmts)
+	case *ast.WhileStmt, *ast.RepeatStmt, *ast.NumberForStmt, *ast.GenericForStmt:
+		return n.loopWithExit(s)
+	case *ast.IfStmt:
+		return n.ifElse(s)
+	case *ast.FuncDefStmt:
+		n.funcDef(s)
+	case *ast.ReturnStmt:
+		s.Exprs = n.exprs(s.Exprs)
+	case *ast.GotoStmt, *ast.LabelStmt:
+		n.current().gotos = true
+	}
+	return stmt
+}
+
+func (n *normalizer) loop(stmt ast.Stmt) ast.Stmt {
+	switch s := stmt.(type) {
 	case *ast.WhileStmt:
 		return n.while(s)
 	case *ast.RepeatStmt:
 		s.Stmts = padLoopBody(n.block(s.Stmts), s)
 		s.Condition = n.expr(s.Condition)
-	case *ast.IfStmt:
-		return n.ifElse(s)
 	case *ast.NumberForStmt:
 		s.Init, s.Limit = n.singleExpr(s.Init), n.singleExpr(s.Limit)
 		if s.Step != nil {
@@ -111,12 +130,6 @@ func (n *normalizer) stmt(stmt ast.Stmt) ast.Stmt {
 		s.Stmts = n.block(s.Stmts)
 	case *ast.GenericForStmt:
 		return n.genericFor(s)
-	case *ast.FuncDefStmt:
-		n.funcDef(s)
-	case *ast.ReturnStmt:
-		s.Exprs = n.exprs(s.Exprs)
-	case *ast.GotoStmt, *ast.LabelStmt:
-		n.funcs[len(n.funcs)-1].gotos = true
 	}
 	return stmt
 }
@@ -141,8 +154,8 @@ func (n *normalizer) while(s *ast.WhileStmt) ast.Stmt {
 // gopher-lua would drop the rest of the function in some cases.
 func (n *normalizer) ifElse(s *ast.IfStmt) ast.Stmt {
 	s.Condition = n.expr(s.Condition)
-	s.Then = n.block(s.Then)
-	s.Else = n.block(s.Else)
+	s.Then = n.innerBlock(s.Then)
+	s.Else = n.innerBlock(s.Else)
 	truth, constant := constantTruth(s.Condition)
 	if !constant {
 		return s

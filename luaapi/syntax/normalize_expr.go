@@ -35,6 +35,7 @@ func (n *normalizer) expr(expr ast.Expr) ast.Expr {
 	case *ast.FuncCallExpr:
 		n.call(e)
 	case *ast.FunctionExpr:
+		n.current().closures++
 		e.Stmts = n.function(e.Stmts, e.Line())
 	default:
 		return n.operation(expr)
