@@ -13,6 +13,7 @@ var differences = []struct{ name, src, lua51, here string }{
 	{"the length of a table with __len", "P(#setmetatable({}, {__len = function() return 7 end}))", "0", "7"},
 	{"the bounds of a loop are numbers", "E(function() for i = '1', 2 do end return 1 end)", "1", "error"},
 	{"% of large numbers is exact", "P(2^53 % -3)", "0", "-1"},
+	{"math.mod of a negative number", "P(math.mod(-4, 3))", "-1", "2"},
 	{"tonumber of what is no number", "P(tonumber('nan') ~= nil, tonumber('inf'))", "true inf", "false nil"},
 	{"tonumber of a negative number to a base", "P(tonumber('-3', 8))", "1.844674407371e+19", "-3"},
 	{"%s of any value", "E(string.format, '%s', nil)", "error", "nil"},
