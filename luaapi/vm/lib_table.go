@@ -84,9 +84,19 @@ func tableInsert(L *lua.LState) int {
 	default:
 		i := L.CheckInt(2)
 		chargeMove(L, t.Len()-i)
+		dropEmptyLastSlot(t)
 		t.Insert(i, L.Get(3))
 	}
 	return 0
+}
+
+// dropEmptyLastSlot keeps a list from growing for ever if a script inserts at its front and assigns nil to its end.
+// Insert always adds a slot.
+func dropEmptyLastSlot(t *lua.LTable) {
+	in := internalsOf(t)
+	if last := len(in.array) - 1; last >= 0 && in.array[last] == lua.LNil {
+		in.array = in.array[:last]
+	}
 }
 
 // chargeMove counts the move of n table entries against the budget.

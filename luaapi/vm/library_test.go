@@ -92,6 +92,17 @@ func TestLibraries(t *testing.T) {
 	})
 }
 
+func TestAListOfTheNewestValuesDoesNotGrow(t *testing.T) {
+	for _, dropOldest := range []string{"t[4] = nil", "if #t > 3 then t[#t] = nil end"} {
+		v, printed := loaded(t, Limits{}, "t = {} for i = 1, 100 do table.insert(t, 1, i) "+dropOldest+" end print(unpack(t))")
+
+		slots := len(internalsOf(v.State().GetGlobal("t").(*lua.LTable)).array)
+		if want := "100\t99\t98"; printed != want || slots > 4 {
+			t.Errorf("with %s, the list has %q in %d slots, want %q in at most 4", dropOldest, printed, slots, want)
+		}
+	}
+}
+
 func TestTraceback(t *testing.T) {
 	v, _ := printer(t, Options{})
 	err := v.RunMain(t.Context(), compile(t, "local function probe()\n  local x = nil + 1\nend\nlocal function run() probe() end\n\nrun()\n"))
