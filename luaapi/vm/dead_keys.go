@@ -133,6 +133,13 @@ func (t *tableInternals) drop(position int) {
 // key, gopher-lua continues after the first position, and then misses no entry.
 func (t *tableInternals) isCompact() bool { return t.keys[0] == noKey && 2*len(t.k2i) > len(t.keys) }
 
+// tolerateUnknownKeys makes the list of keys begin with noKey, so that next misses no entry after an unknown key.
+func (t *tableInternals) tolerateUnknownKeys() {
+	if len(t.keys) > 0 && t.keys[0] != noKey {
+		t.compact()
+	}
+}
+
 // compact closes the gaps in the list of keys, and keeps their order.
 func (t *tableInternals) compact() {
 	last, hasLast := t.k2i[lastReturned]

@@ -119,6 +119,7 @@ func tableRemove(L *lua.LState) int {
 	L.Push(t.RawGetInt(i))
 	t.RawSetInt(i, lua.LNil) // Remove would leave the last value in the spare room of the array.
 	t.Remove(i)
+	internalsOf(t).tolerateUnknownKeys() // A traversal may stand at the index that has gone.
 	return 1
 }
 

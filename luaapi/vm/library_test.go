@@ -54,6 +54,7 @@ func TestLibraries(t *testing.T) {
 		{"table.concat of many", "local t = {} for i = 1, 20000 do t[i] = i end print(#table.concat(t, ','), table.concat({1, 2, 3}, '-', 2), table.concat({}, 'x'), pcall(table.concat, {{}}))",
 			"108893\t2-3\t\tfalse\tinvalid value (table) at index 1 in table for 'concat'"},
 		{"table.concat is bounded", "local s = ('x'):rep(600000) print(pcall(table.concat, {s, s}))", "false\tthe resulting string is longer than 1048576 bytes"},
+		{"a traversal goes on after table.remove", "local t = { 'x', a = 1, b = 2 } for k in pairs(t) do print(k) table.remove(t) end", "1; a; b"},
 		{"gsub is bounded", "print(pcall(string.gsub, ('x'):rep(2000), 'x', ('y'):rep(1000)))", "false\tthe resulting string is longer than 1048576 bytes"},
 		{"gsub of many", "local s, n = ('a'):rep(500000):gsub('a', 'b') print(#s, n)", "500000\t500000"},
 		{"trim of a normal string is cheap enough", "print((' '):rep(500) .. 'x' == nil, #((' '):rep(500) .. 'x y' .. (' '):rep(500)):match('^%s*(.-)%s*$'))", "false\t3"},
