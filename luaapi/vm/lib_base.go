@@ -16,6 +16,7 @@ func (v *VM) openBase() {
 		"next":           baseNext,
 		"pcall":          basePcall,
 		"print":          basePrint,
+		"rawset":         baseRawset,
 		"select":         baseSelect,
 		"setmetatable":   baseSetmetatable,
 		"tonumber":       baseTonumber,
@@ -80,6 +81,13 @@ func where(L *lua.LState, level int) string {
 		return where(th.caller, level-depth)
 	}
 	return L.Where(level)
+}
+
+// baseRawset returns its table, which gopher-lua's function does not.
+func baseRawset(L *lua.LState) int {
+	L.RawSet(L.CheckTable(1), L.CheckAny(2), L.CheckAny(3))
+	L.SetTop(1)
+	return 1
 }
 
 // baseSelect is select(n, ...).

@@ -11,7 +11,7 @@ import (
 // are removed, so that no policy can read files, start programs or load code this way.
 // Our own functions are added later.
 var allowed = map[string]string{
-	"_G": "_G _VERSION ipairs pairs rawequal rawget rawset type",
+	"_G": "_G _VERSION ipairs pairs rawequal rawget type",
 	"math": "abs acos asin atan atan2 ceil cos cosh deg exp floor fmod frexp ldexp log log10 max min mod " +
 		"pi pow rad sin sinh sqrt tan tanh",
 	"os":    "clock difftime",

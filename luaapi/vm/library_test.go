@@ -38,6 +38,7 @@ func TestLibraries(t *testing.T) {
 		{"numbers as Lua writes them", "print(0.1, 1/3, 1e15, 2^53, 1e100, -0.5, 1e14, 123456789012345, 1/0, -1/0, 100)", "0.1\t0.33333333333333\t1e+15\t9.007199254741e+15\t1e+100\t-0.5\t1e+14\t1.2345678901234e+14\tinf\t-inf\t100"},
 		{"tonumber", "print(tonumber('1e5'), tonumber(' 0x1F '), tonumber('010'), tonumber('z', 36), tonumber('1_0'), tonumber('inf'), tonumber(''), tonumber('--1'), tonumber('8', 8), tonumber({}), tonumber('-0x10'))",
 			"100000\t31\t10\t35\tnil\tnil\tnil\tnil\tnil\tnil\t-16"},
+		{"rawset returns its table", "local t = {} print(rawset(t, 'k', 1) == t, t.k, (pcall(rawset, t, nil, 1)), (pcall(rawset, t, 'k')))", "true\t1\tfalse\tfalse"},
 		{"math.huge is infinite", "print(math.huge == 1/0)", "true"},
 		{"math.random keeps its interval", "for i = 1, 1000 do local x, y = math.random(3), math.random(-2, 2) assert(x >= 1 and x <= 3 and x % 1 == 0 and y >= -2 and y <= 2) assert(math.random() < 1) end print(pcall(math.random, 0))",
 			"false\tbad argument #1 to 'math.random' (interval is empty)"},
