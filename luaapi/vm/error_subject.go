@@ -29,11 +29,14 @@ func panicExplained(L *lua.LState) {
 // time grows with the square of their number.
 const deepCalls = 100
 
+// failedOperation begins gopher-lua's message for `..` and arithmetic: "cannot perform add operation between nil and nil".
+const failedOperation = "cannot perform "
+
 // explanations replace messages of gopher-lua, which begin as the keys do.
 var explanations = map[string]func(failure) string{
 	noFunction:                     failure.call,
 	"attempt to index a non-table": failure.index,
-	"cannot perform ":              failure.operation,
+	failedOperation:                failure.operation,
 	"__len undefined":              func(f failure) string { return f.say("get the length of", f.b()) },
 	"__unm undefined":              func(f failure) string { return f.say("perform arithmetic on", f.b()) },
 	"attempt to compare ":          failure.compare,
@@ -47,7 +50,11 @@ func explain(L *lua.LState, text string) string {
 		if _, _, rest, placed := splitPlace(place); !ok || !placed || rest != "" {
 			continue
 		}
-		f, ok := failureIn(L, strings.HasPrefix(begin, "cannot"))
+		isOperation := begin == failedOperation
+		if isOperation && !strings.Contains(message, " operation between ") {
+			return text // The message of a script can begin with the same words.
+		}
+		f, ok := failureIn(L, isOperation)
 		if !ok {
 			return text
 		}

@@ -48,6 +48,7 @@ func TestLibraries(t *testing.T) {
 		{"error values pass through pcall", "local e = {} print(select(2, pcall(error, e)) == e, select(2, pcall(error, nil)))", "true\tnil"},
 		{"a call of nil says what", "local t = {}\nlocal function f() local x = 1 t.go(x) end\nprint(pcall(f)) print(pcall(function() return (t.a)(1), tostring(t.b()) end))\nprint(pcall(function() local s = nil s:up() end))",
 			"false\tt.lua:2: attempt to call 't.go', which is nil; false\tt.lua:3: attempt to call 't.a', which is nil; false\tt.lua:4: attempt to index 's', which is nil (key 'up')"},
+		{"a message of assert is no failed operation", "local rs assert(rs, 'cannot perform the failover')", "t.lua:1: cannot perform the failover"},
 		{"xpcall", "print(xpcall(function() return 1, 2 end, print)) print(xpcall(error, function() return 1, 2 end)) print(xpcall(error, function() error('again', 0) end))",
 			"true\t1\t2; false\t1; false\terror in error handling"},
 		{"string.rep is bounded", "print(#('ab'):rep(500000), pcall(string.rep, 'abc', 1e10))", "1000000\tfalse\tthe resulting string is longer than 1048576 bytes"},
