@@ -12,23 +12,24 @@ const (
 
 // A batch holds the runs that wait for their asker instead of the epoll.
 type batch struct {
-	slots []int32
+	// Only the asker continues these runs, so none of them ends before it does so.
+	runs []runID
 
 	// dueAt is when the asker has to continue the runs. It is zero if there are none.
 	dueAt time.Time
 }
 
-func (b *batch) isEmpty() bool { return len(b.slots) == 0 }
+func (b *batch) isEmpty() bool { return len(b.runs) == 0 }
 
 func (b *batch) add(r *run) {
 	r.isInBatch = true
-	b.slots = append(b.slots, r.slot)
+	b.runs = append(b.runs, r.runID)
 	b.dueAt = earliest(b.dueAt, r.batchDueAt())
 }
 
 // reset empties the batch, and keeps its memory.
 func (b *batch) reset() {
-	b.slots = b.slots[:0]
+	b.runs = b.runs[:0]
 	b.dueAt = time.Time{}
 }
 
@@ -41,8 +42,8 @@ func (p *Poller) continueBatch(b *batch) {
 	if now.Before(b.dueAt) {
 		return
 	}
-	for _, slot := range b.slots {
-		r := p.runs.at(slot)
+	for _, id := range b.runs {
+		r := p.runs.find(id)
 		r.isInBatch = false
 		r.extendDeadline(now)
 		p.continueRun(r, noEvents)

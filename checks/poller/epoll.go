@@ -46,7 +46,7 @@ type epoll struct {
 	events     [maxEvents]epollEvent
 }
 
-// watch sets the events that are reported for the socket of a run. They are edge-triggered, and carry its slot.
+// watch sets the events that are reported for the socket of a run. They are edge-triggered, and carry its ID.
 func (e *epoll) watch(r *run, events eventMask) error {
 	if !e.isOpen {
 		if err := e.open(); err != nil {
@@ -57,9 +57,12 @@ func (e *epoll) watch(r *run, events eventMask) error {
 	if r.isWatched() {
 		operation = unix.EPOLL_CTL_MOD
 	}
-	event := epollEvent{Events: uint32(events | unix.EPOLLET), Fd: r.slot}
+	event := epollEvent{Events: uint32(events | unix.EPOLLET), Fd: r.slot, Pad: r.serial}
 	return unix.EpollCtl(e.fd, operation, int(r.socket), &event)
 }
+
+// runIDOf returns the ID that watch has put into the data of an event.
+func runIDOf(event epollEvent) runID { return runID{slot: event.Fd, serial: event.Pad} }
 
 func (e *epoll) open() error {
 	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)

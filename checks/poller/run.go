@@ -35,8 +35,9 @@ type run struct {
 	isInBatch     bool
 	watchedEvents eventMask
 
-	// slot is the run's index in the [runTable], and heapIndex that among the [deadlines], or notInHeap.
-	slot      int32
+	runID
+
+	// heapIndex is the run's index among the [deadlines], or notInHeap.
 	heapIndex int
 
 	// deadline is zero if the run has no timeout.

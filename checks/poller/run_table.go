@@ -1,11 +1,19 @@
 package poller
 
-// A runTable holds the runs that are in flight. Each has a slot, by which the events of the epoll refer to it.
+// A runID is how a batch or an event of the epoll refers to a run. An event can outlive its run: it is fetched without
+// the lock, and a forked child keeps a closed socket in the epoll until it has started its program. The serial number
+// tells such an event from those of the next run in the slot.
+type runID struct{ slot, serial int32 }
+
+// A runTable holds the runs that are in flight, each in a slot of its own.
 type runTable struct {
 	// slots is nil at each of the freeSlots.
 	slots     []*run
 	freeSlots []int32
 	inFlight  int
+
+	// lastSerial is the serial number of the latest run. It may wrap around.
+	lastSerial int32
 
 	// spare holds ended runs, so that new ones need no allocation.
 	spare []*run
@@ -17,7 +25,9 @@ const spareLimit = 1024
 // add returns a new run, in a slot of its own.
 func (t *runTable) add() *run {
 	r := t.takeSpare()
-	*r = run{slot: t.takeSlot(), socket: noSocket, heapIndex: notInHeap}
+	t.lastSerial++
+	id := runID{slot: t.takeSlot(), serial: t.lastSerial}
+	*r = run{runID: id, socket: noSocket, heapIndex: notInHeap}
 	t.slots[r.slot] = r
 	t.inFlight++
 	return r
@@ -56,8 +66,14 @@ func (t *runTable) remove(r *run) {
 	}
 }
 
-// at returns the run in a slot, or nil.
-func (t *runTable) at(slot int32) *run { return t.slots[slot] }
+// find returns a run, or nil if it has ended.
+func (t *runTable) find(id runID) *run {
+	r := t.slots[id.slot]
+	if r == nil || r.runID != id {
+		return nil
+	}
+	return r
+}
 
 // contains reports whether a run is still in flight. That is valid only until the next add, which may reuse the run.
 func (t *runTable) contains(r *run) bool { return t.slots[r.slot] == r }
