@@ -118,11 +118,11 @@ func New(o Options) *Group {
 // Run takes part in the group that is declared, until ctx ends. Then it leaves, within a second.
 func (g *Group) Run(ctx context.Context) {
 	var counting sync.WaitGroup
-	defer counting.Wait()
 	counting.Go(func() { g.keepCounting(ctx) })
 	for {
 		g.useNextConnection(ctx)
 		if ctx.Err() != nil {
+			counting.Wait()
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -165,4 +166,20 @@ func TestOnlyAJoinedDirectorWithALeaseIsAMemberAndLeads(t *testing.T) {
 		expect(t, name+": is a member", g.isMember(), tt.want)
 		expect(t, name+": leads", g.termOf(&job{term: &Term{}}) != nil, tt.want)
 	}
+}
+
+// A group that waited for its other goroutine during a panic would freeze, and the panic would never be printed.
+func TestAPanicLeavesAGroupAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := idleGroup()
+		g.Dial = func(context.Context, Connection) (Store, error) { panic("a bug") }
+		g.setSpec(&Spec{Connection: Connection{Lease: time.Minute}})
+		defer func() {
+			if got := recover(); got != "a bug" {
+				t.Errorf("got the panic %v, want that of Dial", got)
+			}
+		}()
+
+		g.Run(t.Context())
+	})
 }

@@ -102,7 +102,6 @@ func (p *pair) serve(ctx context.Context) error {
 		p.useNode(node)
 	})
 	var running sync.WaitGroup
-	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	running.Go(func() { p.keepPublishing(ctx) })
@@ -110,7 +109,10 @@ func (p *pair) serve(ctx context.Context) error {
 		p.awaitOtherKey(ctx, key)
 		cancel()
 	})
-	return node.Run(ctx, key)
+	err = node.Run(ctx, key)
+	cancel()
+	running.Wait()
+	return err
 }
 
 // awaitOtherKey returns when the file has another valid secret, or ctx ends.

@@ -193,7 +193,6 @@ func packet6(from netip.Addr, body, control []byte) packet {
 func (s *socket) watch(ready chan<- struct{}, stop <-chan struct{}) {
 	defer unix.Close(s.fd)
 	var waker sync.WaitGroup
-	defer waker.Wait()
 	waker.Go(func() {
 		<-stop
 		// On a socket that is not connected, this returns an error, but still ends the wait below.
@@ -204,6 +203,7 @@ func (s *socket) watch(ready chan<- struct{}, stop <-chan struct{}) {
 		select {
 		case ready <- struct{}{}:
 		case <-stop:
+			waker.Wait()
 			return
 		}
 	}

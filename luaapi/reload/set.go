@@ -139,10 +139,8 @@ func (s *Set) Start(ctx context.Context) error {
 // Run reloads changed files until ctx is cancelled, and then closes the policies. Call it after Start.
 func (s *Set) Run(ctx context.Context) error {
 	defer close(s.done)
-	defer s.closeAll()
 	isSimulated := s.options.World != nil
 	s.watcher = newWatcher(s.log, isSimulated)
-	defer s.watcher.close()
 	polls := time.NewTicker(s.pollInterval)
 	defer polls.Stop()
 
@@ -153,6 +151,8 @@ func (s *Set) Run(ctx context.Context) error {
 		s.callbacks.reportChange(s.summary())
 		select {
 		case <-ctx.Done():
+			s.watcher.close()
+			s.closeAll()
 			return ctx.Err()
 		case request := <-s.requests:
 			request(ctx)

@@ -34,12 +34,9 @@ func startTasks(ctx context.Context, group *errgroup.Group, tasks ...task) {
 // another director has taken over.
 func (p *process) run(ctx context.Context) error {
 	stopSaving := startSaving(p.store, p.log)
-	defer stopSaving()
 
 	var vips sync.WaitGroup
-	defer vips.Wait()
 	vipCtx, releaseVIPs := context.WithCancelCause(context.WithoutCancel(ctx))
-	defer releaseVIPs(nil)
 	vips.Go(func() {
 		select {
 		case <-ctx.Done():
@@ -56,7 +53,12 @@ func (p *process) run(ctx context.Context) error {
 		p.vipFollower.finish()
 		stopWork(context.Cause(vipCtx))
 	})
-	return p.work(workCtx)
+	err := p.work(workCtx)
+
+	releaseVIPs(nil)
+	vips.Wait()
+	stopSaving()
+	return err
 }
 
 // work runs all tasks until ctx is cancelled or one of them fails. It then waits at most ShutdownTimeout for the
