@@ -130,7 +130,7 @@ func (l *loop) relistServer(s *service, srv *server.Server, d server.Declaration
 func (s *service) restoreRemoved(saved *model.Kept, monitors *monitor.Set, now time.Time) {
 	for _, d := range s.roster.Former(s.decl, saved) {
 		addr := d.Destination.Addr
-		if rotation.IsSorryPage(s.decl, addr) || slices.Contains(addresses(s.decl.Adds), addr) {
+		if rotation.IsDeclaredSorry(s.decl, addr) {
 			continue
 		}
 		srv := server.New(s.decl, d)

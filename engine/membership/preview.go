@@ -42,6 +42,6 @@ func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, kn
 		}
 		l.sources = append(l.sources, s)
 	}
-	l.retain(slices.Concat(members(known), inRotation(in)))
+	l.retain(slices.Concat(members(known), l.inRotation(in)))
 	return l, sources
 }

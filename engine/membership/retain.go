@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/server"
 	"luavs/ipvs"
@@ -71,16 +72,16 @@ func (l *List) retain(servers members) bool {
 // listed them. It reports whether there are any.
 func (l *List) RetainInRotation(in *ipvs.Entry) bool {
 	failed := func(s *Source) bool { return s.polled && !s.hasList && s.servers == nil }
-	return slices.ContainsFunc(l.sources, failed) && l.retain(inRotation(in))
+	return slices.ContainsFunc(l.sources, failed) && l.retain(l.inRotation(in))
 }
 
-// inRotation returns the destinations of an entry, perhaps none, that have a weight.
-func inRotation(e *ipvs.Entry) (all members) {
+// inRotation returns the destinations of an entry, perhaps none, that have a weight and may be servers.
+func (l *List) inRotation(e *ipvs.Entry) (all members) {
 	if e == nil {
 		return nil
 	}
 	for _, d := range e.Destinations {
-		if d.Weight > 0 {
+		if d.Weight > 0 && !rotation.IsDeclaredSorry(l.service, d.Addr) {
 			all = append(all, model.Member{Addr: d.Addr, Weight: d.Weight})
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/server"
+	"luavs/engine/sorrypage"
 	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
@@ -105,5 +106,24 @@ func TestOnlyADifferentResultIsNews(t *testing.T) {
 		if pause := s.latest.Sub(now); gotNews != tt.wantNews || pause != tt.wantPause {
 			t.Errorf("%s: news = %v, next run in %v, want %v, %v", tt.name, gotNews, pause, tt.wantNews, tt.wantPause)
 		}
+	}
+}
+
+func TestASorryServerInRotationIsNotRetainedForAFailedSource(t *testing.T) {
+	l, _ := listOf(model.Discovery{})
+	sorryServer := ipvs.Destination{Addr: tabletest.RIP(9), Weight: 1}
+	l.service.Adds = []ipvs.Destination{sorryServer}
+	l.service.SorryPage = &sorrypage.Page{}
+	kernel := &ipvs.Entry{Destinations: []ipvs.DestinationEntry{
+		{Destination: ipvs.Destination{Addr: tabletest.RIP(2), Weight: 1}},
+		{Destination: sorryServer},
+		{Destination: sorrypage.Destination(l.service.Spec.ServiceKey)},
+	}}
+	l.sources[0].Receive(model.Listing{}, errors.New("refused"), time.Now())
+
+	l.RetainInRotation(kernel)
+
+	if got, want := l.sources[0].Members(), (members{member(2, 1)}); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -173,6 +173,12 @@ func addSorryPage(s Service, r Rotation) Rotation {
 	return r
 }
 
+// IsDeclaredSorry reports whether an address is that of a declared sorry server or of the sorry page. Such an address
+// can be in the kernel's table without ever having been a server.
+func IsDeclaredSorry(decl *model.Service, addr netip.AddrPort) bool {
+	return plan.Has(decl.Adds, addr) || IsSorryPage(decl, addr)
+}
+
 // IsSorryPage reports whether an address is that of the virtual server's sorry page.
 func IsSorryPage(decl *model.Service, addr netip.AddrPort) bool {
 	return decl.SorryPage != nil && addr == sorrypage.Destination(decl.Spec.ServiceKey).Addr
