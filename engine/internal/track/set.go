@@ -56,6 +56,7 @@ func (s *Set) Declare(decls []model.Track, monitors *monitor.Set, now time.Time)
 	}
 	for _, t := range s.all { // only now: a shared monitor may get its history from a later track
 		t.publish(now)
+		s.catchUp(t)
 	}
 }
 
@@ -117,9 +118,14 @@ func (s *Set) combine(t *Track) {
 			}
 			t.server.Combined(r, time.Now())
 			t.publish(time.Now())
-			if t.server.CombineAgain() {
-				s.combine(t)
-			}
+			s.catchUp(t)
 		}
 	})
+}
+
+// catchUp calls the Combiner of a track if it has missed results, because the next one may be hours away.
+func (s *Set) catchUp(t *Track) {
+	if t.server.CombineAgain() {
+		s.combine(t)
+	}
 }

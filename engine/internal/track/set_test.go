@@ -190,3 +190,18 @@ func TestTheCombinerOfAReplacedPolicyIsIgnored(t *testing.T) {
 		t.Errorf("got %+v, and after the reload %+v", old.State.Get(), next.State.Get())
 	}
 }
+
+func TestAReloadRepeatsACancelledCallOfACombiner(t *testing.T) {
+	p, next := newPolicy(t), combined(pass)
+	p.load(combined(pass))
+	p.report(0, pass)
+
+	p.load(next)
+	for len(p.pending) > 0 {
+		p.finish()
+	}
+
+	if got := next.State.Get().State; got != up {
+		t.Errorf("got %v without another result of the check, want up", got)
+	}
+}
