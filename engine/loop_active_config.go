@@ -41,7 +41,11 @@ type activeConfig struct {
 func (l *loop) startGeneration() {
 	l.config.cancel()
 	l.config.ctx, l.config.cancel = context.WithCancel(l.ctx)
-	l.monitors.Cancel(l.config.ctx)
+	if l.config.generation == 0 {
+		l.monitors.Cancel(l.ctx)
+	} else {
+		l.monitors.Reload()
+	}
 	l.config.generation++
 }
 

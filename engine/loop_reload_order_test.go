@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health"
 	"luavs/engine/logtest"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -93,6 +94,41 @@ func TestAReloadDoesNotRepeatARunBeforeTheCancelledOneHasReturned(t *testing.T) 
 
 		if got := peak.Load(); got != 1 {
 			t.Errorf("got up to %d concurrent runs of the check, want 1", got)
+		}
+	})
+}
+
+func TestFrequentReloadsDoNotHideAFrozenServer(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		var started, running atomic.Int32
+		frozen := farmCheck(checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+			started.Add(1)
+			running.Add(1)
+			defer running.Add(-1)
+			<-ctx.Done()
+			return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
+		}))
+		frozen.BuiltIn, frozen.Timeout = true, 5*time.Second
+
+		for range 5 {
+			mustLoad(t, e, sharingFarm(1, 1, frozen))
+			advance(4 * time.Second)
+		}
+
+		srv := firstServiceStatus(t, e).Servers[0]
+		if srv.State != health.StateDown {
+			t.Errorf("the server is %v after %d runs, want down", srv.State, started.Load())
+		}
+
+		for running.Load() == 0 {
+			advance(100 * time.Millisecond)
+		}
+		other := farmCheck(passes)
+		other.ID = "other"
+		mustLoad(t, e, sharingFarm(1, 1, other))
+		advance(0)
+		if running.Load() != 0 {
+			t.Error("a check that is no longer declared still runs, want it cancelled")
 		}
 	})
 }

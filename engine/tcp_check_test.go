@@ -13,9 +13,8 @@ import (
 	"luavs/ipvs"
 )
 
-// Plain TCP checks do not get a goroutine each, but run in a poller on real sockets, so this test needs real time. A
-// reload cancels the runs in progress. With a limit of one concurrent run, a single run that never gave its slot back
-// would stop all checks.
+// Plain TCP checks do not get a goroutine each, but run in a poller on real sockets, so this test needs real time. With
+// a limit of one concurrent run, a single run that never gave its slot back after a reload would stop all checks.
 func TestTCPChecksKeepRunningAcrossReloads(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -51,5 +50,24 @@ func awaitThreeMoreRuns(t *testing.T, e *Engine) {
 			}
 		}
 		return nil
+	})
+}
+
+func TestFrequentReloadsLetARunOfThePollerTimeOut(t *testing.T) {
+	servertest.Slow(t)
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer silent.Close()
+	addr := silent.Addr().(*net.TCPAddr).AddrPort()
+	e := New(ipvs.NewMemory(), discardLog)
+	startEngine(t, e)
+
+	servertest.Await(t, func() error {
+		mustLoad(t, e, farmWith(func(c *model.Check) {
+			c.Probe = checks.TCP{Route: checks.Route{Addr: addr.Addr(), Port: addr.Port()}, Expect: []byte("hello")}
+			c.Timeout = 1500 * time.Millisecond // This is more than the longest pause of Await.
+		}))
+		state := firstServiceStatus(t, e).Servers[0].State
+		return servertest.Want(state == health.StateDown, "the server is %v, want down", state)
 	})
 }

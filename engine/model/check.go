@@ -29,6 +29,9 @@ type Check struct {
 	// of its target, and Schedule must be comparable.
 	Shared bool
 
+	// BuiltIn is true if Probe runs none of the policy's code. A reload that keeps the check then lets a run finish.
+	BuiltIn bool
+
 	// Private makes each director of a cluster run the check and decide for itself instead of voting.
 	Private bool
 

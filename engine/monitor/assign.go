@@ -33,6 +33,7 @@ func (s *Set) stopUndeclared() {
 			i++
 			continue
 		}
+		s.lasting.end(m)
 		// This moves the last monitor to position i, which must therefore be examined again.
 		s.stop(m)
 	}
@@ -145,10 +146,22 @@ func (s *Set) reuseMonitor(m *Monitor, server Server, check *model.Check, now ti
 	m.check = check
 	m.generation = s.generation
 	m.usesPoller = s.canPoll(check.Probe)
-	m.rerunRequested = false
 	clear(m.servers)
 	m.servers = append(m.servers[:0], server)
 	m.adaptHealthFrom(oldCheck.Limits)
+
+	if m.hasLastingRun {
+		// The result of that run schedules the next one.
+		m.restartSchedule(now)
+	} else {
+		s.scheduleAfterReload(m, oldCheck, now)
+	}
+	s.applyDeclaration(m, now)
+}
+
+// scheduleAfterReload schedules the next run of a monitor that has run its check as oldCheck until now.
+func (s *Set) scheduleAfterReload(m *Monitor, oldCheck *model.Check, now time.Time) {
+	m.rerunRequested = false
 
 	// The times of a cron check may have changed even if its next run stays, because that run may be a retry.
 	due := s.dueAfterReload(m, m, oldCheck, now)
@@ -157,8 +170,6 @@ func (s *Set) reuseMonitor(m *Monitor, server Server, check *model.Check, now ti
 		m.restartSchedule(now)
 	}
 	s.Queue.Schedule(m, due)
-
-	s.applyDeclaration(m, now)
 }
 
 // applyDeclaration updates everything outside the schedule that depends on how a check is declared.

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -15,8 +16,14 @@ func (s *Set) runInBackground(m *Monitor, target checks.Target) {
 	startedIn := s.generation
 	m.hasGoroutine = true
 
-	s.Background(func(ctx context.Context) func() {
+	var ownCtx context.Context
+	if m.hasLastingRun {
+		ownCtx = s.lasting.newContext(m)
+	}
+
+	s.Background(func(policyCtx context.Context) func() {
 		growStack()
+		ctx := cmp.Or(ownCtx, policyCtx)
 		result := s.stuck.run(ctx, m, check, target)
 		return func() { s.backgroundRunEnded(m, result, startedIn) }
 	})
@@ -26,7 +33,7 @@ func (s *Set) runInBackground(m *Monitor, target checks.Target) {
 func (s *Set) backgroundRunEnded(m *Monitor, result checks.Result, startedIn *generation) {
 	m.hasGoroutine = false
 	now := time.Now()
-	if startedIn != s.generation {
+	if startedIn != s.generation && !m.hasLastingRun {
 		s.startNext(now)
 		return
 	}

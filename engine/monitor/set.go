@@ -104,6 +104,7 @@ type Set struct {
 	limiter   limiter
 	lateness  lateness
 	polling   polling
+	lasting   lastingRuns
 	stuck     stuckRuns
 	isolation isolation
 	lastStall stall.Stall
@@ -125,12 +126,17 @@ func New(owner Owner, env Env) *Set {
 }
 
 // Cancel begins a new version of the policy, and discards the results of all runs in progress. Cancelling ctx aborts
-// the runs that the poller starts from now on.
+// the runs of built-in checks that start from now on.
 func (s *Set) Cancel(ctx context.Context) {
-	s.generation = &generation{set: s}
+	s.Reload()
+	s.lasting.restart(ctx, s.all)
 	dropped := s.polling.restart(ctx, s.Poller)
 	s.limiter.addRunning(-dropped)
 }
+
+// Reload is like [Set.Cancel], which must have been called before, but keeps the runs of the built-in checks that the
+// new version declares again.
+func (s *Set) Reload() { s.generation = &generation{set: s} }
 
 // Configure applies the settings of a policy that concern all of its checks.
 func (s *Set) Configure(config model.Config) {
