@@ -27,7 +27,8 @@ func Open(dir string, log *slog.Logger) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, withAdvice(err)
 	}
-	lock, err := acquireLock(filepath.Join(dir, "lock"))
+	refusal := otherUserError(dir)
+	lock, err := acquireLock(filepath.Join(dir, "lock"), refusal == nil)
 	if err != nil {
 		return nil, err
 	}
@@ -35,6 +36,7 @@ func Open(dir string, log *slog.Logger) (*Store, error) {
 		dir:          dir,
 		log:          log,
 		lock:         lock,
+		refusal:      refusal,
 		wake:         make(chan struct{}, 1),
 		flushNow:     make(chan struct{}, 1),
 		pending:      map[entry]any{},
@@ -51,6 +53,9 @@ func Open(dir string, log *slog.Logger) (*Store, error) {
 // load reads the state file and rewrites it. If that fails, the store starts anyway: its
 // changes are written later.
 func (s *Store) load(path string) error {
+	if s.IsReadOnly() {
+		return s.loadReadOnly(path)
+	}
 	if err := s.readNotice(); err != nil {
 		return fmt.Errorf("state: %w", err)
 	}
@@ -120,8 +125,8 @@ func (s *Store) parse(path string) (err error) {
 // acquireLock locks a file for this process, and writes the process ID into it. The kernel releases the lock however
 // the process exits. A symbolic link is an error, because in a directory where other users can write, it could make the
 // daemon overwrite any file.
-func acquireLock(path string) (*os.File, error) {
-	f, err := openLock(path)
+func acquireLock(path string, mayCreate bool) (*os.File, error) {
+	f, err := openLock(path, mayCreate)
 	if err != nil {
 		return nil, withAdvice(err)
 	}
@@ -137,8 +142,12 @@ func acquireLock(path string) (*os.File, error) {
 }
 
 // openLock opens the lock file. On a read-only disk it opens the file for reading, which is enough to lock it.
-func openLock(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+func openLock(path string, mayCreate bool) (*os.File, error) {
+	flags := os.O_RDWR | syscall.O_NOFOLLOW
+	if mayCreate {
+		flags |= os.O_CREATE
+	}
+	f, err := os.OpenFile(path, flags, 0o600)
 	if err == nil {
 		return f, nil
 	}

@@ -31,6 +31,9 @@ type Store struct {
 	log  *slog.Logger
 	lock *os.File
 
+	// refusal says why nothing may be written to the directory. It is usually nil; see [Store.IsReadOnly].
+	refusal error
+
 	// damage and newLosses say which saved state Open could not use. They do not change afterwards.
 	damage    damage
 	newLosses []string

@@ -80,8 +80,11 @@ func (s *Store) write() error {
 	changed := s.desired.apply(pending)
 	s.desiredMu.Unlock()
 
-	err := s.save(changed)
-	s.recordWriteResult(err)
+	err := s.refusal
+	if err == nil {
+		err = s.save(changed)
+		s.recordWriteResult(err)
+	}
 	for _, done := range waiting {
 		done <- err
 	}

@@ -1,0 +1,60 @@
+package state
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"luavs/checks/servertest"
+)
+
+// ownedFiles gives a directory and its files to another user, and returns a function that reads all but the lock.
+func ownedFiles(t *testing.T, dir string) (read func() map[string]string) {
+	const serviceUser = 12345
+	paths, err := filepath.Glob(filepath.Join(dir, "*"))
+	must(t, err)
+	for _, path := range append(paths, dir) {
+		must(t, os.Chown(path, serviceUser, serviceUser))
+	}
+	return func() map[string]string {
+		entries, err := os.ReadDir(dir)
+		must(t, err)
+		contents := map[string]string{}
+		for _, entry := range entries {
+			text, err := os.ReadFile(filepath.Join(dir, entry.Name()))
+			must(t, err)
+			contents[entry.Name()] = string(text)
+		}
+		delete(contents, "lock")
+		return contents
+	}
+}
+
+// An operator stops the service, and runs LuaVS once with sudo.
+func TestRootUsesTheStateOfAnotherUserWithoutChangingIt(t *testing.T) {
+	servertest.AsRoot(t)
+	dir := t.TempDir()
+	service := open(t, dir)
+	service.Keep(vip(1), serviceOf("web.lua"))
+	service.Records("journal").Keep("entry", "text")
+	service.stop()
+	read := ownedFiles(t, dir)
+	before := read()
+
+	root := open(t, dir)
+	root.expectServices(1)
+	root.Keep(vip(2), serviceOf("web.lua"))
+	err := root.Sync(t.Context())
+	root.stop()
+
+	wantError(t, err, "belongs to user 12345")
+	if got := root.Problem(); !strings.Contains(got, "nothing is saved") || root.Loss() != "" {
+		t.Errorf("got the problem %q and the loss %q, want only that nothing is saved", got, root.Loss())
+	}
+	if !cmp.Equal(before, read()) {
+		t.Error("root has changed the files")
+	}
+}
