@@ -39,6 +39,7 @@ groups:
         expr: >
           luavs_open_problems{severity="warning", problem!~"server-down|vip-unfit"}
           unless on (instance, service) luavs_open_problems{problem="service-affected"}
+          unless (luavs_open_problems{problem="daemon-crashed"} and on (instance) changes(process_start_time_seconds{job="luavs"}[15m]) > 3)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -52,6 +53,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The health checks of {{ $labels.policy }} start late"
+
+      - alert: LuaVSKeepsRestarting # an upgrade with a reboot stays below the threshold
+        expr: changes(process_start_time_seconds{job="luavs"}[15m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "LuaVS on {{ $labels.instance }} keeps restarting; see journalctl -u luavs for the cause"
 
       - alert: LuaVSDown
         expr: up{job="luavs"} == 0

@@ -90,9 +90,13 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 
 // handOver starts the installed version of the program. If that fails to serve clients, it starts the running version
 // again.
-func handOver(p *proxy.Proxy, manager *supervisor, log *slog.Logger) error {
+func handOver(ctx context.Context, p *proxy.Proxy, manager *supervisor, log *slog.Logger) error {
 	signals := make(chan os.Signal, maxPendingSignals)
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt, syscall.SIGHUP, syscall.SIGUSR2)
+	if ctx.Err() != nil {
+		// A stop was requested while the policies were closing.
+		return nil
+	}
 	successor, err := startSuccessor(os.Args[0], p, manager, signals)
 	if err != nil && !errors.Is(err, errStopped) {
 		log.Error("the installed version does not serve clients; starting this one again",
@@ -185,8 +189,10 @@ func successorCommand(program string, sockets proxy.Sockets, readyPipe *os.File,
 	return cmd
 }
 
-// awaitReady waits until the successor serves clients, and forwards signals to it in the meantime. After an error, the
-// successor has exited.
+// awaitReady waits until the successor serves clients. After an error, the successor has exited.
+//
+// A signal to stop is forwarded immediately. Others wait until the successor is ready, because they would kill it
+// before it handles them.
 func awaitReady(successor *exec.Cmd, readyPipe *os.File, manager *supervisor, signals <-chan os.Signal) error {
 	ready := make(chan error, 1)
 	go func() {
@@ -198,17 +204,23 @@ func awaitReady(successor *exec.Cmd, readyPipe *os.File, manager *supervisor, si
 	defer watchdog.Stop()
 
 	reason := errors.New("it exited or timed out; see its log")
+	postponed := map[os.Signal]bool{}
 	for {
 		select {
 		case sig := <-signals:
-			successor.Process.Signal(sig)
 			if sig == syscall.SIGTERM || sig == os.Interrupt {
+				successor.Process.Signal(sig)
 				reason = errStopped
+			} else {
+				postponed[sig] = true
 			}
 		case <-watchdog.C:
 			manager.notify("WATCHDOG=1")
 		case err := <-ready:
 			if err == nil {
+				for sig := range postponed {
+					successor.Process.Signal(sig)
+				}
 				return nil
 			}
 			successor.Process.Kill()

@@ -19,6 +19,7 @@ func (p *process) ownProblems(now time.Time) []model.Problem {
 		p.policies.OpenProblems(now),
 		model.ProblemIf(model.ProblemStateLost, p.store.Loss()),
 		model.ProblemIf(model.ProblemStateUnwritable, cmp.Or(p.stateFailure, p.store.Problem())),
+		p.lastCrash.problems(now),
 		p.unsaved.problems(p.store),
 		p.api.problems(now),
 		p.keys.Problems(now),

@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	"luavs/cmd/luavs/internal/watch"
 	"luavs/cmd/luavs/tuning"
@@ -57,6 +55,9 @@ type process struct {
 	// stateFailure says why the store is only in memory although --state names a directory. It is usually empty.
 	stateFailure string
 
+	// lastCrash is zero unless the state directory has the trace of a crash.
+	lastCrash crash
+
 	ports         ports
 	api           apiPort
 	prerequisites prerequisites
@@ -76,6 +77,9 @@ type process struct {
 	// readyPipe leads to the daemon that is handing its clients over to this one. It is nil after a normal start.
 	readyPipe *os.File
 
+	// hangups receives SIGHUP.
+	hangups <-chan os.Signal
+
 	// isStopping is true once a stop has been requested, even while that waits for running work.
 	isStopping atomic.Bool
 }
@@ -93,14 +97,11 @@ func (p *process) notifyStatus(ctx context.Context, assignments ...string) {
 // reloadOnHangup reloads all policies at each SIGHUP. Errors in them are logged by the reload, and do not stop the
 // daemon.
 func (p *process) reloadOnHangup(ctx context.Context) error {
-	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP)
-	defer signal.Stop(hangup)
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-hangup:
+		case <-p.hangups:
 			p.supervisor.notifyReloading()
 			p.policies.Reload(ctx)
 			p.notifyStatus(ctx, "READY=1")

@@ -29,6 +29,9 @@ func Run(ctx context.Context, c Config) error {
 	// Without a handler for SIGPIPE, the daemon would die when the program that reads its log exits. signal.Ignore
 	// would prevent that too, but child processes would inherit the ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	// SIGHUP is caught for the life of the process, because it would end one that is starting, stopping or handing over.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
 	log, out := c.Log.logger()
 	defer out.close()
 	stdlog.SetOutput(libraryLog{out})
@@ -50,7 +53,7 @@ func Run(ctx context.Context, c Config) error {
 	}
 	defer release()
 
-	p := &process{config: c, log: log, readyPipe: readyPipe, supervisor: newSupervisor(log)}
+	p := &process{config: c, log: log, readyPipe: readyPipe, hangups: hangups, supervisor: newSupervisor(log)}
 	if err := p.open(); err != nil {
 		return err
 	}
@@ -60,7 +63,7 @@ func Run(ctx context.Context, c Config) error {
 		"socket", c.Socket, "state", p.store)
 	err = p.run(ctx)
 	if errors.Is(err, errHandOver) {
-		return handOver(p.proxy, p.supervisor, log)
+		return handOver(ctx, p.proxy, p.supervisor, log)
 	}
 	if !errors.Is(err, context.Canceled) {
 		// The error is returned as it is, without the lines of the policy that other commands quote. It goes to the
@@ -84,6 +87,7 @@ func (p *process) open() error {
 		p.ports.admin.close()
 		return err
 	}
+	p.recordCrashes()
 	p.openOptionalPorts()
 	p.keys = p.openKeys()
 	return nil

@@ -162,6 +162,31 @@ func TestProxyEndsWhileItHandsOver(t *testing.T) {
 	}
 }
 
+// While the admin socket is gone, the unit reloads with SIGHUP. That may come at any moment of an upgrade.
+func TestProxyHandsOverDespiteReloads(t *testing.T) {
+	policy := filepath.Join(t.TempDir(), "web.lua")
+	text := fmt.Sprintf(`virtual_server "127.77.0.1:7194" { real_server %q }`, webServer(t, "web1").Addr())
+	if err := os.WriteFile(policy, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	_, process, logFile := startProxy(t, policy, 1)
+	var log []byte
+	exited := make(chan error, 1)
+	go func() { exited <- process.Wait() }()
+
+	process.Process.Signal(syscall.SIGUSR2)
+	until(t, func() bool {
+		process.Process.Signal(syscall.SIGHUP)
+		log, _ = os.ReadFile(logFile)
+		return len(exited) > 0 || strings.Contains(string(log), "another process serves")
+	}, logFile)
+
+	process.Process.Signal(syscall.SIGTERM)
+	if err := <-exited; err != nil || strings.Contains(string(log), "starting this one again") {
+		t.Errorf("%v\n%s", err, log)
+	}
+}
+
 // A package may be upgraded unattended, so an upgrade does not confirm that a list was emptied on purpose.
 func TestProxyDoesNotHandOverToAnEmptiedList(t *testing.T) {
 	dir := t.TempDir()

@@ -77,6 +77,7 @@ var unreached = map[goal]string{
 	unprovoked(model.ProblemPrerequisiteMissing): noHost,
 	unprovoked(model.ProblemPolicyOverloaded):    "Lua takes no virtual time.",
 	unprovoked(model.ProblemNoPolicy):            "Without a policy, there is neither a virtual server nor a notifier to judge.",
+	unprovoked(model.ProblemDaemonCrashed):       "A simulated daemon has no process that could leave a trace.",
 	unprovoked(model.ProblemStateUnwritable):     realDisk,
 	unprovoked(model.ProblemCommandUnsaved):      realDisk,
 	unprovoked(model.ProblemPolicyUnsaved):       "It takes 16 MiB of policy, and moves no client.",

@@ -162,6 +162,38 @@ tests:
           - exp_labels: {instance: "lb1", problem: "state-lost", severity: "warning"}
             exp_annotations: {summary: "lb1 has the problem state-lost"}
 
+  - name: the daemon crashes once
+    interval: 1m
+    input_series:
+      - series: 'process_start_time_seconds{instance="lb1",job="luavs"}'
+        values: 1 2+0x9
+      - series: 'luavs_open_problems{instance="lb1",problem="daemon-crashed",severity="warning"}'
+        values: _ 1+0x9
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: Problem
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "daemon-crashed", severity: "warning"}
+            exp_annotations: {summary: "lb1 has the problem daemon-crashed"}
+
+  - name: the daemon keeps crashing, while another director is upgraded and rebooted
+    interval: 1m
+    input_series:
+      - series: 'process_start_time_seconds{instance="lb1",job="luavs"}'
+        values: 1+1x10
+      - series: 'luavs_open_problems{instance="lb1",problem="daemon-crashed",severity="warning"}'
+        values: _ 1+0x9
+      - series: 'process_start_time_seconds{instance="lb2",job="luavs"}'
+        values: 1 2 2 _ 3+0x6
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: LuaVSKeepsRestarting
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", job: "luavs", severity: "warning"}
+            exp_annotations: {summary: "LuaVS on lb1 keeps restarting; see journalctl -u luavs for the cause"}
+
   - name: checks start a little late
     interval: 1m
     input_series:
