@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"reflect"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -59,6 +60,33 @@ func TestTheHealthOfADirectorFollowsItsChecks(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestADirectorVouchesOnlyForAServerThatPassesSteadily(t *testing.T) {
+	var hasRecovered atomic.Bool
+	config := farm(checks.Func(func(context.Context, checks.Target) checks.Result {
+		if hasRecovered.Load() {
+			return checks.Result{Outcome: checks.Pass}
+		}
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Status}
+	}))
+	config.Services[0].FailOpen = true
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, config)
+		advance(10 * time.Second)
+		hasRecovered.Store(true)
+
+		// The check runs every two seconds, and its tenth pass makes it steady.
+		for i, want := range []vrrp.Health{{}, {}, {SomePass: true}} {
+			advance(8 * time.Second)
+			got, err := e.Health(t.Context(), config.Name)
+			must(t, err)
+			got.Changes = 0
+			if got != want {
+				t.Errorf("after %d passes: got %+v, want %+v", 4*(i+1), got, want)
+			}
+		}
+	})
 }
 
 type sourceWithoutServers struct{ err error }

@@ -7,7 +7,7 @@ import (
 )
 
 // A master that fails open cannot tell slow servers from a bad path to them, such as a link with the wrong MTU. Its
-// backups can, so their greetings say whether a server passes their checks.
+// backups can, so their greetings say whether a server steadily passes their checks.
 
 // pathEvidenceTime is how long the results of two directors must differ. In a surge they differ only for moments.
 const pathEvidenceTime = 20 * time.Second
