@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// maxBacklog is how long all tasks may have long waits before that is more than a burst.
+	// maxBacklog is how long one run of a check, or all tasks, may have long waits before that is more than a burst.
+	// The runs of a cron schedule are such a burst.
 	maxBacklog = 5 * time.Second
 
 	// overloadRecovery is how long the problem outlasts the last sign of overload, so that it does not flap.
@@ -26,7 +27,7 @@ type overload struct {
 // may have spoiled the run, because the engine then discards its result and reports nothing itself.
 func (o *overload) noteCheck(clock *owntime.Clock, result checks.Result) {
 	isSpoiled := owntime.IsSpoiled(result.Cause, clock.Waited())
-	if isSpoiled || clock.Delayed() >= owntime.LongWait {
+	if isSpoiled || clock.Delayed() >= maxBacklog {
 		o.lastSeen.Store(new(time.Now()))
 	}
 }

@@ -13,12 +13,15 @@ import (
 	"luavs/checks/check"
 )
 
-// LongWait is the wait from which a check shows that its policy is overloaded. After such a wait, a healthy server may
-// have closed the check's connection as idle.
+// LongWait is the wait after which a healthy server may have closed a check's connection as idle.
 const LongWait = time.Second
 
 // OrdinaryWait is how long one task may run by default. A wait of up to this length is no sign of overload.
 const OrdinaryWait = 100 * time.Millisecond
+
+// maxFailures is the number of failed calls after which the waits of a run count again. Runs that repeat a failing call
+// spend nearly all their time waiting for each other, and would otherwise hardly approach their timeouts.
+const maxFailures = 10
 
 // IsSpoiled reports whether a run of a check has met a fault of the director after a long wait for its policy. The
 // engine discards such a run, and the policy reports one overload instead, so both must use the same test.
@@ -36,6 +39,9 @@ type Clock struct {
 
 	// waited is the sum of the pauses that have ended, and delayed that of those longer than [OrdinaryWait].
 	waited, delayed time.Duration
+
+	// failures counts the calls of [Clock.NoteFailure].
+	failures int
 }
 
 type clockKey struct{}
@@ -88,15 +94,38 @@ func (c *Clock) Resume() {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	pause := c.currentPause()
 	c.pauses--
 	if c.pauses > 0 {
 		return
 	}
-	pause := time.Since(c.pausedAt)
 	c.waited += pause
 	if pause > OrdinaryWait {
 		c.delayed += pause
 	}
+}
+
+// NoteFailure counts a failed call of the run. From the tenth on, pauses have no effect.
+func (c *Clock) NoteFailure() {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	pause := c.currentPause()
+	c.failures++
+	if c.failures == maxFailures {
+		// Another task of the run may be waiting, and a deadline must not move back.
+		c.waited += pause
+	}
+}
+
+// currentPause returns for how long the clock has stood still, or zero if it runs. The caller must hold the lock.
+func (c *Clock) currentPause() time.Duration {
+	if c.pauses == 0 || c.failures >= maxFailures {
+		return 0
+	}
+	return time.Since(c.pausedAt)
 }
 
 // Delayed returns the sum of the pauses that have ended after more than [OrdinaryWait].
@@ -116,8 +145,5 @@ func (c *Clock) Waited() time.Duration {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.pauses > 0 {
-		return c.waited + time.Since(c.pausedAt)
-	}
-	return c.waited
+	return c.waited + c.currentPause()
 }

@@ -52,3 +52,19 @@ func TestAPausedTimeoutCanBeCancelled(t *testing.T) {
 		}
 	})
 }
+
+func TestPausesEndWithTheTenthFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var clock Clock
+		clock.Pause()
+		for range 2 * maxFailures {
+			time.Sleep(time.Second)
+			clock.NoteFailure()
+		}
+		clock.Resume()
+
+		if got, want := clock.Waited(), maxFailures*time.Second; got != want {
+			t.Errorf("the clock has waited for %v, want %v", got, want)
+		}
+	})
+}

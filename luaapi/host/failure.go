@@ -1,13 +1,16 @@
 package host
 
 import (
+	"context"
 	"errors"
 	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/engine/owntime"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/calltime"
 	"luavs/luaapi/vm"
 )
 
@@ -40,11 +43,19 @@ func ReturnError(L *lua.LState, err error) int {
 	L.Push(lua.LString(err.Error()))
 	var f *Failure
 	if errors.As(err, &f) {
-		rememberKill(vm.Context(L), f)
+		noteFailure(vm.Context(L), f)
 		L.Push(lua.LString(f.Cause))
 		return 3
 	}
 	return 2
+}
+
+// noteFailure records a failed call if its task works for a health check.
+func noteFailure(ctx context.Context, f *Failure) {
+	rememberKill(ctx, f)
+	if _, isOfCheck := calltime.CheckDeadline(ctx); isOfCheck {
+		owntime.Of(ctx).NoteFailure()
+	}
 }
 
 // ValidCauses are the causes that Lua code can return.

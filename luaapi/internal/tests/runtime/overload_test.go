@@ -96,6 +96,33 @@ func TestABusyPolicyJudgesAServerByItsOwnTime(t *testing.T) {
 	}
 }
 
+func TestABusyPolicyDoesNotExcuseACheckThatRepeatsAFailingCall(t *testing.T) {
+	const policy = `
+		failures = 0
+		virtual_server "10.0.0.1:80" {
+		  check = check.lua { timeout = "1s", fall = 1, function()
+		    for i = 1, failures do bytes.unpack(">I4", "") sleep "1ms" end
+		    for i = 1, 10 do sleep "1ms" end
+		    return true
+		  end },
+		  real_server "192.168.0.1:80",
+		}`
+	for failures, outages := range map[string]int{"9": 0, "math.huge": 1} {
+		t.Run(failures, func(t *testing.T) {
+			policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+				l.Advance(5 * time.Second)
+				l.RunLua("failures = " + failures)
+				stop := keepBusy(l, 200*time.Millisecond)
+				defer stop()
+
+				l.Advance(20 * time.Second)
+
+				l.ExpectLogged(`msg="server down"`, outages)
+			})
+		})
+	}
+}
+
 func TestAnOverloadIsOneProblemOfThePolicy(t *testing.T) {
 	const policy = `
 		local function respond() sleep "10ms" return true end
@@ -183,6 +210,23 @@ func TestOnlyLongWaitsAreAnOverload(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The runs of a check with a cron schedule start together, so the last one waits for all others.
+func TestABurstOfChecksIsNoOverload(t *testing.T) {
+	const policy = `virtual_server "10.0.0.1:80" {
+		  check = check.lua { every = "1s", function() return true end },
+		  real_server "192.168.0.1:80",
+		}`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(5 * time.Second)
+
+		stop := keepBusy(l, 4*time.Second)
+		stop()
+
+		l.Advance(10 * time.Second)
+		expectProblems(l, "after the burst")
+	})
 }
 
 func TestABusyPolicyDoesNotMakeTheDirectorIneligible(t *testing.T) {
