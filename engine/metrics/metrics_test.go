@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -182,4 +184,51 @@ func TestTheMetricWithTheMostSeriesMakesRoom(t *testing.T) {
 			t.Errorf("%d series have %s, want %d", n, part, want)
 		}
 	}
+}
+
+func TestCountersInUseKeepTheirCounts(t *testing.T) {
+	const rounds, excess = 5, 10
+	for name, tt := range map[string]struct {
+		kinds     []Kind
+		wantRight int
+	}{
+		"one counter":           {[]Kind{Counter}, MaxSeries},
+		"two counters":          {[]Kind{Counter, Counter}, MaxSeries},
+		"a counter and a gauge": {[]Kind{Counter, Gauge}, MaxSeries / 2},
+	} {
+		r := NewRegistry()
+		for range rounds {
+			for i := range MaxSeries + excess {
+				turn := i % len(tt.kinds)
+				change(t, must(t, r, "a.lua", fmt.Sprint("x", turn), tt.kinds[turn]), 1, Label{"n", fmt.Sprint(i)})
+			}
+		}
+
+		if got := strings.Count(text(t, r.Families()), fmt.Sprintln("}", rounds)); got != tt.wantRight {
+			t.Errorf("%s: %d series have the right count, want %d", name, got, tt.wantRight)
+		}
+	}
+}
+
+func TestAFullCounterGivesUpOnlyIdleSeriesForItsOwn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := NewRegistry()
+		full := must(t, r, "a.lua", "full", Counter)
+		for i := range MaxSeries {
+			change(t, full, 1, Label{"n", fmt.Sprint(i)})
+		}
+
+		time.Sleep(time.Hour - time.Second)
+		change(t, must(t, r, "a.lua", "small", Counter), 1)
+		change(t, full, 1, Label{"n", "early"})
+		time.Sleep(time.Second)
+		change(t, full, 1, Label{"n", "late"})
+
+		got := text(t, r.Families())
+		for part, want := range map[string]int{"small{": 1, "early": 0, "late": 1, "full{": MaxSeries - 1} {
+			if n := strings.Count(got, part); n != want {
+				t.Errorf("%d series have %s, want %d", n, part, want)
+			}
+		}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 // Limits of the metrics of policies.
@@ -18,6 +19,9 @@ const (
 	MaxValue  = 256  // bytes of a label value, and of a name
 	MaxHelp   = 1024 // bytes of a help text
 )
+
+// idleTime is how long a series of a counter is in use after its last update.
+const idleTime = time.Hour
 
 // reserved is the prefix of the metrics of the daemon itself.
 const reserved = "luavs_"
@@ -44,10 +48,21 @@ func (m seriesByMetric) isFull() bool {
 	return total >= MaxSeries
 }
 
-// oldestOfLargest returns the least recently updated series of a metric that has the most series.
-func (m seriesByMetric) oldestOfLargest() *series {
+// replacedBy returns the series that must make room for a new one of a family, or nil if the new one must wait.
+//
+// A metric takes room from another only if that evens out their sizes. Otherwise it replaces its own oldest series. A
+// counter keeps that while it is in use, because counters that are updated in turn would all keep resetting each other.
+func (m seriesByMetric) replacedBy(f *family) *series {
 	largest := slices.MaxFunc(slices.Collect(maps.Values(m)), func(a, b *list.List) int { return a.Len() - b.Len() })
-	return largest.Front().Value.(*series)
+	own := m[f.Name]
+	if own.Len()+1 < largest.Len() {
+		return largest.Front().Value.(*series)
+	}
+	oldest := own.Front().Value.(*series)
+	if f.Kind == Counter && time.Since(oldest.updatedAt) < idleTime {
+		return nil
+	}
+	return oldest
 }
 
 // A family has all time series of one name, of all policies.
@@ -58,9 +73,10 @@ type family struct {
 
 // series is one time series.
 type series struct {
-	policy string
-	family *family
-	place  *list.Element // in Registry.series
+	policy    string
+	family    *family
+	place     *list.Element // in Registry.series
+	updatedAt time.Time
 	Sample
 }
 
@@ -158,7 +174,8 @@ func (m *Metric) family() (*family, error) {
 
 // Change sets the value for these labels to what change returns for the current value, which is 0
 // at first. If the policy has [MaxSeries] time series, a new one replaces the least recently updated
-// of its largest metric. It returns an error if a label is invalid.
+// of its largest metric. If that is this counter, and all its series are in use, nothing changes. It returns an
+// error if a label is invalid.
 func (m *Metric) Change(labels []Label, change func(float64) float64) error {
 	labels, err := m.seriesLabels(labels)
 	if err != nil {
@@ -175,8 +192,12 @@ func (m *Metric) Change(labels []Label, change func(float64) float64) error {
 	s := f.values[key]
 	if s == nil {
 		s = &series{policy: m.policy, family: f, Sample: Sample{Labels: labels}}
-		r.add(key, s)
+		isAdded := r.add(key, s)
+		if !isAdded {
+			return nil
+		}
 	}
+	s.updatedAt = time.Now()
 	r.series[m.policy][m.name].MoveToBack(s.place)
 	s.Value = change(s.Value)
 	return nil
@@ -197,20 +218,25 @@ func (m *Metric) Delete(labels []Label) error {
 	return nil
 }
 
-// add adds a time series, and makes room for it if necessary. The caller must hold the lock.
-func (r *Registry) add(key string, s *series) {
+// add adds a time series, and returns false if it cannot make room for it. The caller must hold the lock.
+func (r *Registry) add(key string, s *series) bool {
 	if r.series[s.policy] == nil {
 		r.series[s.policy] = seriesByMetric{}
 	}
 	byMetric := r.series[s.policy]
-	if byMetric.isFull() {
-		r.remove(byMetric.oldestOfLargest())
-	}
 	if byMetric[s.family.Name] == nil {
 		byMetric[s.family.Name] = list.New()
 	}
+	if byMetric.isFull() {
+		replaced := byMetric.replacedBy(s.family)
+		if replaced == nil {
+			return false
+		}
+		r.remove(replaced)
+	}
 	s.place = byMetric[s.family.Name].PushBack(s)
 	s.family.values[key] = s
+	return true
 }
 
 // remove removes a time series. The caller must hold the lock.
@@ -226,8 +252,8 @@ func (r *Registry) Hint(policy string) string {
 	if !r.series[policy].isFull() {
 		return ""
 	}
-	return fmt.Sprintf("the policy's metrics are at their limit of %d time series, so a new one replaces the least "+
-		"recently updated of the largest metric; remove old ones with delete(labels), or use fewer label values", MaxSeries)
+	return fmt.Sprintf("the policy's metrics are at their limit of %d time series, so new ones replace old ones "+
+		"or are left out; remove old ones with delete(labels), or use fewer label values", MaxSeries)
 }
 
 // seriesLabels returns all labels of a time series: that of the policy, and then the given ones by name.
