@@ -69,6 +69,38 @@ test("a farm that stays mostly down pages once, and is not restarted", function(
   t:expect_called("http.post", { url = "pagerduty", body = '"resolve"' }, 1)
 end)
 
+for event, happen in pairs {
+  ["a dead server is drained"] = function(t) t:server(others[1]):drain() end,
+  ["a server passes its checks for a moment"] = function(t)
+    for i = 2, #others do t:server(others[i]):recovers() end
+    t:wait "15s"
+    for i = 2, #others do t:server(others[i]):refuses() end
+  end,
+} do
+  test("the page for a farm that is mostly down stays open if " .. event, function(t)
+    if #servers < 4 then return end -- two must be down after the drain
+    start(t)
+    for _, name in ipairs(others) do t:server(name):refuses() end
+    t:wait "6m"
+    t:expect_called("http.post", page, 1)
+    happen(t)
+    t:wait "2m"
+    t:expect_called("http.post", { url = "pagerduty" }, 1)
+  end)
+end
+
+test("a farm whose servers keep crashing pages once", function(t)
+  if #servers < 3 then return end
+  start(t)
+  for _ = 1, 4 do
+    for _, name in ipairs(others) do t:server(name):refuses() end
+    t:wait "2m"
+    for _, name in ipairs(others) do t:server(name):recovers() end
+    t:wait "15s"
+  end
+  t:expect_called("http.post", page, 1)
+end)
+
 test("a resumed server that hangs while it starts is not restarted", function(t)
   start(t)
   t:server(first):drain()
