@@ -146,6 +146,8 @@ func (f File) Sum() Sum { return sumOf(f.on.read(f.name)) }
 func (f File) Changed() bool { return f.Sum() != f.sum }
 
 // IsOtherVersionOf reports whether two requests were for the same name, and found different contents.
+//
+// Deprecated: Compare the [Folder.Contents] of two loads.
 func (f File) IsOtherVersionOf(other File) bool { return f.name == other.name && f.sum != other.sum }
 
 // Missing reports whether the file could not be read when it was requested.

@@ -16,11 +16,12 @@ type scope int
 const (
 	changedFiles scope = iota
 
-	// allFiles is the scope of a start, and of a reload that an operator has requested.
+	// allFiles is the scope of a reload that an operator has requested.
 	allFiles
 
-	// beforeUpgrade also loads all files, but does not confirm that a list of servers was emptied on purpose.
-	beforeUpgrade
+	// unattended is the scope of a start and of an upgrade. It also loads all files, but does not confirm that a list
+	// of servers was emptied on purpose.
+	unattended
 )
 
 // A draft is one reload in progress: the files as they were at one moment, and the policies that are not active yet.

@@ -2,57 +2,61 @@ package reload
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
-	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi"
 )
 
-// refuseEmptying returns an error if a changed data file leaves a virtual server without servers, because that is
-// usually the work of a failed export. The active version may be nil.
-func refuseEmptying(active, next *Policy) error {
-	if active == nil {
+// refuseEmptying returns an error if a text file has lost all its bytes since the last good version, and so leaves a
+// virtual server without servers. That is usually the work of a failed export. An empty file of any other format is an
+// error anyway. The active version may be nil.
+func refuseEmptying(lastGood source, active, next *Policy) error {
+	name, isFound := truncatedText(lastGood, next.src)
+	if !isFound || !losesAllServers(active, next) {
 		return nil
 	}
-	changed := changedDataFiles(active, next)
-	emptied := emptiedServices(active.Config(), next.Config())
-	if len(changed) == 0 || len(emptied) == 0 {
-		return nil
-	}
-	text := fmt.Sprintf("the change to %s would remove the last server of virtual server %s; if you mean that, run luavs reload",
-		check.ShortList(changed, 1, ", "), check.ShortList(emptied, 1, ", "))
+	text := fmt.Sprintf("%s is empty, which would remove the last server of a virtual server; "+
+		"if you mean that, write a # comment into the file, or run luavs reload", name)
 	return &luaapi.Mistakes{List: []luaapi.Mistake{{File: next.src.path, Text: text}}, Files: next.Files()}
 }
 
-// changedDataFiles compares what two versions have read, because the disk may have changed again since.
-func changedDataFiles(active, next *Policy) (paths []string) {
-	before := active.Files()
-	for _, file := range next.Files() {
-		isCode := filepath.Ext(file.Path()) == ".lua"
-		if !isCode && slices.ContainsFunc(before, file.IsOtherVersionOf) {
-			paths = append(paths, file.Path())
+// truncatedText compares what two versions have read, because the disk may have changed again since.
+func truncatedText(before, after source) (name string, isFound bool) {
+	for _, name := range slices.Sorted(maps.Keys(after.files)) {
+		isText := strings.EqualFold(filepath.Ext(name), ".txt")
+		isEmpty := after.files[name] != nil && len(after.files[name]) == 0 // A missing file is nil.
+		if isText && isEmpty && len(before.files[name]) > 0 {
+			return name, true
 		}
 	}
-	return paths
+	return "", false
 }
 
-// emptiedServices names the virtual servers that lose all servers. A file may also list the virtual servers themselves,
-// so one that disappears counts only if all of them do.
-func emptiedServices(active, next model.Config) (names []string) {
+// losesAllServers reports whether a virtual server does. A file may also list the virtual servers themselves, so one
+// that disappears counts only if all of them do.
+//
+// A start has no active version, so it assumes that each virtual server had servers. If that was wrong, the retry of the
+// rejected file finds out.
+func losesAllServers(active, next *Policy) bool {
+	after := next.Config().Services
 	isEmpty := map[ipvs.ServiceKey]bool{}
-	for _, service := range next.Services {
-		isEmpty[service.Spec.ServiceKey] = !hasServers(service)
-	}
-	for _, service := range active.Services {
-		endsEmpty := isEmpty[service.Spec.ServiceKey] || len(next.Services) == 0
-		if endsEmpty && hasServers(service) && !service.Spec.IsMonitor() {
-			names = append(names, service.Name)
+	for _, service := range after {
+		if !hasServers(service) && !service.Spec.IsMonitor() {
+			isEmpty[service.Spec.ServiceKey] = true
 		}
 	}
-	return names
+	if active == nil {
+		return len(isEmpty) > 0 || len(after) == 0
+	}
+	return slices.ContainsFunc(active.Config().Services, func(service model.Service) bool {
+		endsEmpty := isEmpty[service.Spec.ServiceKey] || len(after) == 0
+		return endsEmpty && hasServers(service) && !service.Spec.IsMonitor()
+	})
 }
 
 func hasServers(s model.Service) bool { return len(s.Servers) > 0 || len(s.Sources) > 0 }

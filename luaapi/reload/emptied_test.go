@@ -25,7 +25,7 @@ var withList = oneFile.with(files{
 	"excluded.txt": "192.168.0.9:80\n",
 })
 
-func TestADataFileDoesNotTakeTheLastServer(t *testing.T) {
+func TestATruncatedListDoesNotTakeTheLastServer(t *testing.T) {
 	edited := func(old, text string) string { return strings.Replace(listedFarm, old, text, 1) }
 	unlessEmpty := edited("virtual_server", "if #farm > 0 then virtual_server") + "end every('1h', function() end)"
 	withSource := edited(`name = "web"`, `servers_from = source.lua { function() return { "192.168.0.2:80" } end }`)
@@ -36,11 +36,12 @@ func TestADataFileDoesNotTakeTheLastServer(t *testing.T) {
 		isRefused bool
 	}{
 		"an empty list":             {listedFarm, emptied, true},
-		"only a heading":            {edited("web.txt", "web.csv"), files{"web.csv": "addr\n"}, true},
-		"an empty array":            {edited("web.txt", "web.json"), files{"web.json": "[]"}, true},
 		"with an unrelated edit":    {listedFarm, files{"web.txt": "", "web.lua": listedFarm + "-- edit"}, true},
 		"no virtual server is left": {unlessEmpty, emptied, true},
 
+		"only a comment":          {listedFarm, files{"web.txt": "# none\n"}, false},
+		"only a heading":          {edited("web.txt", "web.csv"), files{"web.csv": "addr\n"}, false},
+		"an empty array":          {edited("web.txt", "web.json"), files{"web.json": "[]"}, false},
 		"other servers":           {listedFarm, files{"web.txt": "192.168.0.2:80\n"}, false},
 		"no exclusions":           {listedFarm, files{"excluded.txt": ""}, false},
 		"empty already":           {edited(`data.load "web.txt"`, "{}"), files{"excluded.txt": ""}, false},
@@ -69,7 +70,7 @@ func TestADataFileDoesNotTakeTheLastServer(t *testing.T) {
 func TestAnEmptiedListWaitsForServersOrARequest(t *testing.T) {
 	withList.simulate(t, func(t *testing.T, b *testbed) {
 		b.write("web.txt", "")
-		b.awaitProblems("web.txt would remove the last server of virtual server web")
+		b.awaitProblems("web.txt is empty")
 		b.write("web.txt", withList.files["web.txt"])
 		b.awaitNoProblems()
 
@@ -79,6 +80,54 @@ func TestAnEmptiedListWaitsForServersOrARequest(t *testing.T) {
 		b.awaitNoProblems()
 		expect(t, "servers", len(b.active("web.lua").Config().Services[0].Servers), 0)
 	})
+}
+
+func TestADeletedListIsNotTruncated(t *testing.T) {
+	optional := strings.Replace(listedFarm, `data.load "web.txt"`, `pcall(data.load, "web.txt") and data.load "web.txt" or {}`, 1)
+	withList.with(files{"web.lua": optional}).simulate(t, func(t *testing.T, b *testbed) {
+		b.remove("web.txt")
+		pass(2 * retryAfter)
+
+		b.expectLoads(2, 0)
+	})
+}
+
+func TestOnlyARequestAppliesATruncatedList(t *testing.T) {
+	saving := withList
+	saving.savesState = true
+	saving.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.txt", "")
+		expectError(t, b.set.ReloadBeforeUpgrade(t.Context()), "web.txt is empty")
+
+		b.reboot()
+		b.expectTableAfter(0, "1=1")
+		b.expectTableAfter(2*retryAfter, "1=1")
+		b.awaitProblems("web.txt is empty")
+
+		b.reload()
+		b.reboot()
+		expect(t, "servers", len(b.active("web.lua").Config().Services[0].Servers), 0)
+		b.expectLoads(1, 0)
+	})
+}
+
+func TestAStartDelaysAnotherTruncatedFileOnlyBesideAnEmptyPool(t *testing.T) {
+	for policy, delay := range map[string]time.Duration{
+		listedFarm: 0,
+		listedFarm + `virtual_server "10.0.0.2:80" {}`: retryAfter + 2*pollInterval,
+	} {
+		saving := withList.with(files{"web.lua": policy})
+		saving.savesState = true
+		saving.simulate(t, func(t *testing.T, b *testbed) {
+			b.stop()
+			b.write("excluded.txt", "")
+
+			b.start()
+			pass(delay)
+
+			expect(t, "active exclusions", string(b.active("web.lua").src.files["excluded.txt"]), "")
+		})
+	}
 }
 
 func TestARequestAppliesAnEmptiedListThatLoadsSlowly(t *testing.T) {

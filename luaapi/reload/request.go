@@ -14,10 +14,10 @@ func (s *Set) Reload(ctx context.Context) error {
 	return s.finishSlowLoads(ctx, err)
 }
 
-// ReloadBeforeUpgrade is like [Set.Reload], but rejects a data file that takes the last server from a virtual server,
-// because an upgrade may be unattended.
+// ReloadBeforeUpgrade is like [Set.Reload], but rejects an empty text file that takes the last server from a virtual
+// server, because an upgrade may be unattended.
 func (s *Set) ReloadBeforeUpgrade(ctx context.Context) error {
-	err := s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, beforeUpgrade) })
+	err := s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, unattended) })
 	return s.finishSlowLoads(ctx, err)
 }
 

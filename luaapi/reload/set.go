@@ -117,7 +117,7 @@ func (s *Set) Start(ctx context.Context) error {
 	defer func() { s.isStarting = false }()
 
 	s.recallLastGood()
-	d := s.newDraft(allFiles)
+	d := s.newDraft(unattended)
 	s.update(ctx, d)
 	for len(s.active) == 0 && s.loads.awaitAny(ctx) {
 		d = s.newDraft(changedFiles)
