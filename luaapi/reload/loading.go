@@ -37,7 +37,7 @@ type loads struct {
 	// running has the loads whose result has not been collected.
 	running map[loadKey]*runningLoad
 
-	// ready is raised when a slow load has finished.
+	// ready is raised when a slow load has finished, and again if its result is already outdated.
 	ready signal
 }
 
@@ -168,8 +168,8 @@ func (l *loads) awaitAny(ctx context.Context) bool {
 	}
 }
 
-// abandonUnwanted abandons the loads whose result was not requested since its last call, which means that their files
-// have changed. It does not wait for them.
+// abandonUnwanted abandons the loads whose result was not requested since its last call. After a reload, those are the loads
+// whose files have changed, and before one, all. It does not wait for them.
 func (l *loads) abandonUnwanted(closePolicy func(*Policy)) {
 	for key, r := range l.running {
 		if !r.isWanted {

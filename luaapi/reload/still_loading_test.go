@@ -45,6 +45,43 @@ func TestASlowFileDoesNotDelayTheOthers(t *testing.T) {
 	})
 }
 
+// slowWeight has a policy that reads a weight from a data file, and then takes two seconds before it uses that.
+var slowWeight = withSlowLoads.with(files{
+	"a.lua":      `local weight = data.load("weight.txt")[1] ` + takes(2*time.Second) + serviceWithWeight(1, "assert(tonumber(weight))"),
+	"weight.txt": "1",
+})
+
+func TestAnEditDuringASlowLoadIsApplied(t *testing.T) {
+	for _, firstEdit := range []string{"2", "invalid"} {
+		slowWeight.simulate(t, func(t *testing.T, b *testbed) {
+			b.awaitTable("1=1 2=1")
+			b.write("weight.txt", firstEdit)
+			pass(time.Second)
+
+			b.write("weight.txt", "3")
+
+			b.expectTableAfter(4*time.Second, "1=3 2=1")
+			b.awaitNoProblems()
+		})
+	}
+}
+
+func TestARequestDuringASlowLoadReadsTheFilesAgain(t *testing.T) {
+	unwatched := slowWeight
+	unwatched.configure = (*Set).IgnoreChanges
+	unwatched.simulate(t, func(t *testing.T, b *testbed) {
+		b.awaitTable("1=1 2=1")
+		b.write("weight.txt", "2")
+		go b.set.Reload(t.Context())
+		pass(time.Second)
+		b.write("weight.txt", "3")
+
+		b.reload()
+
+		b.expectTableAfter(0, "1=3 2=1")
+	})
+}
+
 func TestAStartWaitsForASlowFileIfNothingElseCanRun(t *testing.T) {
 	slow := takes(2 * time.Second)
 	for name, tt := range map[string]struct {
