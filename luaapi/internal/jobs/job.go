@@ -240,6 +240,10 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		defer cancel()
 	}
 	err := s.env.VM.Do(ctx, func(L *lua.LState) error {
+		if j.canceled.Load() {
+			// Another task has cancelled the job while it waited for the VM lock.
+			return nil
+		}
 		if _, once := j.schedule.(*settings.Delay); once {
 			s.end(j)
 		}

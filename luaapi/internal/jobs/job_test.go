@@ -96,3 +96,25 @@ func TestAWatchCallsItsFunctionOncePerChange(t *testing.T) {
 		t.Errorf("got %s calls, want 1", calls)
 	}
 }
+
+func TestAJobThatIsCancelledWhileItWaitsForItsTurnDoesNotRun(t *testing.T) {
+	for _, kind := range []string{"after", "every"} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newPolicy(t)
+			p.Define(map[string]lua.LGFunction{"become_due": func(*lua.LState) int {
+				go p.Jobs[0].Run(t.Context())
+				synctest.Wait()
+				return 0
+			}})
+			p.Must(t, `runs = 0 job = `+kind+`("1s", function() runs = runs + 1 end)`)
+			p.Activate()
+
+			p.Must(t, `become_due() job:cancel()`)
+			synctest.Wait()
+
+			if runs := p.Must(t, `print(runs)`); runs != "0" {
+				t.Errorf("%s: got %s runs, want 0", kind, runs)
+			}
+		})
+	}
+}
