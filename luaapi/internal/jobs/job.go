@@ -26,9 +26,11 @@ import (
 
 // A Scheduler creates the jobs of one policy, and owns their names. The VM lock guards it.
 type Scheduler struct {
-	env        *script.Env
-	class      *object.Class[*Job]
-	ids, names numbering
+	env   *script.Env
+	class *object.Class[*Job]
+
+	// These number the jobs of every and cron. A title is the name under which the errors of a job are recorded.
+	ids, names, titles numbering
 
 	// unnamed has the jobs of every and cron that the file declares without a name.
 	unnamed []*Job
@@ -36,7 +38,7 @@ type Scheduler struct {
 
 // NewScheduler returns a scheduler without jobs.
 func NewScheduler(env *script.Env) *Scheduler {
-	return &Scheduler{env: env, class: JobClass(), ids: numbering{}, names: numbering{}}
+	return &Scheduler{env: env, class: JobClass(), ids: numbering{}, names: numbering{}, titles: numbering{}}
 }
 
 // A Job is the object that every, cron and after return.
@@ -130,7 +132,7 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 	j.scheduler = s
 	s.env.VM.Hold(j, f)
 	if j.tracking != nil {
-		j.freeNames = s.reserveNames(j.tracking)
+		j.freeNames = s.reserveNames(j)
 		s.identify(L, j, f)
 		j.listedAs = model.Work{Kind: model.WorkJob, Name: j.tracking.Name}
 		origin := model.WorkOrigin{ID: j.tracking.ID, IsJob: true, NeedsWarning: true}

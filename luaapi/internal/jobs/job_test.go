@@ -118,3 +118,16 @@ func TestAJobThatIsCancelledWhileItWaitsForItsTurnDoesNotRun(t *testing.T) {
 		})
 	}
 }
+
+func TestJobsOfOneLineKeepTheirOwnErrors(t *testing.T) {
+	p := newPolicy(t)
+	p.Must(t, `for n = 1, 3 do every(60, function() assert(n == 3, "oops") end) end`)
+	p.Activate()
+	for _, j := range p.Jobs {
+		j.Run(t.Context())
+	}
+	want := []string{"every 1m0s at test.lua:1 failed: test.lua:1: oops", "every 1m0s at test.lua:1#2 failed: test.lua:1: oops"}
+	if got := p.Failures(); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -6,22 +6,23 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine/model"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
 	"luavs/luaapi/internal/undo"
 )
 
-// reserveNames makes the ID and the name of a job unique until free is called. The caller holds the VM lock.
-func (s *Scheduler) reserveNames(t *model.Tracking) (free func()) {
+// reserveNames makes the ID, the name and the title of a job unique until free is called. The caller holds the VM lock.
+func (s *Scheduler) reserveNames(j *Job) (free func()) {
 	log := s.env.VM.Undo()
-	id, freeID := s.ids.take(log, t.ID)
-	name, freeName := s.names.take(log, t.Name)
-	t.ID, t.Name = id, name
+	id, freeID := s.ids.take(log, j.tracking.ID)
+	name, freeName := s.names.take(log, j.tracking.Name)
+	title, freeTitle := s.titles.take(log, j.name)
+	j.tracking.ID, j.tracking.Name, j.name = id, name, title
 	return func() {
 		freeID()
 		freeName()
+		freeTitle()
 	}
 }
 
