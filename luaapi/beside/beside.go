@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"luavs/checks/regularfile"
 )
@@ -26,10 +27,13 @@ const (
 	maxContents = 16 << 20
 )
 
-// A Folder reads files in the directory of a policy and remembers them.
+// A Folder reads files in the directory of a policy and remembers them. Any goroutine may use it.
 type Folder struct {
-	on        *disk
-	saved     map[string][]byte // read instead of the files on disk, by name
+	on    *disk
+	saved map[string][]byte // read instead of the files on disk, by name
+
+	// mu guards the fields below, because the tasks of a script read files at the same time.
+	mu        sync.Mutex
 	requested []File
 	contents  map[string][]byte // by name; nil: over maxContents
 	size      int               // of all that was read, in bytes
@@ -73,10 +77,18 @@ func (f *Folder) Vet(vet func(*os.File) error) { f.on.vet = vet }
 
 // Contents returns what was read so far, by name; nil stands for a missing file. It returns nil if
 // that was over 16 MiB.
-func (f *Folder) Contents() map[string][]byte { return maps.Clone(f.contents) }
+func (f *Folder) Contents() map[string][]byte {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return maps.Clone(f.contents)
+}
 
 // Files returns the files that were requested so far, including missing ones.
-func (f *Folder) Files() []File { return slices.Clone(f.requested) }
+func (f *Folder) Files() []File {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.requested)
+}
 
 // Read returns the content of a file in the directory or below, such as "servers.json" or
 // "lists/web.csv".
@@ -86,6 +98,9 @@ func (f *Folder) Read(name string) ([]byte, error) {
 	}
 	text, err := f.load(name)
 	file := File{on: f.on, name: name, sum: sumOf(text, err)}
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	mayRemember := err == nil || len(f.requested) < maxMissing
 	if mayRemember && !slices.Contains(f.requested, file) {
 		f.requested = append(f.requested, file)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 )
@@ -159,5 +160,31 @@ func TestContentsAreLimited(t *testing.T) {
 	}
 	if f.Contents() != nil {
 		t.Errorf("%d bytes are remembered", f.size)
+	}
+}
+
+// The tasks of a script read files at the same time, without the VM lock.
+func TestConcurrentReadsAreAllRemembered(t *testing.T) {
+	const tasks, filesEach = 8, 1000
+	saved := map[string][]byte{}
+	for n := range tasks * filesEach {
+		saved[strconv.Itoa(n)] = []byte("text")
+	}
+	f := Saved("web.lua", saved)
+
+	var reading sync.WaitGroup
+	for task := range tasks {
+		reading.Go(func() {
+			for n := range filesEach {
+				if _, err := f.Read(strconv.Itoa(task*filesEach + n)); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	reading.Wait()
+
+	if files, contents := len(f.Files()), len(f.Contents()); files != len(saved) || contents != len(saved) {
+		t.Errorf("got %d files and %d contents, want %d", files, contents, len(saved))
 	}
 }

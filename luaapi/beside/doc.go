@@ -2,7 +2,7 @@
 //
 // A [Folder] gives access to this directory and those below it, and to nothing outside: neither
 // by path nor by symbolic link. It remembers which files were requested, found or not, so that a
-// change of one of them reloads the policy. Use it only while holding the policy's VM lock.
+// change of one of them reloads the policy.
 //
 // Package beside imports only checks/regularfile of LuaVS.
 package beside

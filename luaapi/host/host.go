@@ -52,7 +52,7 @@ type Host struct {
 	Kernel Kernel
 	Handle *model.Handle
 	Limits *limits
-	Folder *beside.Folder // guarded by the VM lock
+	Folder *beside.Folder
 
 	Store   *state.Store
 	Allow   Permissions
