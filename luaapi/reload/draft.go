@@ -98,8 +98,11 @@ func (s *Set) selectSources(d *draft) (selected []source) {
 	return selected
 }
 
-// isUpToDate reports whether a version is already active, and no postponed reload of it is due.
+// isUpToDate reports whether a version is already active, and no reload of it is due that was postponed or is slow.
 func (s *Set) isUpToDate(src source) bool {
+	if s.loads.isRequested(src) {
+		return false
+	}
 	active := s.active[src.path]
 	return active != nil && active.isCurrent(src) && !active.owesReload()
 }

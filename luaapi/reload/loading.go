@@ -155,6 +155,12 @@ func explainTimeout(src source, err error) error {
 
 func (l *loads) isRunning(src source) bool { return l.running[src.key()] != nil }
 
+// isRequested reports whether an operator has asked for a load of this version that has not been collected yet.
+func (l *loads) isRequested(src source) bool {
+	r := l.running[src.key()]
+	return r != nil && r.isRequested
+}
+
 // awaitAny waits until one of the slow loads has finished. It returns false if there is none, or if ctx is cancelled.
 func (l *loads) awaitAny(ctx context.Context) bool {
 	if len(l.running) == 0 {

@@ -32,6 +32,20 @@ func TestReloadWaitsForSlowFiles(t *testing.T) {
 	})
 }
 
+func TestReloadReplacesASlowFileThatHasNotChanged(t *testing.T) {
+	s := withSlowLoads.with(files{"a.lua": takes(2*time.Second) + service(1, 1)})
+	s.simulate(t, func(t *testing.T, b *testbed) {
+		b.expectTableAfter(time.Minute, "1=1 2=1")
+		b.expectLoads(2, 0)
+
+		err := b.set.Reload(t.Context())
+
+		expect(t, "the error", err, nil)
+		pass(time.Minute)
+		b.expectLoads(4, 0)
+	})
+}
+
 func TestASlowFileDoesNotDelayTheOthers(t *testing.T) {
 	withSlowLoads.simulate(t, func(t *testing.T, b *testbed) {
 		b.write("a.lua", takes(2*time.Second)+service(1, 5))
