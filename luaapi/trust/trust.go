@@ -64,7 +64,7 @@ var privileged = sync.OnceValue(func() bool {
 // judge follows a path as the kernel does, and returns the state of the file there. All that could
 // lead the path elsewhere must belong to root or to owner.
 func judge(path string, owner uint32) (fs.FileInfo, error) {
-	path, err := filepath.Abs(path)
+	path, err := absolute(path)
 	if err != nil {
 		return nil, err
 	}
@@ -100,6 +100,19 @@ func judge(path string, owner uint32) (fs.FileInfo, error) {
 		steps = append(split(target), steps...)
 	}
 	return info, err
+}
+
+// absolute is like [filepath.Abs], but does not use $PWD. That may contain symbolic links, after which ".." would lead
+// elsewhere than it does in the kernel.
+func absolute(path string) (string, error) {
+	if filepath.IsAbs(path) {
+		return filepath.Clean(path), nil
+	}
+	dir, err := syscall.Getwd()
+	if err != nil {
+		return "", fmt.Errorf("find the working directory: %w", err)
+	}
+	return filepath.Join(dir, path), nil
 }
 
 // split returns the names in a path.

@@ -232,3 +232,10 @@ func TestADaemonWithoutPrivilegesTrustsAnyFile(t *testing.T) {
 		t.Errorf("got %v, want no error", err)
 	}
 }
+
+func TestARelativePathStartsInTheRealWorkingDirectory(t *testing.T) {
+	dir := tree(t, "releases/", "releases/5/", "releases/p.lua", "current->releases/5")
+	t.Chdir(filepath.Join(dir, "current"))
+
+	wantError(t, FileFor("../p.lua", uint32(os.Geteuid())), "")
+}
