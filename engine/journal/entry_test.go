@@ -46,3 +46,30 @@ func TestAShortNameStandsForTheServerInTheSharedDomain(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIPv6AddressMatchesInEverySpelling(t *testing.T) {
+	s := Subject{Service: "tcp [2001:db8::1]:80", Name: "shop", Server: "web1", Addr: "[2001:db8::a]:80"}
+	for name, want := range map[string]bool{
+		"2001:db8::a": true, "2001:DB8::A": true, "2001:0db8:0:0:0:0:0:a": true, "[2001:DB8:0::A]:80": true,
+		"[2001:DB8::A]:81": false, "2001:DB8::A1": false, "WEB1": false, "": false,
+	} {
+		if got := s.IsServer(name); got != want {
+			t.Errorf("server %q: got %v, want %v", name, got, want)
+		}
+	}
+	for name, want := range map[string]bool{
+		"[2001:db8::1]:80": true, "[2001:DB8:0::1]:80": true, "tcp [2001:DB8::1]:80": true,
+		"udp [2001:DB8::1]:80": false, "[2001:DB8::1]:81": false, "2001:DB8::1": false, "SHOP": false, "": false,
+	} {
+		if got := s.IsService(name); got != want {
+			t.Errorf("service %q: got %v, want %v", name, got, want)
+		}
+	}
+
+	var j Journal
+	j.Add("site.lua", s, Down, "refused", "")
+	found := j.Find(Query{Service: "tcp [2001:DB8::1]:80", Server: "[2001:DB8::A]:80"})
+	if len(found.Entries) != 1 || len(found.Outages) != 1 {
+		t.Errorf("got %+v, want one entry and one outage", found)
+	}
+}

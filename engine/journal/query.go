@@ -52,8 +52,9 @@ func (j *Journal) Find(q Query) Found {
 		}
 	}
 	slices.Reverse(found.Entries)
-	if q.Within == nil || slices.ContainsFunc(*q.Within, func(s Subject) bool { return s.Service == q.Service }) {
-		found.Outages = j.Outages(Subject{Service: q.Service, Addr: q.Server})
+	server := Subject{Service: Canonical(q.Service), Addr: Canonical(q.Server)}
+	if q.Within == nil || slices.ContainsFunc(*q.Within, func(s Subject) bool { return s.Service == server.Service }) {
+		found.Outages = j.Outages(server)
 	}
 	return found
 }

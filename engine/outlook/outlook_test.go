@@ -163,6 +163,19 @@ func TestRowsOfAQuery(t *testing.T) {
 	}
 }
 
+func TestAQueryFindsAnIPv6AddressInEverySpelling(t *testing.T) {
+	s := service("shop", ".")
+	s.Service, s.Servers[0].Addr = "tcp [2001:db8::1]:80", "[2001:db8::a]:80"
+	for find, want := range map[string]bool{
+		"2001:DB8::A": true, "2001:0db8:0::a": true, "[2001:db8:0::a]:80": true, "tcp [2001:db8:0::1]:80": true,
+		"2001:db8:0::b": false,
+	} {
+		if got := (Query{Find: find}).Selects(&s); got != want {
+			t.Errorf("%q: got %v, want %v", find, got, want)
+		}
+	}
+}
+
 func TestNamesAreInNaturalOrder(t *testing.T) {
 	want := []string{"a", "site", "site-9", "site-9a", "site-10", "site-109", "site-x", "z1"}
 	got := slices.Clone(want)
