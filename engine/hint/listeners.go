@@ -3,8 +3,10 @@ package hint
 import (
 	"bufio"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/netip"
 	"os"
 	"strings"
@@ -16,10 +18,15 @@ import (
 type Listeners map[netip.AddrPort]bool
 
 // ReadListeners returns the present ones, or nil if the kernel does not list them.
-func ReadListeners() Listeners {
+func ReadListeners() Listeners { return readListeners(os.DirFS("/proc/net")) }
+
+func readListeners(dir fs.FS) Listeners {
 	all := Listeners{}
-	for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		file, err := os.Open(path)
+	for _, name := range []string{"tcp", "tcp6"} {
+		file, err := dir.Open(name)
+		if name == "tcp6" && errors.Is(err, fs.ErrNotExist) {
+			break // The kernel has no IPv6, as with ipv6.disable=1.
+		}
 		if err != nil {
 			return nil
 		}

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"luavs/ipvs"
 )
@@ -26,6 +27,19 @@ func TestListenersOfThisMachine(t *testing.T) {
 		if addr := l.Addr().(*net.TCPAddr).AddrPort(); !all[addr] || all[client] {
 			t.Errorf("%v listens, %v does not: %v", addr, client, all)
 		}
+	}
+}
+
+func TestListenersOfAKernelWithoutIPv6(t *testing.T) {
+	const table = "sl local_address rem_address st\n0: 00000000:0050 00000000:0000 0A\n"
+
+	got := readListeners(fstest.MapFS{"tcp": {Data: []byte(table)}})
+
+	if !got[netip.MustParseAddrPort("0.0.0.0:80")] {
+		t.Errorf("got %v, want the listener on port 80", got)
+	}
+	if got := readListeners(fstest.MapFS{}); got != nil {
+		t.Errorf("without any table: got %v, want nil", got)
 	}
 }
 
