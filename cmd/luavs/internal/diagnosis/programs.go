@@ -7,14 +7,16 @@ import (
 	"io"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"time"
 
+	"luavs/cmd/luavs/internal/capability"
 	"luavs/cmd/luavs/internal/diagnosis/firewall"
 )
 
 // operatorRunner runs programs as the operator's shell would.
 func operatorRunner(ctx context.Context) firewall.Runner {
-	return func(program string, args ...string) ([]byte, error) { return outputOf(ctx, program, args, nil) }
+	return func(program string, args ...string) ([]byte, error) { return outputOf(ctx, program, args, nil, nil) }
 }
 
 // systemDirectories are where distributions install the programs of the firewall.
@@ -27,15 +29,16 @@ func systemRunner(ctx context.Context) firewall.Runner {
 		for _, directory := range systemDirectories {
 			path, err := exec.LookPath(filepath.Join(directory, program))
 			if err == nil {
-				return outputOf(ctx, path, args, []string{})
+				return outputOf(ctx, path, args, []string{}, capability.Inheritable())
 			}
 		}
 		return nil, fmt.Errorf("running %s: %w", program, exec.ErrNotFound)
 	}
 }
 
-// outputOf runs a program with the privileges of this process. A nil environment is that of this process.
-func outputOf(ctx context.Context, program string, args, environment []string) ([]byte, error) {
+// outputOf runs a program as the user of this process, and passes it some capabilities. A nil environment is that of
+// this process.
+func outputOf(ctx context.Context, program string, args, environment []string, capabilities []uintptr) ([]byte, error) {
 	const (
 		timeout   = 30 * time.Second
 		maxOutput = 64 << 20
@@ -44,6 +47,7 @@ func outputOf(ctx context.Context, program string, args, environment []string) (
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = environment
+	cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: capabilities}
 	pipe, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
