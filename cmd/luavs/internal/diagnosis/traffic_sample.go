@@ -284,6 +284,11 @@ func (k serverKey) hasManyPorts() bool { return k.service.Addr.Port() == 0 }
 
 // mayCarry reports whether a connection to the server's IP address may be its own. The table shows no marks.
 func (k serverKey) mayCarry(a attempt) bool {
-	matchesExactly := a.virtual == k.service.Addr && a.serverPort == k.server.Port()
-	return k.hasManyPorts() || matchesExactly
+	switch {
+	case k.service.FWMark != 0:
+		return true
+	case k.hasManyPorts():
+		return a.virtual.Addr() == k.service.Addr.Addr()
+	}
+	return a.virtual == k.service.Addr && a.serverPort == k.server.Port()
 }

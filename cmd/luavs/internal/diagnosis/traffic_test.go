@@ -105,6 +105,12 @@ func TestFindingsFromTraffic(t *testing.T) {
 	near := func(f *flow) { oneNear(f); f.connect(neighbour.Next(), true) }
 	wait := func(d time.Duration) func(*flow) { return func(f *flow) { f.now = f.now.Add(d) } }
 	mark := func(f *flow) { f.entry.ServiceKey = ipvs.MarkKey(7, ipvs.INET) }
+	allPorts := func(f *flow) { f.entry.Addr = netip.AddrPortFrom(f.entry.Addr.Addr(), 0) }
+	servedAtOtherVIP := func(f *flow) {
+		host := f.server.Addr.Addr()
+		a := attempt{client: router, virtual: netip.MustParseAddrPort("10.0.0.9:80"), serverPort: 80, lastPacket: f.now}
+		f.sample.attempts[host] = append(f.sample.attempts[host], a)
+	}
 	restart := func(f *flow) {
 		faults := f.Faults()
 		f.Traffic = Traffic{}
@@ -144,6 +150,8 @@ func TestFindingsFromTraffic(t *testing.T) {
 		"the counters were zeroed":           {ipvs.NAT, steps{served, served, read, func(f *flow) { f.server.Stats = ipvs.Stats{} }, stalls}, NATReturnPath},
 		"clients of another virtual server":  {ipvs.NAT, steps{stalls, func(f *flow) { f.entry.Addr = netip.MustParseAddrPort("10.0.0.1:81") }}, ""},
 		"a mark, and two clients of a port":  {ipvs.NAT, steps{stalls, mark}, ""},
+		"port 0":                             {ipvs.Direct, steps{stalls, one, allPorts}, HandshakesIncomplete},
+		"port 0, and another VIP that works": {ipvs.Direct, steps{stalls, one, allPorts, servedAtOtherVIP}, HandshakesIncomplete},
 		"a mark, and three":                  {ipvs.NAT, steps{stalls, one, mark}, NATReturnPath},
 	} {
 		f := newFlow(c.forward)
