@@ -227,6 +227,7 @@ func TestRulesOfTheVIP(t *testing.T) {
 		{"on lo", changes{parked}, ""},
 		{"on lo, with arp_ignore 1", changes{parked, set4("eth0", "arp_ignore", 1)}, "hint vip-unanswered"},
 		{"on lo, with arp_ignore 2", changes{parked, set4("all", "arp_ignore", 2)}, "hint vip-unanswered"},
+		{"on lo of a VRRP backup", changes{parked, set4("all", "arp_ignore", 1), vrrpBackup}, "hint vip-unanswered: advice luavs status"},
 		{"on lo, and the master answers", changes{parked, set4("all", "arp_ignore", 1), answerForVIP(otherMAC)}, ""},
 		{"IPv6 on its interface", changes{ipv6, noProxy}, ""},
 		{"IPv6 on lo", changes{ipv6, parked, noProxy}, "hint vip-unanswered"},

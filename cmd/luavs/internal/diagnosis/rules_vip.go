@@ -171,6 +171,9 @@ func (e *exam) vipResolves(vip netip.Addr) {
 	default:
 		return
 	}
+	if _, floating := e.site.Floating[vip]; floating && parked { // any of the fixes would make a backup answer too
+		f.Fix, f.Advice = nil, "LuaVS manages this address, and a backup hides it on purpose. Run luavs status to see which director is master."
+	}
 	e.report(f)
 }
 
