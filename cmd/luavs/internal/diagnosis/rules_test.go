@@ -203,6 +203,9 @@ func TestRulesOfTheVIP(t *testing.T) {
 	}
 	hasLinks := func(s *scene) { s.links = map[int]link{s.front.index: s.front} }
 	noIPv6 := set(link{name: "eth0"}.ipv6("disable_ipv6"), 1)
+	hasBackLink := func(s *scene) { s.links = map[int]link{s.front.index: s.front, s.back.index: s.back} }
+	noSubnet := func(s *scene) { s.subnets = nil }
+	noIPv6AtBack := set(link{name: "eth1.7"}.ipv6("disable_ipv6"), 1)
 	noProxy := func(s *scene) { s.sysctls[s.front.ipv6("proxy_ndp")], s.sysctls[allLinks.ipv6("proxy_ndp")] = 0, 0 }
 	serverAnswers := func(s *scene) { s.owners[neighbour{s.back.index, s.vip}] = []probe.MAC{serverMAC} }
 	oneNetwork := func(s *scene) {
@@ -217,6 +220,8 @@ func TestRulesOfTheVIP(t *testing.T) {
 		{"a local route", changes{noVIP, func(s *scene) { s.routes[lookup{to: s.vip}] = route{kind: local} }}, ""},
 		{"a duplicate address", changes{ipv6, dadFailed}, "problem vip-dad-failed"},
 		{"IPv6 is off", changes{ipv6, hasLinks, noIPv6, noVIP}, "hint ipv6-disabled, hint vip-missing: disable_ipv6=0"},
+		{"IPv6 is off on another interface", changes{ipv6, hasBackLink, noIPv6AtBack, noVIP}, "hint vip-missing"},
+		{"which may be that of a routed VIP", changes{ipv6, hasBackLink, noIPv6AtBack, noVIP, noSubnet}, "hint ipv6-disabled, hint vip-missing"},
 		{"IPv6 is on", changes{ipv6, hasLinks, noVIP}, "hint vip-missing"},
 		{"IPv6 is not needed", changes{hasLinks, noIPv6, noVIP}, "hint vip-missing"},
 		{"its interface is down", changes{func(s *scene) { s.subnets[0].link.up = false }}, "problem interface-down: ip link set dev eth0 up"},

@@ -74,7 +74,7 @@ func (e *exam) vipAbsent(vip netip.Addr) {
 		return
 	}
 	if vip.Is6() {
-		e.ipv6Enabled()
+		e.ipv6Enabled(l)
 	}
 	f := Finding{
 		Name: VIPMissing, Severity: possible,
@@ -126,9 +126,11 @@ func (e *exam) isReachedWithout(vip netip.Addr) bool {
 	return e.isNeedless(needOfVIP(vip)) || slices.ContainsFunc(e.site.Services, isReached)
 }
 
-func (e *exam) ipv6Enabled() {
+// ipv6Enabled examines the clients' link, or all if that is unknown. On the others, IPv6 may be off to keep clients out.
+func (e *exam) ipv6Enabled(front link) {
 	for _, l := range e.links {
-		if disabled := l.ipv6("disable_ipv6"); l.works() && e.sysctls[disabled] != 0 {
+		mayHaveClients := front.index == 0 || l == front
+		if disabled := l.ipv6("disable_ipv6"); mayHaveClients && l.works() && e.sysctls[disabled] != 0 {
 			e.report(Finding{
 				Name: IPv6Disabled, Severity: Hint,
 				Effect:   "IPv6 clients cannot connect through this interface.",
