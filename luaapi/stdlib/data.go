@@ -6,7 +6,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -21,21 +20,14 @@ import (
 // newData returns the module data. It is for lists that are too long for a policy's text,
 // because the time to compile a Lua table grows with the square of its length.
 func newData(h *host.Host, L *lua.LState) *lua.LTable {
-	// The tasks of a script load files without the VM lock, which otherwise guards the folder.
-	var reading sync.Mutex
-	read := func(name string) ([]byte, error) {
-		reading.Lock()
-		defer reading.Unlock()
-		return h.Folder.Read(name)
-	}
 	return L.SetFuncs(L.CreateTable(0, 1), map[string]lua.LGFunction{
-		"load": func(L *lua.LState) int { return dataLoad(h, L, read) },
+		"load": func(L *lua.LState) int { return dataLoad(h, L) },
 	})
 }
 
 // dataLoad implements data.load(NAME). A failure raises a Lua error, because the policy
 // cannot work without its data.
-func dataLoad(h *host.Host, L *lua.LState, read func(name string) ([]byte, error)) int {
+func dataLoad(h *host.Host, L *lua.LState) int {
 	name := object.ArgText(L, 1, "data.load")
 	if !h.Script && !h.Loading.Load() {
 		L.RaiseError("data.load: works only while the policy loads; keep the result in a local variable")
@@ -47,7 +39,7 @@ func dataLoad(h *host.Host, L *lua.LState, read func(name string) ([]byte, error
 	}
 	var text []byte
 	var err error
-	vm.Wait(L, func(context.Context) { text, err = read(name) })
+	vm.Wait(L, func(context.Context) { text, err = h.Folder.Read(name) })
 	if err != nil {
 		L.RaiseError("data.load: %v", err)
 	}
