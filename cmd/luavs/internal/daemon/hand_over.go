@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"luavs/cmd/luavs/internal/capability"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 )
@@ -175,7 +176,7 @@ func successorCommand(program string, sockets proxy.Sockets, readyPipe *os.File,
 	cmd := exec.Command(program)
 	cmd.Args = os.Args
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: inheritableCapabilities()}
+	cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: capability.Inheritable()}
 
 	// The first extra file becomes readyFD, and the others follow from firstSocketFD.
 	cmd.ExtraFiles = []*os.File{readyPipe}
@@ -228,32 +229,6 @@ func awaitReady(successor *exec.Cmd, readyPipe *os.File, manager *supervisor, si
 			return errors.Join(reason, exitErr)
 		}
 	}
-}
-
-// inheritableCapabilities returns the capabilities that a daemon without root must pass explicitly to its own child
-// processes. A thread that has started a program for a policy no longer passes on any, and the child may be forked from
-// such a thread.
-func inheritableCapabilities() []uintptr {
-	if os.Geteuid() == 0 {
-		return nil
-	}
-	// The kernel returns the capabilities as two words of 32 bits.
-	const bitsPerWord = 32
-	var words [2]unix.CapUserData
-	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	if err := unix.Capget(&header, &words[0]); err != nil {
-		return nil
-	}
-
-	var permitted []uintptr
-	for i, word := range words {
-		for bit := range bitsPerWord {
-			if word.Permitted&(1<<bit) != 0 {
-				permitted = append(permitted, uintptr(i*bitsPerWord+bit))
-			}
-		}
-	}
-	return permitted
 }
 
 // inheritSockets returns the listening sockets of the daemon that is handing over to this one, and the pipe on which it

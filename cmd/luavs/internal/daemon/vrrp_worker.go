@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"luavs/cmd/luavs/internal/capability"
 	"luavs/engine/vrrp"
 )
 
@@ -24,7 +25,7 @@ func vrrpWorker(dataplane Dataplane) func() *exec.Cmd {
 			Path:        "/proc/self/exe",
 			Args:        []string{"luavs", WorkerCommand},
 			Stderr:      os.Stderr,
-			SysProcAttr: &syscall.SysProcAttr{AmbientCaps: inheritableCapabilities()},
+			SysProcAttr: &syscall.SysProcAttr{AmbientCaps: capability.Inheritable()},
 		}
 	}
 }
