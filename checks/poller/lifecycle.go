@@ -150,15 +150,15 @@ func (p *Poller) watch(r *run, events eventMask) bool {
 	return true
 }
 
-// expire ends the runs whose deadline has passed. It first reads what has arrived, so that a response which we were too
-// slow to read still counts.
+// expire ends the runs whose deadline has passed. It first reads what has arrived, including the end of the stream, so
+// that a response which we were too slow to read still counts.
 func (p *Poller) expire(now time.Time) {
 	for {
 		r := p.deadlines.expired(now)
 		if r == nil {
 			return
 		}
-		p.continueRun(r, noEvents)
+		p.continueRun(r, closeEvents)
 		if p.runs.contains(r) {
 			r.mayHaveUnreadData = true
 			p.finish(r, errTimeout)

@@ -1,8 +1,10 @@
 package poller_test
 
 import (
+	"bufio"
 	"io"
 	"net"
+	"net/http"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/checks/checktest"
+	"luavs/checks/httpcheck"
 	"luavs/checks/poller"
 )
 
@@ -67,5 +70,29 @@ func TestReceivedDataCountsAfterTheDeadline(t *testing.T) {
 	}
 	if !slices.Equal(got, []check.Outcome{check.Pass, check.Fail}) {
 		t.Errorf("got %v, want a pass and a fail", got)
+	}
+}
+
+// A response without a length is complete only at the end of the stream.
+func TestTheEndOfAResponseCountsAfterTheDeadline(t *testing.T) {
+	sent := make(chan struct{})
+	addr := checktest.Serve(t, func(c *net.TCPConn) {
+		http.ReadRequest(bufio.NewReader(c))
+		io.WriteString(c, "HTTP/1.0 200 OK\r\n\r\nall is well")
+		c.CloseWrite()
+		checktest.AwaitAcknowledged(t, c)
+		close(sent)
+		checktest.Hold(c)
+	})
+	p := poller.NewPoller() // not running, so nothing is read yet
+	defer p.Close()
+	a := p.Asker(t.Context())
+	a.Ask(question(checktest.Made(t, httpcheck.NewHTTP, httpcheck.HTTP{}), addr, checktest.Long))
+	a.Flush()
+	<-sent
+	p.Expire(time.Now().Add(2 * checktest.Long))
+	p.Deliver()
+	if got := a.Answers(nil)[0].Result; got.Outcome != check.Pass {
+		t.Errorf("got %+v, want a pass", got)
 	}
 }
