@@ -76,7 +76,7 @@ func storyOf(policy string, s *status.ServiceStatus) serviceStory {
 
 func (o *whyOptions) printServices(w *page, stories []serviceStory, now time.Time) error {
 	if o.asJSON {
-		return json.NewEncoder(w).Encode(stories)
+		return json.NewEncoder(w.out).Encode(stories) // Wrapped JSON could not be parsed.
 	}
 	for _, story := range stories {
 		story.print(w, now)

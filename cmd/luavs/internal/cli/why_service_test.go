@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -62,5 +63,22 @@ func TestWhyBeginsWithTheCauseOfFailingOpen(t *testing.T) {
 	storyOf("web", &shop).print(&page{out: &out}, time.Now())
 	if want := "shop has all 3 servers down: status 500"; !strings.HasPrefix(out.String(), want) {
 		t.Errorf("want %q at the beginning of:\n%s", want, &out)
+	}
+}
+
+func TestATerminalDoesNotWrapTheJSONOfAVirtualServer(t *testing.T) {
+	const reason = "the primary has failed, so clients go to the replica"
+	var out strings.Builder
+	o := whyOptions{asJSON: true}
+
+	err := o.printServices(&page{out: &out, columns: 40}, []serviceStory{{Reason: reason}}, time.Time{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var got []serviceStory
+	err = json.Unmarshal([]byte(out.String()), &got)
+	if err != nil || got[0].Reason != reason {
+		t.Errorf("got %s with the error %v, want JSON with the reason %q", &out, err, reason)
 	}
 }
