@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -72,9 +73,13 @@ func (o *statusOptions) run(args []string, env Env) error {
 	if err != nil {
 		return err
 	}
-	ctx := context.Background()
 	out := bufio.NewWriterSize(env.Out, 64<<10)
-	defer out.Flush()
+	err = o.print(context.Background(), out, client, q)
+	return cmp.Or(err, out.Flush()) // The buffer remembers the first write that has failed.
+}
+
+// print prints the status in the form that the flags ask for.
+func (o *statusOptions) print(ctx context.Context, out io.Writer, client *admin.Client, q outlook.Query) error {
 	switch {
 	case o.asMetrics && q != (outlook.Query{}):
 		return usagef("status: --metrics prints all virtual servers, and takes no filter")
