@@ -29,6 +29,7 @@ func TestPastedFromATerminal(t *testing.T) {
 	}
 	for _, prompt := range []string{
 		"[root@lb1 ~]# ", "[root@lb1 keepalived]#", "root@lb-1:/etc# ", "me@lb:~$ ", "lb1:~ # ", "bash-5.2# ", "$ ", "(env) me@lb ~ % ",
+		"root@lb1# ", "root@lb.example.org:/etc # ", "me@lb etc $ ",
 	} {
 		for _, session := range sessions {
 			text := strings.ReplaceAll(session, "PS1", prompt)
@@ -46,5 +47,21 @@ func TestRulesBehindABarePromptAreRefused(t *testing.T) {
 	_, err := importText(t, "# ipvsadm -A -t 10.0.0.1:80\n# ipvsadm -a -t 10.0.0.1:80 -r 192.168.0.1\n")
 	if err == nil || !strings.Contains(err.Error(), "remove that if it is a prompt") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestARecipientWithACommentIsNoPrompt(t *testing.T) {
+	const web = "virtual_server 10.0.0.1 80 {\n protocol TCP\n real_server 192.168.0.1 80 {\n }\n}\n"
+	for _, line := range []string{
+		"ops@example.org # on call", "ops@example.org #on call", "ops@example.org## on call", "ops@example.org ## on call",
+		"ops@example.org !#1", "ops@localhost # on call",
+	} {
+		p, err := importText(t, "global_defs {\n smtp_server 127.0.0.1\n notification_email {\n  "+line+"\n }\n}\n"+web)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(p.Text(), `notify.mail { to = "ops@`) {
+			t.Errorf("%s: got %s", line, p.Text())
+		}
 	}
 }
