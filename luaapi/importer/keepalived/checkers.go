@@ -213,7 +213,7 @@ func (c *converter) fileCheck(e *entry) {
 			fields += ", reverse = true"
 		}
 	} else {
-		fields += ", weight = 0"
+		fields += ", weight = 1"
 	}
 	c.p.Entry("check = check.file { "+fields+" }", e.comment)
 }

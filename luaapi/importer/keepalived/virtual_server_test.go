@@ -64,6 +64,7 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		{"a short digest", url("path /; digest abc"), `path "/"`, "digest"},
 		{"the weight of a file", file(""), `path = "/run/f", want = "number", weight = 2 }`, ""},
 		{"the checker's weight wins", file("weight -3 reverse"), "weight = -3, reverse = true", ""},
+		{"a file has weight 1", "track_file f {; file /run/f; };" + server("FILE_CHECK {; track_file f; }"), `"number", weight = 1 }`, ""},
 
 		{"variables", "$W=3;$W=4;" + server("weight ${W}0"), "weight (40)", ""},
 		{"lines for other machines", server("@^other weight 3; @other weight 4"), "weight (3)", ""},
