@@ -11,11 +11,9 @@ import (
 var (
 	// In global_defs, some of lenientIntegers begin with vrrp_.
 	lenientIntegers = slices.Concat(garpRefreshWords, garpDelayWords, garpCountWords,
-		strings.Fields("weight uthreshold lthreshold quorum hysteresis rise fall down_timer_adverts retry connect_port"))
-	lenientSeconds = []string{"interval", "timeout"}
+		strings.Fields("weight uthreshold lthreshold quorum hysteresis rise fall down_timer_adverts retry connect_port interval timeout"))
 
 	leadingInteger = regexp.MustCompile(`^-?\d+`)
-	leadingSeconds = regexp.MustCompile(`^\d+(\.\d+)?`)
 )
 
 // asKeepalivedReads returns the words of a line without the text that keepalived ignores after a number.
@@ -34,11 +32,8 @@ func asKeepalivedReads(words []string) []string {
 
 // lenientNumber returns the number at the beginning of the value of a lenient keyword, and otherwise "".
 func lenientNumber(keyword, value string) string {
-	switch {
-	case slices.Contains(lenientIntegers, strings.TrimPrefix(keyword, "vrrp_")):
+	if slices.Contains(lenientIntegers, strings.TrimPrefix(keyword, "vrrp_")) {
 		return leadingInteger.FindString(value)
-	case slices.Contains(lenientSeconds, keyword):
-		return leadingSeconds.FindString(value)
 	}
 	return ""
 }

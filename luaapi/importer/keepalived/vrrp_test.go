@@ -91,6 +91,7 @@ func TestVRRPCarriesOver(t *testing.T) {
 		{"a global refresh", global("vrrp_garp_master_refresh 60") + web(""), `garp = { refresh = "1m" }`, ""},
 		{"a refresh with a fraction", global("vrrp_garp_master_refresh 2.0") + web(""), `garp = { refresh = "2s" }`, ""},
 		{"text after an interval", "vrrp_script s { script /bin/true; interval 7s };" + web("track_script { s }"), `every = "7s"`, ""},
+		{"fractions in a script", "vrrp_script s { script /bin/true; interval 2.5; timeout 4.5 };" + web("track_script { s }"), `every = "2s", timeout = "4s"`, ""},
 		{"text after a tracked weight", "vrrp_script s { script /bin/true };" + web("track_script { s weight 9, }"), "weight = 9", ""},
 		{"its own refresh", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 90"), `garp = { refresh = "1m30s" }`, ""},
 		{"no refresh here", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 0; garp_master_repeat 1"), "prefer", "garp"},
