@@ -99,17 +99,9 @@ func TestALostServerIsReported(t *testing.T) {
 }
 
 func TestFilesOfAnotherMachine(t *testing.T) {
-	root := t.TempDir()
-	write := func(name, text string) {
-		t.Helper()
-		path := filepath.Join(root, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write("etc/keepalived/web.d/a.conf", conf("weight 2"))
-	write("srv/b.conf", conf("weight 3"))
-	write("srv/c.conf", conf("weight 4"))
+	root := writeFiles(t, map[string]string{
+		"etc/keepalived/web.d/a.conf": conf("weight 2"), "srv/b.conf": conf("weight 3"), "srv/c.conf": conf("weight 4"),
+	})
 	if err := os.Symlink("/etc/hostname", filepath.Join(root, "srv/link.conf")); err != nil {
 		t.Fatal(err)
 	}
@@ -121,6 +113,32 @@ func TestFilesOfAnotherMachine(t *testing.T) {
 	}
 	if p.Complete() {
 		t.Error("a link led out of the directory")
+	}
+}
+
+// writeFiles returns a new directory that has a file with each name and text.
+func writeFiles(t *testing.T, texts map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range texts {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func TestAnIncludeSkipsHiddenFilesAndDirectories(t *testing.T) {
+	dir := writeFiles(t, map[string]string{
+		"a/web.conf": conf("weight 2"), "a/.old.conf": conf("weight 9"), "a/old/web.conf": conf("weight 9"),
+		"b/.named.conf": conf("weight 3"), "c/.git/web.conf": conf("weight 9"),
+	})
+	p := imported(t, filepath.Join(dir, "keepalived.conf"), "include a/*\ninclude b/.*.conf\ninclude c/*/web.conf", Options{})
+	text := p.Text()
+	hasIncluded := strings.Contains(text, "weight (2)") && strings.Contains(text, "weight (3)")
+	if !p.Complete() || !hasIncluded || strings.Contains(text, "weight (9)") {
+		t.Errorf("got %s", text)
 	}
 }
 

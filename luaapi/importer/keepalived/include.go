@@ -85,10 +85,27 @@ func (r *lineReader) find(at draft.Position, pattern string) ([]string, error) {
 			return nil, errOutside // a link leads there
 		}
 	}
-	for i := range found {
-		found[i] = filepath.Join(dir, found[i])
+	var files []string
+	for _, name := range found {
+		info, statErr := root.Stat(name) // opening the file reports an error
+		isDirectory := statErr == nil && info.IsDir()
+		if !isDirectory && !isHiddenFrom(rel, name) {
+			files = append(files, filepath.Join(dir, name))
+		}
 	}
-	return found, err
+	return files, err
+}
+
+// isHiddenFrom reports whether a part of a path that matches a pattern begins with a dot that the pattern does not spell
+// out. The wildcards of Go match such a dot, but not those of keepalived.
+func isHiddenFrom(pattern, path string) bool {
+	patterns := strings.Split(filepath.ToSlash(pattern), "/")
+	for i, name := range strings.Split(path, "/") {
+		if strings.HasPrefix(name, ".") && !strings.HasPrefix(patterns[i], ".") {
+			return true
+		}
+	}
+	return false
 }
 
 // allowed returns the directory from which a path may be read, and the path in it.
