@@ -142,6 +142,21 @@ func TestAnIncludeSkipsHiddenFilesAndDirectories(t *testing.T) {
 	}
 }
 
+func TestTheDirectoryOfAFileIsThatOnTheDirector(t *testing.T) {
+	root := writeFiles(t, map[string]string{"etc/keepalived/web.conf": conf("notify_up ${_PWD}/up")})
+	t.Chdir(root)
+	for _, tt := range []struct{ path, root, want string }{
+		{"etc/keepalived/keepalived.conf", "", root + "/etc/keepalived/up"},
+		{"etc/keepalived/keepalived.conf", ".", "/etc/keepalived/up"},
+		{root + "/etc/keepalived/keepalived.conf", root, "/etc/keepalived/up"},
+	} {
+		p := imported(t, tt.path, "include ${_PWD}/web.conf", Options{Root: tt.root})
+		if !strings.Contains(p.Text(), "notify_up "+draft.Quote(tt.want)) {
+			t.Errorf("%s below %q: want %s, got %s", tt.path, tt.root, tt.want, p.Text())
+		}
+	}
+}
+
 func TestInputThatGrowsIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	self := filepath.Join(dir, "keepalived.conf")

@@ -43,7 +43,7 @@ func Import(p *draft.Policy, files []draft.File, o Options) error {
 
 // importLines imports files that have at most so many lines together, see [maxLines].
 func importLines(p *draft.Policy, files []draft.File, o Options, most int) error {
-	r := &lineReader{id: o.ID, root: o.Root, variables: standardVariables(o.ID), most: most}
+	r := &lineReader{id: o.ID, root: o.Root, variables: standardVariables(o), most: most}
 	for _, dir := range append([]string{o.Root}, directories(files)...) {
 		if dir == "" {
 			continue

@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -99,11 +100,23 @@ func group(text string, match []int, n int) string {
 }
 
 // standardVariables returns the variables that keepalived defines.
-func standardVariables(id string) variables {
+func standardVariables(o Options) variables {
 	text := func(value string) variable { return variable{lines: []string{value}} }
 	return variables{
-		"_HASH": text("#"), "_BANG": text("!"), "_INSTANCE": text(id),
-		"_PWD": {computed: func(at draft.Position, _ string) string { return filepath.Dir(at.File) }},
+		"_HASH": text("#"), "_BANG": text("!"), "_INSTANCE": text(o.ID),
+		"_PWD": {computed: func(at draft.Position, _ string) string { return onDirector(filepath.Dir(at.File), o.Root) }},
 		"_ENV": {computed: func(_ draft.Position, name string) string { return os.Getenv(strings.TrimSpace(name)) }},
 	}
+}
+
+// onDirector returns the absolute path that a directory has on the machine whose files are below root, or without a
+// root, on this machine. A directory outside of root stays as it is.
+func onDirector(dir, root string) string {
+	absoluteDir, dirErr := filepath.Abs(dir)
+	absoluteRoot, rootErr := filepath.Abs(cmp.Or(root, "/"))
+	below, relErr := filepath.Rel(absoluteRoot, absoluteDir)
+	if cmp.Or(dirErr, rootErr, relErr) != nil || !filepath.IsLocal(below) {
+		return dir
+	}
+	return filepath.Join("/", below)
 }
