@@ -42,6 +42,7 @@ func TestBalancingIsCarriedOver(t *testing.T) {
 		{"balance first", "backup maxconn 10", "first = true"},
 		{"timeout client 14m", "", "does not close idle connections"},
 		{"retries 3", "", "IPVS does not retry"},
+		{"mode http", "proto h2", "clients must speak"},
 	} {
 		if p := importPair(t, tt.directives, tt.options); !p.Complete() || !strings.Contains(p.Text(), tt.want) {
 			t.Errorf("%q, %q: want %s and no decision, got\n%s", tt.directives, tt.options, tt.want, p.Text())

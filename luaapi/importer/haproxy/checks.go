@@ -195,7 +195,7 @@ func (b *backend) route(c connection, server options) (r route) {
 	r.where.Text("addr", cmp.Or(b.ip(rule, "addr"), b.ip(server, "addr")))
 	r.where.Number("port", cmp.Or(rule.number("port"), server.number("port")))
 	secure, header := rule.has("ssl"), rule.has("send-proxy")
-	name, protocols := rule.text("sni"), rule.text("alpn")+rule.text("proto")
+	name, forced, offered := rule.text("sni"), rule.text("proto"), rule.text("alpn")
 	alwaysSecure := server.has("check-ssl")
 	if rule.has("default") {
 		likeTraffic := len(r.where) == 0
@@ -207,9 +207,10 @@ func (b *backend) route(c connection, server options) (r route) {
 		if likeTraffic {
 			header = header || server.has("send-proxy") || server.has("send-proxy-v2")
 		}
-		name, protocols = cmp.Or(name, server.text("check-sni")), cmp.Or(protocols, server.text("check-alpn")+server.text("check-proto"))
+		name, offered = cmp.Or(name, server.text("check-sni")), cmp.Or(offered, server.text("check-alpn"))
+		forced = cmp.Or(forced, server.text("check-proto"), server.text("proto"))
 	}
-	r.http2 = protocols == "h2"
+	r.http2 = cmp.Or(forced, offered) == "h2"
 	if secure {
 		r.tls = tlsFields(server, name)
 	}

@@ -134,6 +134,7 @@ func noteUnusedOptions(o options) {
 	for name := range strings.FieldsSeq(decisiveServerOptions) {
 		o.note(name, draft.Impossible, "IPVS forwards the client's own packets to the server; remove this option if the server accepts them")
 	}
+	o.note("proto", draft.Changed, "IPVS does not translate between protocols, so clients must speak this one")
 	o.note("crl-file", draft.Impossible, "checks accept a revoked certificate")
 	o.noteUnused()
 }
