@@ -212,7 +212,7 @@ func (b *backend) route(c connection, server options) (r route) {
 	}
 	r.http2 = cmp.Or(forced, offered) == "h2"
 	if secure {
-		r.tls = tlsFields(server, name)
+		r.tls = b.tlsFields(server, name)
 	}
 	if header {
 		r.header = "v1"
@@ -223,12 +223,14 @@ func (b *backend) route(c connection, server options) (r route) {
 	return r
 }
 
-func tlsFields(server options, name string) (f draft.Fields) {
+func (c *converter) tlsFields(server options, name string) (f draft.Fields) {
 	name = cmp.Or(name, server.text("verifyhost"))
 	f.Text("server_name", name)
-	f.Text("certificate", server.text("crt"))
-	f.Text("key", server.text("crt"))
-	if server.text("verify") == "none" || !server.has("ca-file") { // without one, HAProxy starts only if it verifies nothing
+	certificate := c.inBase("crt-base", server.text("crt"))
+	f.Text("certificate", certificate)
+	f.Text("key", certificate)
+	verify := cmp.Or(server.text("verify"), c.global.last("ssl-server-verify").arg(0))
+	if verify == "none" || !server.has("ca-file") { // without one, HAProxy starts only if it verifies nothing
 		return append(f, "verify = false")
 	}
 	if name == "" {
@@ -238,9 +240,17 @@ func tlsFields(server options, name string) (f draft.Fields) {
 		f.Code("verify_name", false)
 	}
 	if server.text("ca-file") != "@system-ca" {
-		f.Text("roots", server.text("ca-file"))
+		f.Text("roots", c.inBase("ca-base", server.text("ca-file")))
 	}
 	return append(f, "verify = true")
+}
+
+// inBase returns the path of a file. A relative one is in the directory that a global directive names.
+func (c *converter) inBase(directive, file string) string {
+	if file == "" || filepath.IsAbs(file) {
+		return file
+	}
+	return filepath.Join(c.global.last(directive).arg(0), file)
 }
 
 // ip returns the address in an option, or "".

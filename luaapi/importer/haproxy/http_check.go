@@ -163,19 +163,14 @@ func (b *backend) httpExpectations(rules []*line) (f draft.Fields) {
 const defaultBufferSize, maxBodyLimit = 16 << 10, 16 << 20
 
 // bufferSize returns how many bytes of a response HAProxy searches.
-func bufferSize(sections []*section) int {
+func bufferSize(global *section) int {
 	size := defaultBufferSize
-	for _, s := range sections {
-		for _, l := range s.lines {
-			if !s.is("global") || l.name != "tune.bufsize" {
-				continue
-			}
-			text := strings.ToLower(l.arg(0))
-			digits := strings.TrimRight(text, "km")
-			unit := map[string]int{"": 1, "k": 1 << 10, "m": 1 << 20}[text[len(digits):]]
-			if n, err := strconv.Atoi(digits); err == nil && n > 0 && unit > 0 {
-				size = min(n, maxBodyLimit/unit) * unit
-			}
+	for _, l := range global.own("tune.bufsize") {
+		text := strings.ToLower(l.arg(0))
+		digits := strings.TrimRight(text, "km")
+		unit := map[string]int{"": 1, "k": 1 << 10, "m": 1 << 20}[text[len(digits):]]
+		if n, err := strconv.Atoi(digits); err == nil && n > 0 && unit > 0 {
+			size = min(n, maxBodyLimit/unit) * unit
 		}
 	}
 	return size

@@ -15,6 +15,7 @@ type converter struct {
 	resolve             draft.Resolver
 	machine             *draft.Machine
 	needs               *draft.Needs
+	global              *section
 	backends, resolvers map[string]*section // by name
 	monitors            map[*section]bool   // the backends that get no clients
 	stranded            map[*section]bool   // see [converter.strandedBackends]
@@ -45,8 +46,9 @@ func ImportFrom(m *draft.Machine) func(*draft.Policy, []draft.File, draft.Resolv
 		if err != nil {
 			return err
 		}
+		global := globalSection(sections)
 		c := &converter{
-			resolve: resolve, machine: m, needs: &p.Needs, bufferSize: bufferSize(sections),
+			resolve: resolve, machine: m, needs: &p.Needs, global: global, bufferSize: bufferSize(global),
 			backends: byName(sections, "backend listen"), resolvers: byName(sections, "resolvers"),
 		}
 		return c.write(p, sections)

@@ -88,6 +88,17 @@ func readSections(files []draft.File, env environment) ([]*section, error) {
 	return all, nil
 }
 
+// globalSection returns one section with the lines of all global ones.
+func globalSection(sections []*section) *section {
+	global := &section{head: &line{name: "global"}}
+	for _, s := range sections {
+		if s.is("global") {
+			global.lines = append(global.lines, s.lines...)
+		}
+	}
+	return global
+}
+
 func newLine(words []string) *line {
 	negated := words[0] == "no" && len(words) > 1
 	if negated {
