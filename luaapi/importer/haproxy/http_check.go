@@ -97,6 +97,10 @@ func (r *request) addHeader(name, value string) {
 	case "host":
 		r.host = value
 	case "content-length", "transfer-encoding": // both programs set their own
+	case "connection":
+		if !strings.EqualFold(value, "close") { // the check sends that by itself
+			r.headers[name] = value
+		}
 	default:
 		r.headers[name] = value
 	}

@@ -151,6 +151,8 @@ func TestChecks(t *testing.T) {
 		{with("option redis-check", "check-ssl"), `expect = "+PONG"`},
 		{with(http+"expect comment c rstring ^ok|http-check expect hdr name a value b", ""), `body_match = "^ok", response_headers = { ["a"] = "b" }`},
 		{with(http+"send hdr content-length 2 hdr a 5%%", ""), `headers = { ["a"] = "5%" }`},
+		{with(`option httpchk GET / HTTP/1.1\r\nConnection:\ Close`, ""), `version = "1.1", rules`},
+		{with(http+"send hdr Connection Upgrade", ""), `headers = { ["Connection"] = "Upgrade" }`},
 		{with(`option tcp-check|tcp-check send \x41 # b|tcp-check expect string a|tcp-check expect string b+`, ""), `check.tcp { send = "A", expect = "a", expect_match = "b\\+"`},
 		{with("option tcp-check|tcp-check expect binary 0a|tcp-check expect binary 0b", ""), `check.tcp { expect_hex = { "0a", "0b" }, rules`},
 	})
