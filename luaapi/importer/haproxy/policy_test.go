@@ -63,6 +63,7 @@ func TestInheritance(t *testing.T) {
 		{"defaults|balance leastconn" + web + serverA, `scheduler = "wlc"`},
 		{"defaults|balance leastconn" + web + "balance source|balance random" + serverA, `scheduler = "twos"`},
 		{"defaults|balance leastconn|defaults" + web + serverA, `scheduler = "wrr"`},
+		{"defaults x|balance leastconn|defaults from x" + web + serverA, `scheduler = "wlc"`},
 		{"defaults x|balance leastconn|defaults y|listen web from x|bind 10.0.0.1:80" + serverA, `scheduler = "wlc"`},
 		{"defaults x|default-server weight 5 check|defaults y from x|default-server weight 6" + web + serverA, timing + ` }, policy = policy.haproxy {}, real_server "192.168.0.1:80" { name = "a", weight = 6 }`},
 		{"defaults|option httpchk" + web + "option redis-check" + serverA + "check", "check.redis {"},

@@ -76,6 +76,8 @@ func readSections(files []draft.File, env environment) ([]*section, error) {
 		}
 		if l.arg(1) == "from" {
 			in.defaults = defaults[l.arg(2)]
+		} else if in.is("defaults") && l.arg(0) == "from" && len(l.args) > 1 { // it has no name
+			in.defaults = defaults[l.arg(1)]
 		} else if !in.is("defaults") {
 			in.defaults = defaults[""]
 		}
