@@ -43,6 +43,10 @@ func (v *virtual) negotiate(t target) (kind string, f draft.Fields) {
 		kind, f = name, v.dns(t)
 	case "simpletcp":
 		kind = "tcp"
+		if v.key.Protocol == ipvs.UDP { // despite its name, it uses the protocol of the virtual server
+			kind = "udp"
+			f.Code("reply", true)
+		}
 		f.Text("send", strings.ReplaceAll(v.request(t), `\n`, "\n"))
 		if text := v.receive(t); text != "" {
 			f.Text("expect_match", "(?m)"+text) // ldirectord tries it on each line

@@ -96,6 +96,7 @@ func TestChecks(t *testing.T) {
 		{web + `service = pgsql| request = "select 1;"`, `query = "SELECT EXISTS (select 1)"`},
 		{web + `service = dns| request = "10.1.2.3"`, `name = "3.2.1.10.in-addr.arpa", type = "PTR", transport = "tcp"`},
 		{web + `service = simpletcp| request = "hi\n"| receive = "^ok"`, `send = "hi\n", expect_match = "(?m)^ok"`},
+		{web + `service = simpletcp| protocol = udp| request = "hi"| receive = "ok"`, `check.udp { reply = true, send = "hi", expect_match = "(?m)ok"`},
 		{"virtual = 10.0.0.1:81| real = 192.168.0.1:81 masq", `scheduler = "wrr", real_server`},
 		{web + "checktype = on", `scheduler = "wrr", real_server`},
 		{web + "checktype = off", "return false"},
