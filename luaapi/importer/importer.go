@@ -45,7 +45,7 @@ var formats = []format{
 		func(p *draft.Policy, files []draft.File, o Options) error {
 			return keepalived.Import(p, files, keepalived.Options{Root: o.Root, ID: o.ID, VRRP: o.VRRP})
 		},
-		withoutCommands,
+		withoutCommandsOfKeepalived,
 	},
 	{"ldirectord", regexp.MustCompile(`(?m)^virtual6?\s*=`), resolving(ldirectord.Import), withoutCommands},
 	{"ipvsadm", regexp.MustCompile(`(?m)(^|(?i:ipvsadm)\S*\s)\s*(-A\s*-?[tuf]|-A\s+--|--add-service\s)`), resolving(ipvsadm.Import), withoutPrompts},

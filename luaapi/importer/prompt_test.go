@@ -65,3 +65,13 @@ func TestARecipientWithACommentIsNoPrompt(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyKeepalivedHasRecipients(t *testing.T) {
+	p, err := importText(t, "root@lb # ipvsadm -A -t 10.0.0.1:80\nroot@lb.example.org# ipvsadm -a -t 10.0.0.1:80 -r 192.168.0.1\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(p.Text(), `real_server "192.168.0.1:80"`) {
+		t.Errorf("got %s", p.Text())
+	}
+}
