@@ -126,3 +126,15 @@ type setter func(text string) error
 func (set setter) Set(text string) error { return set(text) }
 func (set setter) Get() any              { return set }
 func (set setter) String() string        { return "" }
+
+// nameFlag is like stringFlag, but refuses an empty name. With an unset variable, a script would otherwise do what the
+// command does without the flag, such as ending the maintenance of others, or creating a key instead of revoking one.
+func nameFlag(flag string, name *string, usage string) cli.Flag {
+	return funcFlag(flag, usage, func(text string) error {
+		if text == "" {
+			return errors.New("want a name, such as deploy")
+		}
+		*name = text
+		return nil
+	})
+}

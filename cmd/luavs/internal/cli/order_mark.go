@@ -41,16 +41,7 @@ func tagFlag(tags *map[string]string) cli.Flag {
 	})
 }
 
-// ownerFlag refuses an empty name: with an unset variable, a script would end the maintenance of others.
-func (o *markOptions) ownerFlag(usage string) cli.Flag {
-	return funcFlag("owner", usage, func(name string) error {
-		if name == "" {
-			return errors.New("want a name, such as deploy")
-		}
-		o.order.Owner = name
-		return nil
-	})
-}
+func (o *markOptions) ownerFlag(usage string) cli.Flag { return nameFlag("owner", &o.order.Owner, usage) }
 
 func (o *markOptions) timeoutFlag() cli.Flag {
 	return durationFlag("timeout", &o.timeout, positiveDuration, "fail after waiting for this `DURATION`; implies --wait (default: no limit)")

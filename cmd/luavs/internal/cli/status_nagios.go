@@ -158,12 +158,13 @@ func matchOf(s status.ServiceStatus, name string) nameMatch {
 	// A monitor has no key, and thus no address to match.
 	key, _ := ipvs.ParseServiceKey(s.Service)
 	subject := journal.Subject{Service: s.Service, Name: s.Name}
+	address := journal.Canonical(name)
 	switch {
 	case subject.IsService(name):
 		return exactMatch
-	case strings.EqualFold(s.Name, name), key.Addr.Addr().String() == name:
+	case strings.EqualFold(s.Name, name), key.Addr.Addr().String() == address:
 		return closeMatch
-	case slices.Contains(servers, name):
+	case slices.Contains(servers, name), slices.Contains(servers, address):
 		return serverMatch
 	case hasName(s.Name), hasName(s.Service), slices.ContainsFunc(servers, hasName):
 		return partialMatch

@@ -38,8 +38,12 @@ func TestThePluginCoversWhatANameFitsBest(t *testing.T) {
 		{Name: "api", Service: "tcp 10.0.0.1:80", Servers: []status.ServerStatus{{Name: "app1"}}},
 		{Name: "api-staging", Service: "tcp 10.0.0.1:8080", Servers: []status.ServerStatus{{Name: "app10"}, {Name: "api"}}},
 		{Name: "shop", Service: "tcp 10.0.0.10:80", Problem: "the api backend is slow"},
+		{Name: "mail", Service: "tcp [2001:db8::1]:25", Servers: []status.ServerStatus{{Addr: "[2001:db8::a]:25"}}},
 	}
 	for name, want := range map[string][]string{
+		"2001:db8:0::1": {"mail"},
+		"2001:db8:0::A": {"mail"},
+
 		"api":         {"api"},
 		"API":         {"api"},
 		"10.0.0.1:80": {"api"},

@@ -75,6 +75,7 @@ func TestCommandsOfADeploy(t *testing.T) {
 	want("drain a --keep half", 2, "want a number of servers")
 	want("drain --tag rack", 2, "want KEY=VALUE")
 	want("resume a --owner=", 2, "want a name")
+	want("dashboard --revoke=", 2, "want a name")
 	want("drain --tag rack=a", 1, "no server has the tags rack=a")
 	want("drain a b --keep 0 --wait", 0, "warning: this takes the last healthy server")
 	want("resume a b --wait", 0, "")
