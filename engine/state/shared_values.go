@@ -13,8 +13,17 @@ import (
 // This file replicates the [Values] of policies between the directors of a cluster or a pair. Each policy is one topic
 // in the group's [share.Records].
 
-// remedyPrefix begins the names of the values in which remedies count their runs on one director. They are never
-// replicated.
+// localPrefixes begin the names of the values that say what this director has done, or has yet to do. They are never
+// replicated, because another director would take them for its own.
+var localPrefixes = []string{
+	remedyPrefix,
+	WindowPrefix,
+	LocalRosterPrefix,
+	"keepalived.scripts ", // These are the VRRP states whose notify scripts ran last.
+	"keepalived.hooks ",   // These are the hooks that ha_suspend holds back.
+}
+
+// remedyPrefix begins the names of the values in which remedies count their runs on one director.
 const remedyPrefix = "remedy/"
 
 // notifierPrefix begins the names of the values in which notifiers record what they have sent. A cluster replicates
@@ -111,8 +120,7 @@ func (v *Values) applyRemoteChange(name string) {
 
 // sharedKey returns the key under which a value is replicated, and false if it is not replicated. The caller holds mu.
 func (v *Values) sharedKey(name string) (key share.Key, isShared bool) {
-	isNeverShared := strings.HasPrefix(name, remedyPrefix) || strings.HasPrefix(name, WindowPrefix) ||
-		strings.HasPrefix(name, LocalRosterPrefix)
+	isNeverShared := slices.ContainsFunc(localPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 	isNotifierOutsideCluster := strings.HasPrefix(name, notifierPrefix) && !v.inCluster
 	isLocal := isNeverShared || isNotifierOutsideCluster
 	if v.topic == "" || isLocal {

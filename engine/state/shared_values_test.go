@@ -23,6 +23,10 @@ func TestWhichValuesAreReplicated(t *testing.T) {
 		{"count", "web.lua", false, true},
 		{remedyPrefix + "restart", "web.lua", true, false},
 		{WindowPrefix + "night", "web.lua", true, false},
+		{"keepalived.scripts INSTANCE web", "web.lua", false, false},
+		{"keepalived.scripts GROUP site", "web.lua", true, false},
+		{"keepalived.hooks virtual_server tcp 10.0.0.1:80 quorum", "web.lua", false, false},
+		{"keepalived.own", "web.lua", false, true},
 		{notifierPrefix + "mail", "web.lua", true, true},
 		{notifierPrefix + "mail", "web.lua", false, false},
 	}
