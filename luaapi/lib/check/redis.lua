@@ -41,6 +41,9 @@ local function failure(step, line)
 
   -- The error of a full server has no code of its own.
   if message:match("^ERR max number of clients") then return "busy", step .. ": " .. message, "status" end
+
+  -- The error for a disabled command quotes its arguments, which for AUTH include the password.
+  message = message:gsub(", with args beginning with.*", "")
   return false, step .. ": " .. message, "status"
 end
 

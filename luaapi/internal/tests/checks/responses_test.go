@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/scripttest"
 )
 
@@ -65,7 +66,21 @@ func TestUncommonResponsesOfPOP3(t *testing.T) {
 	t.Parallel()
 	runCannedCases(t, `check.pop3 { user = "u" }`, []cannedCase{
 		{"the mailbox is in use", "+OK\r\n+OK\r\n+OK\r\n-ERR [IN-USE] locked\r\n", "pass"},
+		{"it is in use at the login", "+OK\r\n+OK\r\n-ERR [IN-USE] locked\r\n", "pass"},
+		{"the login is refused", "+OK\r\n+OK\r\n-ERR [AUTH] wrong\r\n", "fail status: PASS: -ERR [AUTH] wrong"},
 	})
+}
+
+func TestARedisWithoutAUTHDoesNotPutThePasswordIntoTheReason(t *testing.T) {
+	t.Parallel()
+	addr := serveCannedResponse(t, "-ERR unknown command 'AUTH', with args beginning with: 's3cret' \r\n")
+	check := policytest.LoadCheck(t, addr, `check.redis { password = "s3cret" }`)
+
+	result := policytest.RunCheckWithin(t, check, addr, time.Minute)
+
+	if want := "AUTH: ERR unknown command 'AUTH'"; result.Reason != want {
+		t.Errorf("got the reason %q, want %q", result.Reason, want)
+	}
 }
 
 func TestUncommonResponsesOfLDAP(t *testing.T) {
