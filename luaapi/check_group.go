@@ -204,6 +204,7 @@ type scriptCombiner struct {
 // Combine implements [model.Combiner].
 func (c *scriptCombiner) Combine(ctx context.Context, v *model.ServerView) checks.Result {
 	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
+		c.rs.updateName(v.Name)
 		return []lua.LValue{checkList(L, v), rs}
 	}
 	return c.rs.rt.runCheckFunction(ctx, "check.combine", c.rs, c.f, arguments)

@@ -90,6 +90,7 @@ func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result 
 	}
 
 	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
+		c.rs.updateName(t.Name)
 		if c.defined == nil {
 			return []lua.LValue{rs}
 		}

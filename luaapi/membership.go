@@ -39,6 +39,7 @@ func memberDeclarer(rt *runtime, spec ipvs.Service, defaults serverDefaults) fun
 		rs := &realServer{
 			rt:                   rt,
 			hasService:           true,
+			hasJoined:            true,
 			service:              spec.ServiceKey,
 			name:                 cmp.Or(m.Name, m.Addr.String()),
 			dest:                 dest,

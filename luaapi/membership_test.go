@@ -1,6 +1,7 @@
 package luaapi_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -170,4 +171,34 @@ func TestRemoveTakesTheNameOfAnAddedServer(t *testing.T) {
 		l.ExpectLua("an unknown name", `return web:remove "extra"`, `nil tcp 10.0.0.1:80 has no server named "extra"`)
 		l.ExpectLua("a declared server", `return (web:remove "declared")`, "nil")
 	})
+}
+
+func TestLuaChecksSeeTheNewNameOfARenamedServer(t *testing.T) {
+	const template = `
+listed, seen = { { "192.168.0.1:80", name = "old" } }, false
+local function see(rs) seen = rs return true end
+web = virtual_server "10.0.0.1:80" {
+  check = %s, servers_from = source.lua { every = "1s", function() return listed end },
+}`
+	checks := map[string]string{
+		"check.lua":     `check.lua { every = "1s", function(rs) return see(rs) and rs.name ~= "" end }`,
+		"check.combine": `check.combine { check.interface { "lo", every = "1s" }, function(_, rs) return see(rs) end }`,
+	}
+	for name, check := range checks {
+		t.Run(name, func(t *testing.T) {
+			policytest.WithActivePolicy(t, fmt.Sprintf(template, check), func(l *policytest.Live) {
+				l.Advance(5 * time.Second)
+				l.ExpectLua("at first", `return seen.name`, "old")
+
+				l.RunLua(`listed[1].name = "new"`)
+				l.Advance(5 * time.Second)
+				l.ExpectLua("after the change", `return seen.name, tostring(seen)`, "new real_server 192.168.0.1:80 (new)")
+				l.ExpectLua("an item of members", `return web.members[1].name`, "192.168.0.1:80")
+
+				l.RunLua(`listed[1].name = nil`)
+				l.Advance(5 * time.Second)
+				l.ExpectLua("without a name", `return seen.name`, "192.168.0.1:80")
+			})
+		})
+	}
 }

@@ -57,6 +57,9 @@ type realServer struct {
 	// hasService is true once the server belongs to a virtual server.
 	hasService bool
 
+	// hasJoined is true for the object that the checks of a discovered or added server keep for its whole life.
+	hasJoined bool
+
 	// used is set once a virtual server has listed the declaration.
 	used useMark
 
@@ -77,6 +80,15 @@ func (rs *realServer) object(L *lua.LState) lua.LValue {
 	}
 	log := rs.rt.VM.Undo()
 	return rs.rt.objects.serversOf(log, rs.service).Intern(log, rs.dest.Addr, fresh)
+}
+
+// updateName gives the object of a check the name that its server has in this run, because a source can rename a server
+// without removing it. The name is empty for a check that several servers share. The caller holds the VM lock.
+func (rs *realServer) updateName(name string) {
+	if rs.hasJoined && name != "" && name != rs.name {
+		rs.name = name
+		rs.nameValue = nil
+	}
 }
 
 // current returns the state of the server, or nil if its virtual server does not have it. It raises a Lua error while
