@@ -189,10 +189,6 @@ func (sc *serverCollector) read(L *lua.LState, rs *realServer, defaults serverDe
 func (sc *serverCollector) readFields(L *lua.LState, rs *realServer, effective *serverDefaults) {
 	f := args.Table(L, rs.fields, "real_server")
 	settings.ReadDestination(f, &effective.dest)
-	if effective.dest.Forward != ipvs.Tunnel {
-		// The server must not inherit the tunnel settings of its virtual server, which would be invalid here.
-		effective.dest.Encapsulation = ipvs.Encapsulation{}
-	}
 
 	rs.name = readName(f, rs.name)
 	// The cached Lua value may hold the previous name.

@@ -84,9 +84,6 @@ func (m *Module) writeDest(L *lua.LState, d *dest, field string, value lua.LValu
 	what := "destination." + field
 	spec := d.spec
 	readField(L, what, field, value, destWritable, func(f *args.Fields) { settings.ReadDestination(f, &spec) })
-	if spec.Forward != ipvs.Tunnel {
-		spec.Encapsulation = ipvs.Encapsulation{}
-	}
 	if d.inService() {
 		m.Host.RequireActive(L, what)
 		m.setDest(L, d.service, d, spec)

@@ -24,19 +24,22 @@ var forwards = []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct, ipvs.Tunnel, ipvs.Loc
 // forwardWords are their names.
 var forwardWords = []string{ipvs.NAT.String(), ipvs.Direct.String(), ipvs.Tunnel.String(), ipvs.Local.String()}
 
-// ReadForwarding reads forward and tunnel.
+// ReadForwarding reads forward and tunnel. A destination that does not use a tunnel loses the encapsulation that it had
+// inherited, which would be invalid.
 func ReadForwarding(f *args.Fields, d *ipvs.Destination) {
 	word := f.Enum("forward", "", forwardWords...)
 	if i := slices.Index(forwardWords, word); i >= 0 {
 		d.Forward = forwards[i]
 	}
-	if !f.Has("tunnel") {
-		return
+	if f.Has("tunnel") {
+		if d.Forward != ipvs.Tunnel {
+			f.Mistake("tunnel", `says how packets are wrapped, which needs forward = "tunnel"`)
+		}
+		d.Encapsulation = readTunnel(f)
 	}
 	if d.Forward != ipvs.Tunnel {
-		f.Mistake("tunnel", `says how packets are wrapped, which needs forward = "tunnel"`)
+		d.Encapsulation = ipvs.Encapsulation{}
 	}
-	d.Encapsulation = readTunnel(f)
 }
 
 // checksums are the options of an encapsulation, as ipvsadm has them

@@ -206,3 +206,18 @@ web = virtual_server "10.0.0.1:80" {
 		l.ExpectMembers("with weight 4 up", "192.168.0.1:80*2 192.168.0.2:80*1 192.168.0.3:80*1")
 	})
 }
+
+func TestAMemberWithAnotherForwardingMethodDoesNotInheritTheTunnel(t *testing.T) {
+	const policy = `
+virtual_server "10.0.0.1:80" {
+  forward = "tunnel", tunnel = { type = "gue", port = 6080 },
+  real_server "192.168.0.1:80",
+  policy = function(vs) return { vs.servers[1], { "192.168.0.9:80", forward = "nat" } } end,
+}`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(time.Second)
+
+		l.ExpectIn("the IPVS table", l.Kernel.String(), "-r 192.168.0.9:80 -m")
+		l.ExpectIn("the IPVS table", l.Kernel.String(), "6080")
+	})
+}
