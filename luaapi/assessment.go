@@ -42,6 +42,7 @@ func (rt *runtime) assess(L *lua.LState) int {
 	t.RawSetString("serving", lua.LBool(assessment.Serving))
 	t.RawSetString("failed", lua.LBool(assessment.Failed))
 	t.RawSetString("disputed", lua.LBool(server.Disputed))
+	t.RawSetString("only_held_down", lua.LBool(server.OnlyHeldDown))
 	t.RawSetString("standby", lua.LBool(assessment.Standby))
 	t.RawSetString("starting", lua.LBool(assessment.Starting))
 	t.RawSetString("suspect", lua.LBool(assessment.Suspect))

@@ -35,6 +35,7 @@ local Saved = loader.part "remedy.saved"
 
 local RETRY_INTERVAL = 5 -- seconds after which a skipped run is tried again, which includes calling only_if
 local SEARCH_INTERVAL = 5 -- seconds between two searches for failed servers
+local HOUR = 3600 -- seconds
 
 local function always() return true end
 
@@ -106,21 +107,21 @@ function Remedy:run(case, alarm, ev)
   -- The case is saved first, so that the run counts even if a reload interrupts it.
   case:begin_backoff()
   self:save(case)
-  log.info("remedy", { server = case.name, event = ev.kind, run = #case.runs, of = self.o.max })
+  log.info("remedy", { server = case.label, event = ev.kind, run = #case.runs, of = self.o.max })
   self.report:record(alarm, "remedy", ("attempt %d of %s"):format(#case.runs, self.o.max))
 
   local repair = self.repair
   if self.o.once then
     repair = function() self:call_in_charge(case, alarm, ev) end
   end
-  local task, was_cancelled = loader.repair(self.at, case.name, repair, ev)
+  local task, was_cancelled = loader.repair(self.at, case.label, repair, ev)
   local ok, err = wait(task)
   if was_cancelled() then
     self.report:record(alarm, "remedy_failed", "an operator has cancelled it")
   elseif ok then
-    loader.ended(self.at, ev, case.name, nil)
+    loader.ended(self.at, ev, case.label, nil)
   else
-    loader.ended(self.at, ev, case.name, err)
+    loader.ended(self.at, ev, case.label, err)
     self.report:record(alarm, "remedy_failed", err)
   end
 
@@ -144,7 +145,7 @@ function Remedy:ask_only_if(case, ev)
 
   local ok, result = wait(spawn(self.o.only_if, ev))
   if not ok then
-    loader.ended(self.at, ev, case.name, result)
+    loader.ended(self.at, ev, case.label, result)
     return "only_if has failed"
   end
   if not result then return "the remedy's only_if does not apply to it" end
@@ -290,12 +291,14 @@ end
 
 ---Returns the name of the case to which an event belongs. Events with the same name share the limits.
 ---@param ev luavs.Event
----@return string
+---@return string name
+---@return string? label what operators see, if that is not the name
 function Remedy:case_name(ev)
   local rs = ev.server
   if rs and self.o.per == "machine" then return rs.ip end
   if rs then return rs.addr end
-  if ev.service then return ev.service.addr or "firewall mark" end
+  if ev.service then return tostring(ev.service), ev.service.addr or "firewall mark" end
+  if ev.vip then return "vip " .. ev.vip.name, "policy" end
   return "policy"
 end
 
@@ -317,10 +320,10 @@ function Remedy:receive(ev)
   local is_passed_on = loader.pass_on(self.identity, ev)
   if is_passed_on then return end
 
-  local name = self:case_name(ev)
+  local name, label = self:case_name(ev)
   local case = self.queue:find(name)
   if not case then
-    case = Case.new(name, ev.server ~= nil, self.o)
+    case = Case.new(name, label or name, ev.server ~= nil, self.o)
     self.queue:add(case)
     if self.o.once then case.service = self:deciding_service(ev) end
     self:restore(case)
@@ -352,6 +355,19 @@ function Remedy:start()
   if self.searches then spawn(self.search, self) end
 end
 
+---Warns if the first run of a case no longer counts by the time that the remedy would give up. The pauses until then
+---add up to backoff, doubled for each run after the first.
+---@param at userdata
+---@param o table the options
+local function warn_of_endless_runs(at, o)
+  local is_meant_to_go_on = o.retry or o.max == math.huge
+  local seconds = o.backoff * 2 ^ (o.max - 1)
+  if is_meant_to_go_on or seconds < o.within then return end
+  local message = "remedy: may never give up, because the delays of its %s attempts take %.3g hours, and it counts only "
+    .. "the attempts of the last %.3g; raise within, or lower max or backoff"
+  loader.advise(at, message:format(o.max, seconds / HOUR, o.within / HOUR))
+end
+
 -- The count is kept in a table, so that loader.set can undo its change when an item of data.follow is rolled back.
 local remedies = { count = 0 }
 
@@ -377,6 +393,7 @@ return function(given)
     during = false,
     except = false,
   })
+  warn_of_endless_runs(at, o)
   local is_allowed = loader.gate(at, { during = o.during or nil, except = o.except or nil })
   local lacks_per = type(given) == "table" and given.per == nil
   local lacks_once = type(given) == "table" and given.once == nil

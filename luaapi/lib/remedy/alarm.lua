@@ -59,11 +59,12 @@ end
 
 ---Reports whether the alarm calls for a repair now. A server can be down without needing one: a healthy replica is down
 ---because of its role, and a server is "disputed" if only its registry reports a failure while its own checks pass.
+---A server that is only held down has recovered already.
 ---@param now table?
 function Alarm:needs_repair(now)
   if not self:still_applies(now) then return false end
   if self.ev.kind ~= "down" then return true end
-  return now.failed and not now.disputed
+  return now.failed and not now.disputed and not now.only_held_down
 end
 
 ---Notes that the alarm gets no run now. An event that reports no state then gets none later either, because there is no

@@ -3,6 +3,7 @@
 
 ---@class luavs.remedy.Case
 ---@field name string the address of the server, the IP of the machine, or else a name for the subject of the event
+---@field label string names it in messages; unlike the name, it can be the same for several virtual servers or VIPs
 ---@field o table the options of the remedy
 ---@field has_server boolean false if the case concerns a virtual server or the policy
 ---@field service luavs.VirtualServer? with the option once, the director in charge of it runs the remedy
@@ -23,12 +24,14 @@ local Case = {}
 Case.__index = Case
 
 ---@param name string
+---@param label string
 ---@param has_server boolean
 ---@param o table
 ---@return luavs.remedy.Case
-function Case.new(name, has_server, o)
+function Case.new(name, label, has_server, o)
   return setmetatable({
     name = name,
+    label = label,
     o = o,
     has_server = has_server,
     alarms = {},

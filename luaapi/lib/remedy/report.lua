@@ -62,7 +62,7 @@ function Report:give_up(case, alarm)
   local attempts = attempts_text(self.o.max)
   if not case.gave_up then
     log.error("remedy: run limit reached; giving up",
-      { server = case.name, event = alarm.ev.kind, runs = #case.runs, within = self.o.within .. "s" })
+      { server = case.label, event = alarm.ev.kind, runs = #case.runs, within = self.o.within .. "s" })
     self:record(alarm, "remedy_skipped", "it has given up after " .. attempts)
     case.gave_up = true
     case.is_changed = true

@@ -46,7 +46,10 @@ end
 ---Reads the limits of a case from the store, unless the store has only what the case has already written or read.
 ---@param case luavs.remedy.Case
 function Saved:restore(case)
-  local key = loader.prefix(self.identity) .. case.name
+  local prefix = loader.prefix(self.identity)
+  local key = prefix .. case.name
+  -- Versions up to 0.10.0 save a case under its label.
+  if not store.get(key) then key = prefix .. case.label end
   local saved = store.get(key)
   if not saved or saved.expires == case.expires then return end
 

@@ -108,3 +108,20 @@ func TestAFailoverDuringOnlyIfSkipsTheRemedyWithoutAFailure(t *testing.T) {
 		l.ExpectIn("history", remedyHistory(l, "192.168.0.1"), "remedy_skipped: this director is not the VRRP master")
 	})
 }
+
+func TestEachVIPHasItsOwnRemedy(t *testing.T) {
+	const policy = `
+repairs = {}
+on("unfit", remedy { function(ev) repairs[#repairs + 1] = ev.vip.name sleep "10s" end })`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(time.Second)
+
+		for _, vip := range []string{"web", "db"} {
+			l.Policy.Config().Observer.Observe(model.Event{Kind: vrrp.Unfit, At: time.Now(), VIP: vip})
+		}
+		l.Advance(5 * time.Minute)
+
+		l.RunLua(`table.sort(repairs)`)
+		expectRepairs(l, "of two VIPs", "db, web")
+	})
+}

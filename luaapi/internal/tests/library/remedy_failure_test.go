@@ -397,3 +397,38 @@ func TestARemedyWithoutRetryGivesUpWhileTheServerStaysDown(t *testing.T) {
 		expectRepairs(l, "two periods later", threeAttempts)
 	})
 }
+
+func TestARemedyRepairsAHeldDownServerOnlyWhileItFailsItsChecks(t *testing.T) {
+	const template = `
+repairs = {}
+on("down", remedy { max = 9, backoff = "10s", within = "24h", function(ev)
+  repairs[#repairs + 1] = ev.kind
+  health[ev.server.addr] = nil
+end })
+web = virtual_server "10.0.0.1:80" {
+  check = %s, hold_down = { "1h", max = "1h" }, real_server "192.168.0.1:80",
+}`
+	checks := map[string]string{
+		"one check":                       `asked`,
+		"a spare check that always fails": `check.any { asked, check.lua { function() return false end } }`,
+	}
+	for name, check := range checks {
+		t.Run(name, func(t *testing.T) {
+			policytest.WithActivePolicy(t, fmt.Sprintf(template, check), func(l *policytest.Live) {
+				failAndWait := func() {
+					l.FailChecks("192.168.0.1:80")
+					l.Advance(3 * time.Minute)
+				}
+				l.Advance(10 * time.Second)
+
+				failAndWait()
+				failAndWait()
+				l.ExpectLua("the server", `return web.servers[1].state, web.servers[1].held > 0`, "down true")
+				expectRepairCount(l, "after two failures", 2)
+
+				failAndWait()
+				expectRepairCount(l, "after a failure during the hold-down", 3)
+			})
+		})
+	}
+}

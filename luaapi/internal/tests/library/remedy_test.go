@@ -205,6 +205,67 @@ virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", poli
 	})
 }
 
+func TestEachVirtualServerHasItsOwnRemedyForALostQuorum(t *testing.T) {
+	const policy = `
+repairs = {}
+on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.service.name sleep "10s" end })
+local function farm(fields)
+  fields[1], fields.check, fields.policy = real_server "192.168.0.1:80", asked, policy.standard {}
+  return fields
+end
+virtual_server(farm { name = "mark1", fwmark = 1 })
+virtual_server(farm { name = "mark2", fwmark = 2 })
+virtual_server "10.0.0.1:80" (farm { name = "tcp" })
+virtual_server "10.0.0.1:80" (farm { name = "udp", protocol = "udp" })`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+
+		l.FailChecks("192.168.0.1:80")
+		l.Advance(10 * time.Minute)
+
+		l.RunLua(`table.sort(repairs)`)
+		expectRepairs(l, "after ten minutes", "mark1, mark2, tcp, udp")
+		l.ExpectLogged("run=1 server=10.0.0.1:80\n", 2)
+	})
+}
+
+func TestARemedyCountsTheRunsThatWereSavedUnderTheAddressOfAVirtualServer(t *testing.T) {
+	const policy = `
+repairs = {}
+on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.attempt end })
+virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", policy = policy.standard {} }`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+		l.RunLua(`store.set("remedy/1/10.0.0.1:80", { runs = { os.time() }, rest_until = 0, expires = os.time() + 3600 })`)
+
+		l.FailChecks("192.168.0.1:80")
+		l.Advance(time.Minute)
+
+		expectRepairs(l, "by the number of the attempt", "2")
+	})
+}
+
+func TestARemedyWhoseAttemptsOutlastItsPeriodGetsAHint(t *testing.T) {
+	const hint = "may never give up"
+	hints := map[string]string{
+		`max = 5, backoff = "5m",`: hint,
+		`max = 7,`:                 hint,
+		`backoff = "15m",`:         hint,
+		`backoff = "14m",`:         "",
+		`max = 6,`:                 "",
+		`max = 5, backoff = "5m", within = "2h",`: "",
+		`max = 5, backoff = "5m", retry = true,`:  "",
+		`max = math.huge,`:                        "",
+	}
+	for fields, want := range hints {
+		t.Run(fields, func(t *testing.T) {
+			policytest.WithActivePolicy(t, remedyPolicy(fields, ""), func(l *policytest.Live) {
+				policytest.ExpectHint(l.T, l.Policy, want)
+			})
+		})
+	}
+}
+
 // Each load empties the policy's list of repairs, while the remedy's own count must survive.
 func TestTheRunLimitAndTheSettleTimeOfARemedySpanReloads(t *testing.T) {
 	policy := remedyPolicy(`max = 2, backoff = "10s", settle = "10m",`, "") + `repair_helps = true`
