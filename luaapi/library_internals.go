@@ -10,6 +10,7 @@ import (
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/undo"
+	"luavs/luaapi/settings"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -29,11 +30,13 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"vip":     ld.declaredVIP,
 		"part":    ld.libraryPart,
 		"guard":   guard,
+		"address": normalAddress,
 
 		"advise":         ld.hints.advise,
 		"omit_absent":    ld.checks.omitAbsent,
 		"forbidden":      ld.hints.forbidden,
 		"is_local":       isLocalTo(checks.NewMachine()),
+		"replaced":       ld.rt.isReplaced,
 		"declare_remedy": ld.declareRemedy,
 		"problem":        ld.rt.setProblem,
 
@@ -123,6 +126,24 @@ func isLocalTo(machine *checks.Machine) lua.LGFunction {
 		L.Push(lua.LBool(machine.Addrs()[ip]))
 		return 1
 	}
+}
+
+// isReplaced implements replaced(), which reports whether a reload has replaced or removed this version of the policy.
+func (rt *runtime) isReplaced(L *lua.LState) int {
+	L.Push(lua.LBool(rt.Work.IsReplaced()))
+	return 1
+}
+
+// normalAddress implements address(TEXT), which returns an address with a port as rs.addr spells it. It returns any
+// other text unchanged.
+func normalAddress(L *lua.LState) int {
+	text := L.CheckString(1)
+	addr, err := settings.ParseServer(text)
+	if err == nil {
+		text = addr.String()
+	}
+	L.Push(lua.LString(text))
+	return 1
 }
 
 // saveField records the current value of a field of a Lua table, so that a rollback restores it.

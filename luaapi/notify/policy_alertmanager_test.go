@@ -46,9 +46,9 @@ func wantLabels(t *testing.T, a postedAlert, want map[string]string) {
 	}
 }
 
-// twoAlertmanagers declares a notifier for the hosts "one" and "two".
+// twoAlertmanagers declares a notifier for the hosts "one" and "two". The nil between them must not end the list.
 const twoAlertmanagers = `notify.alertmanager {
-	url = { "http://one", "http://two/" },
+	url = { "http://one", nil, "http://two/" },
 	labels = { site = "ams", rack = 7 },
 	headers = { ["X-Team"] = "web" },
 	ignore = "notifier-failed",

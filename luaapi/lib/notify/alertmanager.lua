@@ -5,6 +5,8 @@
 -- Other fields are those of notify.webhook. Each Alertmanager gets every alert and is retried
 -- separately; a cluster of them removes the duplicates.
 
+local parts = require "policy.parts"
+
 local DEFAULT_REFRESH = "1m"
 
 -- An alert expires after this many refresh intervals, so it survives a restart of LuaVS
@@ -63,7 +65,7 @@ end
 ---@param given luavs.AlertmanagerFields
 ---@return string[]
 local function urls_of(given)
-  if type(given.url) == "table" then return given.url end
+  if type(given.url) == "table" then return parts.without_nils(given.url) end
   return { given.url }
 end
 

@@ -243,7 +243,7 @@ local function validate_group(vs, colour, option, colours)
       return colour .. ": " .. tostring(addr) .. " is not a real server of this virtual server"
     end
     if not parts.is_address(vs, addr) then return colour .. ": want the address of " .. addr .. ", not its name" end
-    local err = assign(colours, addr, colour)
+    local err = assign(colours, parts.address(addr), colour)
     if err then return err end
   end
 end
@@ -279,6 +279,7 @@ return function(given)
     sorry_server = false,
     every        = false,
   })
+  o.blue, o.green = parts.without_nils(o.blue), parts.without_nils(o.green)
   local switch = Switch.new(o)
   return {
     decide = function(vs) return switch:decide(vs) end,

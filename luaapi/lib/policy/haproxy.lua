@@ -139,7 +139,7 @@ local function preferred(able, rules)
   local usable = {}
   for _, rs in ipairs(parts.split(able, parts.has_weight)) do usable[rs.addr] = rs end
   for _, rule in ipairs(rules) do
-    local rs = usable[rule[1]]
+    local rs = usable[parts.address(rule)]
     if rs and holds(rule) then return rs end
   end
 end
@@ -165,7 +165,7 @@ end
 ---@return string? error
 local function validate_address(vs, name, addr)
   local rs = type(addr) == "string" and vs:find(addr)
-  if not rs or rs.addr ~= addr then
+  if not rs or rs.addr ~= parts.address(addr) then
     return name .. ": " .. tostring(addr) .. " is not the address of a real server of this virtual server"
   end
 end
@@ -238,6 +238,9 @@ return function(given)
     only_one                 = false,
     use_server               = false,
   })
+  for _, name in ipairs(SERVER_OPTIONS) do o[name] = parts.without_nils(o[name]) end
+  o.use_server = parts.without_nils(o.use_server)
+
   local is_backup = named_by(o.backups)
   local is_non_stick = named_by(o.non_stick)
   local shuts_down = named_by(o.shutdown_sessions)

@@ -1,5 +1,27 @@
 -- policy.parts: the functions that the policies of LuaVS share. You can use them in yours.
+local _, loader = ... -- a copy of this file gets no loader
 local parts = {}
+
+---Returns an address as rs.addr spells it, because one of IPv6 has many spellings. A copy of this file cannot do that.
+---@type fun(text: string): string
+local normal_address = loader and loader.address or tostring
+
+---Returns a copy of a list without its nils, at which ipairs would stop. A conditional item, such as
+---is_big and "192.168.0.3:80" or nil, leaves one. Named fields are kept, and a value that is no table is returned as it is.
+---@generic T
+---@param list T
+---@return T
+function parts.without_nils(list)
+  if type(list) ~= "table" then return list end
+  local copy = {}
+  for key, value in pairs(list) do
+    if type(key) ~= "number" then copy[key] = value end
+  end
+  for i = 1, table.maxn(list) do
+    if list[i] ~= nil then copy[#copy + 1] = list[i] end
+  end
+  return copy
+end
 
 ---Returns the total weight of servers, with the advice of their checks applied.
 ---@param servers luavs.RealServer[]
@@ -16,12 +38,12 @@ end
 function parts.has_weight(rs) return rs.effective_weight > 0 end
 
 ---Returns the address of an item in a policy's list: a server, an address, or a table with
----one of them and settings, such as { "192.168.0.9:80", weight = 5 }.
+---one of them and settings, such as { "192.168.0.9:80", weight = 5 }. The result can be compared with rs.addr.
 ---@param item luavs.Member
 ---@return string
 function parts.address(item)
   if type(item) == "table" then item = item[1] end
-  if type(item) == "string" then return item end
+  if type(item) == "string" then return normal_address(item) end
   return item.addr
 end
 
@@ -77,13 +99,16 @@ function parts.is_address(vs, text)
   return rs.addr == text or rs.name ~= text
 end
 
----Returns a set with the addresses of a list.
+---Returns a set with the addresses of a list, in which rs.addr can be looked up.
 ---@param addresses any anything other than a list counts as an empty one
 ---@return table<string, true>
 function parts.set(addresses)
   if type(addresses) ~= "table" then return {} end
   local set = {}
-  for _, addr in ipairs(addresses) do set[addr] = true end
+  for _, addr in ipairs(parts.without_nils(addresses)) do
+    if type(addr) == "string" then addr = normal_address(addr) end
+    set[addr] = true
+  end
   return set
 end
 

@@ -36,7 +36,7 @@ local function read_backups(option)
   if type(option) ~= "table" then return {} end
   if parts.is_selector(option) then return { option } end
   local backups = {}
-  for tier, item in ipairs(option) do
+  for tier, item in ipairs(parts.without_nils(option)) do
     if type(item) ~= "table" then item = { item } end
     backups[tier] = item
   end
@@ -53,7 +53,10 @@ local function tiers_of(servers, backups)
     if rs.tier > 0 then tiers[rs.addr] = rs.tier end
   end
   for tier, item in ipairs(backups) do
-    for _, addr in ipairs(item) do tiers[addr] = tier end
+    for addr in pairs(parts.set(item)) do
+      if type(addr) == "userdata" then addr = addr.addr end -- the result of real_server stands for its address
+      tiers[addr] = tier
+    end
     if parts.is_selector(item) then
       for _, rs in ipairs(servers) do
         if parts.matches(rs, item) then tiers[rs.addr] = tier end

@@ -109,7 +109,7 @@ return function(given)
     local list, decision = decide(vs)
     return list, parts.with_reason(decision, reasons[tostring(vs)])
   end
-  result.every = o.every or result.every
+  result.every = parts.sooner(result.every, o.every)
   result.early = type(base) == "table" and base.early
   result.sets_weights = true
   return result

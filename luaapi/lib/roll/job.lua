@@ -3,6 +3,7 @@
 -- Nobody watches a job, so after a failure its server is resumed, and gets clients only if its checks pass. If a reload
 -- or restart interrupts an update, the server stays out for the timeout first. Only the director in charge rolls.
 local _, loader = ...
+local parts = require "policy.parts"
 local Drains = loader.part "roll.drains"
 local begin_run = loader.part "roll.run"
 local standard_steps = loader.part "roll"
@@ -75,6 +76,7 @@ return function(given)
     function() end, service = false, also = {}, keep = false, deadline = "10m", timeout = "5m", delay = "0s",
     sessions = false, unchecked = false, anywhere = false, steps = standard_steps,
   })
+  job.also = parts.without_nils(job.also)
   local is_service_only = type(given) == "table" and given.also ~= nil and #job.also == 0
   loader.check_roll(at, job.service, job.also, job.keep, is_service_only)
   job.update = job[1]

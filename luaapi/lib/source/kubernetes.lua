@@ -7,6 +7,8 @@
 --
 -- To change its rules, save this text as my_kubernetes.lua, and call require "my_kubernetes" { ... }.
 
+local without_nils = require("policy.parts").without_nils
+
 local PAGE = 25 -- objects in one response; a slice can have 1,000 endpoints
 local MAX_BODY = 16 * 1024 * 1024
 local WATCH_SECONDS = 60 -- after which the API server ends a watch, so that a dead connection or etcd is noticed
@@ -594,6 +596,7 @@ return function(fields, reject)
     timeout = "10s", allow_empty = false, at_once = false,
   })
   if type(o.server) ~= "table" then o.server = { o.server or nil } end
+  o.server = without_nils(o.server)
   local mistake = validate_selection(o) or validate_access(o) or validate_credentials(o)
   if mistake and reject then return reject("source.kubernetes: " .. mistake) end
   if mistake then error("source.kubernetes: " .. mistake, 2) end

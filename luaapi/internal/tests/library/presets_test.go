@@ -1,6 +1,7 @@
 package library_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -295,5 +296,71 @@ end`
 		l.Advance(time.Second)
 		l.ExpectMembers("after the switch to blue", "192.168.0.1:80*1")
 		l.ExpectLua("the order of changes", `return signs`, "+-")
+	})
+}
+
+func TestPoliciesRecogniseAServerHoweverItsAddressIsWritten(t *testing.T) {
+	const template = `
+local a, b = "[2001:0db8::A]:80", "[2001:db8:0::B]:80"
+local second = real_server(b)
+virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), second, policy = %s }
+%s`
+	const (
+		bothFail   = `health["[2001:db8::a]:80"], health["[2001:db8::b]:80"] = false, false`
+		onlyFirst  = "[2001:db8::a]:80*1"
+		firstOfTwo = "[2001:db8::a]:80*1 [2001:db8::b]:80*0"
+		lastOfTwo  = "[2001:db8::a]:80*0 [2001:db8::b]:80*1"
+	)
+	tests := []struct{ policy, failures, want string }{
+		{policy: `policy.standard { backups = { b } }`, want: onlyFirst},
+		{policy: `policy.standard { backups = { second } }`, want: onlyFirst},
+		{policy: `policy.blue_green { blue = { a }, green = { b }, active = "blue" }`, want: onlyFirst},
+		{policy: `policy.haproxy { backups = { b } }`, want: firstOfTwo},
+		{policy: `policy.haproxy { use_server = { { b } } }`, want: lastOfTwo},
+		{policy: `policy.standard { sorry_server = b, on_down = "zero" }`, failures: bothFail, want: lastOfTwo},
+		{policy: `policy.ldirectord { fallback = b, quiescent = true }`, failures: bothFail, want: lastOfTwo},
+	}
+	for _, tt := range tests {
+		t.Run(tt.policy, func(t *testing.T) {
+			policytest.WithActivePolicy(t, fmt.Sprintf(template, tt.policy, tt.failures), func(l *policytest.Live) {
+				l.Advance(5 * time.Second)
+
+				l.Expect("members", l.Members("tcp [2001:db8::1]:80"), tt.want)
+			})
+		})
+	}
+}
+
+func TestANilInAnOptionOfAPolicyIsSkipped(t *testing.T) {
+	expectDecisions(t, `policy.standard { backups = { nil, { b, nil, c } } }`, []decisionCase{
+		{"backups", "a1 b1 c1", "", "a1"},
+	})
+	expectDecisions(t, `policy.haproxy { backups = { b, nil, c } }`, []decisionCase{
+		{"HAProxy's backups", "a1 b1 c1", "", "a1 b0 c0"},
+	})
+	expectDecisions(t, `policy.haproxy { use_server = { { a }, nil, { c } } }`, []decisionCase{
+		{"rules", "a1- b1 c1", "", "a0 b0 c1"},
+	})
+	expectDecisions(t, `policy.blue_green { blue = { a, nil, b }, green = { c, d, e }, active = "blue" }`, []decisionCase{
+		{"groups", "a1 b1 c1", "", "a1 b1"},
+	})
+}
+
+func TestWeightedPolicyRunsAtTheShorterOfTwoIntervals(t *testing.T) {
+	const policy = `
+active = "blue"
+virtual_server "10.0.0.1:80" {
+  real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+  policy = policy.weighted { function() return 7 end, every = "1h", over = policy.blue_green {
+    blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" }, active = function() return active end, every = "2s",
+  } },
+}`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(time.Minute)
+
+		l.RunLua(`active = "green"`)
+		l.Advance(3 * time.Second)
+
+		l.ExpectMembers("after the switch", "192.168.0.2:80*7")
 	})
 }

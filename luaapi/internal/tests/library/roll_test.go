@@ -69,6 +69,14 @@ func TestRollDrainsAMachineInAllGivenVirtualServers(t *testing.T) {
 	})
 }
 
+func TestRollSkipsANilAmongItsVirtualServers(t *testing.T) {
+	policytest.WithActivePolicy(t, hourlyRollPolicy("also = { nil, secure },"), func(l *policytest.Live) {
+		l.Advance(90 * time.Minute)
+
+		expectUpdates(l, "after one run", "server 1 (2/1 up), server 2 (2/1 up), server 3 (2/2 up)")
+	})
+}
+
 // With one of three servers in maintenance, an update leaves only one in rotation.
 func TestRollCountsAServerInMaintenanceAsOutAndDoesNotUpdateIt(t *testing.T) {
 	tests := []struct{ name, fields, wantUpdates string }{

@@ -218,3 +218,10 @@ func TestAWatchThatEndsWithItsPolicyIsNotLoggedAsFailed(t *testing.T) {
 		l.ExpectLogged("source failed", 0)
 	})
 }
+
+func TestTheServersOfAKubernetesSourceContinueAfterANil(t *testing.T) {
+	const policy = `virtual_server "10.0.0.1:80" {
+  servers_from = source.kubernetes { service = "default/web", server = { "https://127.0.0.1:1", nil, "no URL" } },
+}`
+	policytest.ExpectLoadError(t, policy, luaapi.Options{}, `field "server": want a URL`)
+}
