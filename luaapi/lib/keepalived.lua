@@ -128,6 +128,7 @@ end
 
 ---@param service keepalived.Service
 ---@return keepalived.Runner
+---@return keepalived.TakeOver? take_over nil unless hooks can wait
 local function runner_of(service)
   local vip = service.addr and service.addr:match("^%[?(.-)%]?:%d+$")
   if not vip or not service.values.ha_suspend then return hooks.immediately end
@@ -138,6 +139,18 @@ local function runner_of(service)
     return server and server.is_alpha
   end
   return hooks.while_holding(vip, is_alpha)
+end
+
+---@param service keepalived.Service
+---@return keepalived.HookFinder
+local function hook_finder(service)
+  return function(subject, is_up)
+    local server = service.server_hooks[subject] or {}
+    local up, down = server.notify_up, server.notify_down
+    if subject == hooks.QUORUM then up, down = service.values.quorum_up, service.values.quorum_down end
+    if is_up then return up end
+    return down
+  end
 end
 
 ---Registers the hooks for the start and the end of the policy.
@@ -167,7 +180,8 @@ end
 ---@param vs luavs.VirtualServer
 local function schedule_healthcheck(service, vs)
   local function run()
-    service.healthy = service.values.healthcheck(vs, vs.servers)
+    local healthy = service.values.healthcheck(vs, vs.servers)
+    service.healthy = parts.without_nils(healthy)
     vs:decide()
   end
   on({ "start", "reload" }, run)
@@ -302,7 +316,7 @@ end
 local function declare_service(block, target)
   local contents = read.contents(block, words.virtual_server)
   local service = new_service(contents.values, target.addr)
-  local run = runner_of(service)
+  local run, take_over = runner_of(service)
 
   local fields = service_fields(contents, target)
   fields.policy = policy_of(service, run)
@@ -325,6 +339,7 @@ local function declare_service(block, target)
     vs = read.declare(contents, native_virtual_server, fields)
   end
 
+  if take_over then take_over(vs, hook_finder(service)) end
   add_lifecycle_hooks(service, vs, run)
   if service.values.healthcheck then schedule_healthcheck(service, vs) end
   return vs
@@ -396,7 +411,7 @@ local function group_block(name)
   local used = loader.expect(loader.caller(), ("virtual_server_group %q has no addresses"):format(name))
   return function(lines)
     used()
-    loader.set(groups, name, lines)
+    loader.set(groups, name, parts.without_nils(lines))
   end
 end
 

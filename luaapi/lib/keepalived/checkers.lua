@@ -47,6 +47,17 @@ local function innermost(name, ...)
   end
 end
 
+---Returns the words of two blocks, of which the inner one takes precedence.
+---@param outer keepalived.Values
+---@param inner keepalived.Values
+---@return keepalived.Values
+local function merged(outer, inner)
+  local all = {}
+  for word, value in pairs(outer) do all[word] = value end
+  for word, value in pairs(inner) do all[word] = value end
+  return all
+end
+
 ---Returns the fields that every check has: its schedule and its retries.
 ---@param checker keepalived.Contents
 ---@param rs keepalived.Values
@@ -103,10 +114,7 @@ end
 ---@param part keepalived.Contents
 ---@return luavs.Check
 local function declare_part(kind, fields, checker, part)
-  local all_values = {}
-  for word, value in pairs(checker.values) do all_values[word] = value end
-  for word, value in pairs(part.values) do all_values[word] = value end
-  read.overlay(checker, fields, SOURCES, all_values)
+  read.overlay(checker, fields, SOURCES, merged(checker.values, part.values))
   read.overlay(part, fields, SOURCES)
 
   -- An error is most likely in a native field, so it is reported at the block that has any.
@@ -247,10 +255,11 @@ function convert.UDP_CHECK(checker, rs, vs)
   return { declare("udp", fields, checker) }
 end
 
--- Each host becomes a check with its own address and timing.
+-- Each host becomes a check with its own address. It inherits its timing from the checker before the real server.
 function convert.SMTP_CHECK(checker, rs, vs)
+  local inherited = merged(rs, checker.values)
   local function fields_of(target)
-    local fields = network_fields(target, rs, vs)
+    local fields = network_fields(target, inherited, vs)
     fields.helo = checker.values.helo_name or DEFAULT_HELO
     fields.esmtp = false
     return fields

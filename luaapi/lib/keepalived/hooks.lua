@@ -8,8 +8,13 @@ local POLL = "500ms"
 ---@alias keepalived.Hook keepalived.Command|fun(ev: luavs.Event)
 ---@alias keepalived.ServerHooks { notify_up?: keepalived.Hook, notify_down?: keepalived.Hook, is_alpha: boolean }
 ---@alias keepalived.Runner fun(subject: string, is_up: boolean, hook: keepalived.Hook?, ev: luavs.Event)
+---@alias keepalived.HookFinder fun(subject: string, is_up: boolean): keepalived.Hook?
+---@alias keepalived.TakeOver fun(vs: luavs.VirtualServer, hook_of: keepalived.HookFinder)
 
 local hooks = {}
+
+-- The subject of quorum_up and quorum_down. That of any other hook is the address of its server.
+hooks.QUORUM = "quorum"
 
 ---Runs a program that has a timeout of its own, and stops it after that.
 ---@param hook keepalived.Command
@@ -42,21 +47,60 @@ end
 ---@type keepalived.Runner
 function hooks.immediately(_, _, hook, ev) call(hook, ev) end
 
+---@class keepalived.Change a change of a server or of the quorum, whose hook waits for the address
+---@field is_up boolean
+---@field hook keepalived.Hook?
+---@field ev luavs.Event
+
+---Returns the key under which a change waits in the store. Keys with this prefix are not shared with other directors.
+---@param vs luavs.VirtualServer
+---@param subject string
+---@return string
+local function key_of(vs, subject) return "keepalived.hooks " .. tostring(vs) .. " " .. subject end
+
+---Returns a change that the previous version of the policy has saved, with the hook of this version. It returns nil if
+---the server is gone.
+---@param vs luavs.VirtualServer
+---@param subject string
+---@param hook_of keepalived.HookFinder
+---@return keepalived.Change?
+local function saved_change(vs, subject, hook_of)
+  local saved = store.get(key_of(vs, subject))
+  if not saved then return nil end
+  local ev = { kind = saved.kind, service = vs, reason = saved.reason }
+  if subject ~= hooks.QUORUM then
+    ev.server = vs:find(subject)
+    if not ev.server then return nil end
+  end
+  return { is_up = saved.is_up, hook = hook_of(subject, saved.is_up), ev = ev }
+end
+
 ---Returns the runner for ha_suspend. While the director lacks the address, keepalived checks nothing. It then
 ---finds only the changes that have lasted, so two that undo each other run no hook. In alpha mode, each first
 ---result runs one.
+---
+---A reload repeats no event, so the changes also wait in the store. Call the second result once the virtual server is
+---declared. It takes over those changes at a reload, and drops them at a start, as keepalived begins afresh then.
 ---@param ip string
 ---@param is_alpha fun(subject: string): boolean?
 ---@return keepalived.Runner
+---@return keepalived.TakeOver
 function hooks.while_holding(ip, is_alpha)
-  local waiting = {} -- the latest change of each subject, which is the address of a server or "quorum"
-  local is_watching = false
+  ---@type table<string, keepalived.Change>
+  local waiting = {} -- the latest change of each subject, which is the address of a server or hooks.QUORUM
+  local is_watching, is_set_up = false, false
 
+  local function forget(vs, subject)
+    waiting[subject] = nil
+    store.delete(key_of(vs, subject))
+  end
+
+  -- This task can outlast a reload, and must then leave the changes to the new version.
   local function run_when_held()
-    while next(waiting) do
+    while next(waiting) and not loader.replaced() do
       local subject, change = next(waiting)
       if loader.is_local(ip) then
-        waiting[subject] = nil
+        forget(change.ev.service, subject)
         call_or_log(change.hook, change.ev)
       else
         sleep(POLL)
@@ -65,21 +109,50 @@ function hooks.while_holding(ip, is_alpha)
     is_watching = false
   end
 
-  return function(subject, is_up, hook, ev)
+  local function hold_back(subject, change)
+    local ev = change.ev
+    waiting[subject] = change
+    -- If the store is full, the change waits only until the next reload.
+    store.set(key_of(ev.service, subject), { is_up = change.is_up, kind = ev.kind, reason = ev.reason })
+    if not is_watching then
+      is_watching = true
+      spawn(run_when_held)
+    end
+  end
+
+  local function run(subject, is_up, hook, ev)
+    -- An event can overtake the handler of "start" or "reload", which decides whether a stored change counts.
+    while not is_set_up and store.get(key_of(ev.service, subject)) do sleep(POLL) end
+
     local earlier = waiting[subject]
     local undoes_earlier = earlier and earlier.is_up ~= is_up
     if undoes_earlier and not is_alpha(subject) then
-      waiting[subject] = nil
+      forget(ev.service, subject)
     elseif not earlier and loader.is_local(ip) then
       call(hook, ev)
     else
-      waiting[subject] = { is_up = is_up, hook = hook, ev = ev }
-      if not is_watching then
-        is_watching = true
-        spawn(run_when_held)
-      end
+      hold_back(subject, { is_up = is_up, hook = hook, ev = ev })
     end
   end
+
+  local function take_over(vs, hook_of)
+    local prefix = key_of(vs, "")
+    on({ "start", "reload" }, function(ev)
+      for _, key in ipairs(store.keys(prefix)) do
+        local subject = key:sub(#prefix + 1)
+        local change = waiting[subject]
+        if not change and ev.kind == "reload" then change = saved_change(vs, subject, hook_of) end
+        if change then
+          hold_back(subject, change)
+        else
+          forget(vs, subject)
+        end
+      end
+      is_set_up = true
+    end)
+  end
+
+  return run, take_over
 end
 
 ---Returns the handler for quorum_up or quorum_down of a virtual server.
@@ -91,7 +164,7 @@ function hooks.of_quorum(run, hook, is_assumed)
   return function(ev)
     if ev.kind == "quorum_found" and is_assumed then return end
     local is_up = ev.kind ~= "quorum_lost"
-    run("quorum", is_up, hook, ev)
+    run(hooks.QUORUM, is_up, hook, ev)
   end
 end
 

@@ -213,7 +213,11 @@ end
 ---@return keepalived.Contents
 function read.contents(block, words)
   local contents = { block = block, words = words, values = {}, blocks = {}, native = {} }
-  for index, entry in ipairs(block.fields) do read_entry(contents, index, entry) end
+  -- A conditional entry can be nil, at which ipairs would stop.
+  for index = 1, table.maxn(block.fields) do
+    local entry = block.fields[index]
+    if entry ~= nil then read_entry(contents, index, entry) end
+  end
   for _, name in ipairs(sorted_names(block.fields)) do read_field(contents, name, block.fields[name]) end
   return contents
 end

@@ -9,6 +9,7 @@
 --
 -- Scripts start in order, and none waits for another. Each runs to its end, even across a reload.
 local _, loader = ...
+local parts = require "policy.parts"
 local words = require "keepalived.words"
 
 ---@alias keepalived.State "MASTER"|"BACKUP"|"FAULT"|"STOP"
@@ -135,7 +136,8 @@ end
 ---@param commands fun(state: keepalived.State, is_first: boolean?): keepalived.Command[]
 local function follow(title, members, commands)
   local announced -- the state whose scripts ran last
-  local key = "keepalived.scripts " .. title -- stores that state, which a reload must not repeat
+  -- This stores that state, which a reload must not repeat. Keys with this prefix are not shared with other directors.
+  local key = "keepalived.scripts " .. title
   local is_set_up, is_reloaded = false, false
   local states = {} -- by member
   local is_member = {}
@@ -219,9 +221,10 @@ function scripts.group(name)
   return function(fields)
     used()
     local found = read_scripts(at, fields, NOTIFY_WORDS)
-    if #fields == 0 then loader.mistake(at, ("scripts.group %q: want the names of its vrrp first"):format(name)) end
+    local names = parts.without_nils(fields)
+    if #names == 0 then loader.mistake(at, ("scripts.group %q: want the names of its vrrp first"):format(name)) end
     local members = {}
-    for _, member in ipairs(fields) do members[#members + 1] = declared(at, member) end
+    for _, member in ipairs(names) do members[#members + 1] = declared(at, member) end
     follow("GROUP " .. name, members, function(state)
       return commands_for(found, "GROUP", name, state, GROUP_PRIORITY)
     end)

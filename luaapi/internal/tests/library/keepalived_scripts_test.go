@@ -85,3 +85,9 @@ func TestInvalidKeepalivedScriptsAreRejected(t *testing.T) {
 		policytest.ExpectLoadError(t, `require("keepalived.scripts").`+call, luaapi.Options{}, want)
 	}
 }
+
+func TestTheMembersOfAGroupContinueAfterANil(t *testing.T) {
+	const policy = `require("keepalived.scripts").group "site" { nil, "db" }`
+
+	policytest.ExpectLoadError(t, policy, luaapi.Options{}, `there is no vrrp "db"`)
+}

@@ -11,6 +11,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
+	"luavs/luaapi/scripttest"
 )
 
 // The tests in this file cover require "keepalived", which lets a policy use the keywords of keepalived.conf.
@@ -74,11 +75,9 @@ virtual_server "10.0.0.1:80" {
 	})
 }
 
-// withKeepalivedPolicy is like WithActivePolicy for a policy with keepalived's keywords. TCP_CHECK is replaced by the
-// mock check, and record(label) returns a notify function whose calls takeNotifications reports.
-func withKeepalivedPolicy(t *testing.T, src string, f func(l *policytest.Live)) {
-	t.Helper()
-	const prelude = `require "keepalived"
+// keepalivedPrelude enables keepalived's keywords. TCP_CHECK is replaced by the mock check, and record(label) returns a
+// notify function whose calls takeNotifications reports.
+const keepalivedPrelude = `require "keepalived"
 check.tcp = function() return asked end
 notifications = {}
 function record(label)
@@ -87,7 +86,11 @@ function record(label)
   end
 end
 `
-	policytest.WithActivePolicy(t, prelude+src, f)
+
+// withKeepalivedPolicy is like WithActivePolicy for a policy that begins with keepalivedPrelude.
+func withKeepalivedPolicy(t *testing.T, src string, f func(l *policytest.Live)) {
+	t.Helper()
+	policytest.WithActivePolicy(t, keepalivedPrelude+src, f)
 }
 
 // takeNotifications returns and forgets the recorded notifications, such as "quorum_up, down 192.168.0.1".
@@ -131,7 +134,7 @@ virtual_server "10.0.0.1 80" {
 // firstServiceSettings loads a policy, and returns the settings of its first virtual server as comparable text.
 func firstServiceSettings(t *testing.T, src string) string {
 	t.Helper()
-	options := luaapi.Options{Kernel: ipvs.NewMemory(), Log: policytest.DiscardLog}
+	options := luaapi.Options{Kernel: ipvs.NewMemory(), Log: policytest.DiscardLog, Allow: scripttest.Everything}
 	policy, err := luaapi.Load(t.Context(), "web.lua", []byte(src), options)
 	if err != nil {
 		t.Fatal(err)
@@ -275,6 +278,104 @@ virtual_server "%s 80" {
 				l.Expect("notifications", takeNotifications(l), tt.want)
 			})
 		})
+	}
+}
+
+// gainsVIP makes the hooks of a policy wait for an address that every machine has, instead of for the VIP.
+const gainsVIP = `
+local hooks = require "keepalived.hooks"
+local while_holding = hooks.while_holding
+function hooks.while_holding(_, is_alpha) return while_holding("127.0.0.1", is_alpha) end
+`
+
+const suspendedHooksPolicy = `
+limits { reload_grace = "1m" }
+virtual_server "192.0.2.77 80" {
+  ha_suspend, %s quorum_up = record "quorum_up",
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_up = record "up", notify_down = record "down" },
+  real_server "192.168.0.2 80" { TCP_CHECK {} },
+}`
+
+func TestHooksThatWaitForTheVIPSurviveReloadsAndRunOnce(t *testing.T) {
+	const stillFails = ` health["192.168.0.1:80"] = false`
+	tests := []struct{ name, keyword, afterReload, want string }{
+		{name: "a failure that lasts", afterReload: stillFails, want: "down 192.168.0.1"},
+		{name: "a failure that ends", want: ""},
+		{name: "a failure that lasts with alpha", keyword: "alpha,", afterReload: stillFails, want: "down 192.168.0.1, quorum_up"},
+		{name: "a failure that ends with alpha", keyword: "alpha,", want: "quorum_up, up 192.168.0.1"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			policy := fmt.Sprintf(suspendedHooksPolicy, tt.keyword)
+			withKeepalivedPolicy(t, policy, func(l *policytest.Live) {
+				reload := func(setUp string) (notifications string) {
+					l.Load(keepalivedPrelude + setUp + policy + tt.afterReload)
+					l.Advance(5 * time.Second)
+					l.RunLua(`table.sort(notifications)`)
+					return takeNotifications(l)
+				}
+				l.Advance(3 * time.Second)
+				l.FailChecks("192.168.0.1:80")
+				l.Advance(3 * time.Second)
+
+				l.Expect("notifications without the VIP", reload(""), "")
+				l.Expect("notifications with the VIP", reload(gainsVIP), tt.want)
+				l.Expect("notifications after a further reload", reload(gainsVIP), "")
+			})
+		})
+	}
+}
+
+func TestAStartDropsTheHooksThatWereWaitingForTheVIP(t *testing.T) {
+	const leftOver = `
+on("start", function()
+  store.set("keepalived.hooks virtual_server tcp 192.0.2.77:80 192.168.0.1:80", { kind = "down", is_up = false })
+end)`
+	policy := fmt.Sprintf(suspendedHooksPolicy, "")
+	withKeepalivedPolicy(t, leftOver+policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+
+		l.Load(keepalivedPrelude + gainsVIP + policy)
+		l.Advance(5 * time.Second)
+
+		l.Expect("notifications", takeNotifications(l), "")
+	})
+}
+
+// A conditional entry, such as is_big and weight (2) or nil, leaves a nil in its list.
+func TestANilInAKeepalivedListIsSkipped(t *testing.T) {
+	const template = `require "keepalived"
+virtual_server_group "web" { GAP "10.0.0.1 80" }
+virtual_server "group web" {
+  GAP lb_algo "rr", servers_from = source.dns { name = "web.test" },
+  GAP real_server "192.168.0.1 80" { GAP HTTP_GET { GAP url { GAP path "/a", status_code { 200, GAP 204 } } } },
+  real_server "192.168.0.2 80" { check = { check.tcp {}, GAP check.tcp { port = 81 } } },
+  real_server "192.168.0.3 80" { MISC_CHECK { misc_path { "/bin/true", GAP "last" } } },
+}`
+	got := firstServiceSettings(t, strings.ReplaceAll(template, "GAP", "nil,"))
+	want := firstServiceSettings(t, strings.ReplaceAll(template, "GAP", ""))
+
+	if got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestTheHostsOfAnSMTPCheckInheritItsTiming(t *testing.T) {
+	const template = `require "keepalived"
+virtual_server "10.0.0.1 25" {
+  retry (2), servers_from = source.dns { name = "mail.test" },
+  real_server "192.168.0.1 25" { SMTP_CHECK { %s host { connect_port (26), %s } } },
+}`
+	const timing = `retry (5), delay_before_retry (2), connect_timeout (7), delay_loop (9),`
+	want := firstServiceSettings(t, fmt.Sprintf(template, "", timing))
+	policies := map[string]string{
+		"the checker has the timing": fmt.Sprintf(template, timing, ""),
+		"the host overrides it":      fmt.Sprintf(template, `retry (3), connect_timeout (1),`, timing),
+	}
+	for name, policy := range policies {
+		if got := firstServiceSettings(t, policy); got != want {
+			t.Errorf("%s: got\n%swant\n%s", name, got, want)
+		}
 	}
 }
 
