@@ -46,12 +46,17 @@ func (d *dispatcher) notifier(key string) *notify.Notifier {
 const skippedStartFix = `write on({ "start", "reload" }, f), or restart LuaVS`
 
 // TakeOver is called by the engine when this version of the policy replaces the one with the given observer. It carries
-// over the errors of unchanged handlers, and returns a hint for each handler of start that has never run. It runs no
-// Lua code.
+// over the errors of unchanged handlers and the gather periods of notifiers, and returns a hint for each handler of
+// start that has never run. It runs no Lua code.
 func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	previous, isPolicy := observer.(*dispatcher)
 	if !isPolicy {
 		return nil
+	}
+	for _, n := range d.notifiers {
+		if old := previous.notifier(n.Key()); old != nil {
+			n.TakeOver(old)
+		}
 	}
 	if previous.rt.Errors.HasErrors() {
 		d.rt.Errors.Inherit(&previous.rt.Errors, previous.inheritableHandlers(), d.inheritableHandlers())

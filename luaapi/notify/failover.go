@@ -31,11 +31,11 @@ func (n *Notifier) NoteFailover(c vrrp.Change) {
 // retractUnfitNote drops the note that this director has become ineligible for a VIP, unless it was sent already.
 func (n *Notifier) retractUnfitNote(vip string) {
 	n.mu.Lock()
-	note, exists := n.unfitNotes[vip]
+	defer n.mu.Unlock()
+	unfitNote, exists := n.unfitNotes[vip]
 	delete(n.unfitNotes, vip)
-	n.mu.Unlock()
 	if exists {
 		// If the store is full, only a reload can bring the note back.
-		_ = n.forgetNotes([]string{note})
+		_ = n.forgetNotesLocked(func(note string) bool { return note == unfitNote })
 	}
 }

@@ -86,7 +86,8 @@ func (n *Notifier) addToActiveVersion(note string) {
 	active.Add(note)
 }
 
-// Add adds a line to the next message. The line survives a reload and a restart.
+// Add adds a line to the next message. The line survives a reload and a restart. A line that is already waiting moves
+// to the end, so that "on", "off" and "on" do not leave the receiver with "off".
 func (n *Notifier) Add(line string) {
 	n.extendGathering()
 	n.mu.Lock()
@@ -94,33 +95,44 @@ func (n *Notifier) Add(line string) {
 	n.loadNotesLocked()
 
 	line = checks.Printable(line, maxSummary)
+	index := slices.Index(n.notes, line)
+	isAlreadyLast := index >= 0 && index == len(n.notes)-1
 	// The first line beyond the limit becomes a marker that lines are missing, and all later ones are dropped.
-	if len(n.notes) == maxLines {
-		line = "and more"
-	}
-	if len(n.notes) > maxLines || slices.Contains(n.notes, line) {
+	switch {
+	case len(n.notes) > maxLines, isAlreadyLast:
 		return
+	case index >= 0:
+		n.notes = slices.Delete(n.notes, index, index+1)
+		n.movedNotes[line] = true
+	case len(n.notes) == maxLines:
+		line = "and more"
 	}
 	n.notes = append(n.notes, line)
 	// If the store is full, the line is still delivered from memory.
 	_ = n.saveNotesLocked()
 }
 
+// undeliveredNotes returns the notes for a new report.
 func (n *Notifier) undeliveredNotes() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.loadNotesLocked()
+	clear(n.movedNotes)
 	return slices.Clone(n.notes)
 }
 
-// forgetNotes removes the notes that a report has delivered. Notes that were added in the meantime stay.
-func (n *Notifier) forgetNotes(delivered []string) error {
+// forgetDeliveredNotes removes the notes that a report has delivered. Those that were added or moved in the meantime stay.
+func (n *Notifier) forgetDeliveredNotes(delivered []string) error {
 	if len(delivered) == 0 {
 		return nil
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.notes = slices.DeleteFunc(n.notes, func(note string) bool { return slices.Contains(delivered, note) })
+	return n.forgetNotesLocked(func(note string) bool { return slices.Contains(delivered, note) && !n.movedNotes[note] })
+}
+
+func (n *Notifier) forgetNotesLocked(isDone func(note string) bool) error {
+	n.notes = slices.DeleteFunc(n.notes, isDone)
 	return n.saveNotesLocked()
 }
 
@@ -129,6 +141,7 @@ func (n *Notifier) forgetNotes(delivered []string) error {
 func (n *Notifier) loadNotesLocked() {
 	if n.notes == nil {
 		n.notes = []string{}
+		n.movedNotes = map[string]bool{}
 		n.load(n.ownKey(notesName), &n.notes)
 	}
 }

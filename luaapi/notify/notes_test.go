@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -28,10 +29,24 @@ func (r *rig) noteEvent(kind string) {
 func TestEachNoteIsSentOnce(t *testing.T) {
 	runScenarios(t, []scenario{
 		{
-			rule:   "equal notes are sent once",
+			rule:   "equal notes are sent once, in the place of the last",
 			fields: "batch = 10",
-			script: func(r *rig) { r.bench.Must(r.t, `note "one"; note "two"; note "one"`) },
-			want:   []string{"10s one | two"},
+			script: func(r *rig) { r.bench.Must(r.t, `note "on"; note "off"; note "on"`) },
+			want:   []string{"10s off | on"},
+		},
+		{
+			rule:   "a note that is repeated during its delivery still has the last word",
+			fields: "batch = 10",
+			script: func(r *rig) {
+				r.notifier.Add("on")
+				r.respond = func(context.Context, notification) error {
+					r.acceptAll()
+					r.notifier.Add("off")
+					r.notifier.Add("on")
+					return nil
+				}
+			},
+			want: []string{"10s on", "1m10s off | on"},
 		},
 		{
 			rule: "a note survives a reload until it is delivered",

@@ -59,6 +59,30 @@ func TestFrequentReloadsDoNotHoldBackACriticalProblem(t *testing.T) {
 	})
 }
 
+func TestFrequentReloadsHoldBackNeitherAWarningNorItsEnd(t *testing.T) {
+	source := shop("web1") + chatWebhook
+	synctest.Test(t, func(t *testing.T) {
+		chat := &receiver{}
+		d := startDirector(t, chat.world(), source)
+		reloadFor := func(period time.Duration) {
+			const interval = 5 * time.Second
+			for range period / interval {
+				advance(interval)
+				d.reload(source)
+			}
+		}
+		advance(15 * time.Second)
+
+		d.fail("web1")
+		reloadFor(30 * time.Second)
+		chat.wantAlerts(t, "problem server-down")
+
+		d.repair("web1")
+		reloadFor(30 * time.Second)
+		chat.wantAlerts(t, "resolved server-down")
+	})
+}
+
 func TestAFailedNotifierIsAProblemUntilItDelivers(t *testing.T) {
 	const resolution = "Resolved: notifier-failed"
 	source := shop("web1") + `

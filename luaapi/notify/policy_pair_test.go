@@ -4,6 +4,7 @@ package notify_test
 
 import (
 	"fmt"
+	"net/http"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -141,5 +142,20 @@ func TestWithoutAMasterBothDirectorsReportOneIncident(t *testing.T) {
 		p.failServer()
 
 		p.awaitAlerts("problem #1", "problem #1")
+	})
+}
+
+func TestANewMasterRetriesTheResolutionThatItHasInherited(t *testing.T) {
+	withPair(t, func(p *pair) {
+		p.failServer()
+		p.awaitAlerts("problem #1")
+
+		p.pager.failHost("pager", http.StatusServiceUnavailable)
+		p.repairServer()
+		p.loseMaster()
+		advance(30 * time.Second)
+		p.pager.acceptAll()
+
+		p.awaitAlerts("resolved #1")
 	})
 }

@@ -64,6 +64,7 @@ func (resp *responsibility) inherit(r *report) {
 		a := r.pair.origin.alertFor(presumed.problem)
 		a.Summary = r.summaryOf(presumed.problem)
 		r.pair.before[id] = reportedProblem{alert: a}
+		r.hasInherited = true
 		delete(resp.presumed, id)
 	}
 }

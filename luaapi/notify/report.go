@@ -62,8 +62,11 @@ type report struct {
 	// urgent has the urgent problems that were not reported before.
 	urgent []urgentKey
 
-	// critical has the critical problems that were open when the report was built. Only a critical problem that is not
-	// among them can interrupt the delivery.
+	// hasInherited is true if the report resolves a problem that the former master has presumably reported.
+	hasInherited bool
+
+	// critical has the critical problems that were open when the report was built, even those that the notifier
+	// suppresses. Only a critical problem that is not among them can interrupt the delivery.
 	critical map[problemID]bool
 
 	// addresses has the address of each virtual server by name. It is nil unless a problem lists such names.

@@ -54,6 +54,21 @@ func (n *Notifier) Observe(kind model.EventKind) {
 	}
 }
 
+// TakeOver continues the gather period of the same notifier in the previous version of the policy. A reload is no change
+// of the problems, so even frequent ones delay no message. TakeOver does not block.
+func (n *Notifier) TakeOver(previous *Notifier) {
+	previous.mu.Lock()
+	first, last, covered := previous.firstChange, previous.lastChange, previous.coveredChecksum
+	previous.mu.Unlock()
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.coveredChecksum = covered
+	if !first.IsZero() {
+		n.firstChange, n.lastChange = first, last
+	}
+}
+
 // startGathering starts a gather period, unless one is running.
 func (n *Notifier) startGathering() {
 	n.mu.Lock()
@@ -93,15 +108,19 @@ func (n *Notifier) gatherListChanges(list *model.ProblemList) {
 	}
 	n.lostPeers = lostPeers
 
-	if covered != n.coveredChecksum && n.peers != nil {
+	n.mu.Lock()
+	hasChanged := covered != n.coveredChecksum
+	n.coveredChecksum = covered
+	n.mu.Unlock()
+
+	if hasChanged && n.peers != nil {
 		n.peers.ping()
 	}
-	if covered != n.coveredChecksum {
+	if hasChanged {
 		n.extendGathering()
 	} else if list.Version != n.listVersion {
 		n.startGathering()
 	}
-	n.coveredChecksum = covered
 	n.listVersion = list.Version
 }
 
@@ -174,6 +193,19 @@ func (n *Notifier) hasNewUrgentProblem(list *model.ProblemList) bool {
 	trial := n.newReport(list.Director)
 	n.addOpenProblems(trial, urgent)
 	return slices.ContainsFunc(trial.urgent, func(next urgentKey) bool { return !n.attemptedUrgent[next] })
+}
+
+// criticalIDs returns the IDs of the critical problems in a list.
+func criticalIDs(list *model.ProblemList) map[problemID]bool {
+	ids := map[problemID]bool{}
+	for _, p := range list.Open {
+		if p.Severity == model.Critical {
+			for _, id := range idsOf(p) {
+				ids[id] = true
+			}
+		}
+	}
+	return ids
 }
 
 // isPreempted reports whether a critical problem that began after a report was built has become urgent. It is safe to

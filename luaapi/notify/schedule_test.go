@@ -246,3 +246,20 @@ func TestWhatEvenACriticalProblemWaitsFor(t *testing.T) {
 		},
 	})
 }
+
+func TestASuppressedCriticalProblemDoesNotInterruptADelivery(t *testing.T) {
+	withNotifier(t, "batch = 1, grace = '1h'", func(_ *testing.T, r *rig) {
+		starting := serverDown("blog", 1)
+		starting.Severity = model.Critical
+		r.editList(func(list *model.ProblemList) {
+			list.Startups = map[model.ProblemKey]model.Startup{starting.Key(): {Since: time.Now()}}
+		})
+		r.setOpen(starting)
+		r.notifier.Add("one")
+		r.notifier.Add("two")
+
+		r.runUntil(5 * time.Minute)
+
+		r.wantTranscript("10s one", "10s two")
+	})
+}
