@@ -100,12 +100,12 @@ var declaringCode = map[string][]rollbackCase{
 	},
 	"remedy": {{file: `remedy { print }`, item: `on("down", remedy { print })`}},
 	"roll": {{
-		file: `local roll, web = roll, virtual_server "10.0.0.1:80" {}`,
+		file: `require "policy.parts" local roll, web = roll, virtual_server "10.0.0.1:80" {}`,
 		item: `roll { service = web, print }`,
 	}},
 	"notify": {
 		{item: `notify.call { print }`},
-		{item: `notify.alertmanager { url = "http://127.0.0.1:9093" }`},
+		{file: `require "policy.parts"`, item: `notify.alertmanager { url = "http://127.0.0.1:9093" }`},
 	},
 	"window": {{
 		file: `local window = window`,

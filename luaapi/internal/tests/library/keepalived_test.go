@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/docs"
+	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -327,13 +328,13 @@ func TestHooksThatWaitForTheVIPSurviveReloadsAndRunOnce(t *testing.T) {
 }
 
 func TestAStartDropsTheHooksThatWereWaitingForTheVIP(t *testing.T) {
-	const leftOver = `
-on("start", function()
-  store.set("keepalived.hooks virtual_server tcp 192.0.2.77:80 192.168.0.1:80", { kind = "down", is_up = false })
-end)`
 	policy := fmt.Sprintf(suspendedHooksPolicy, "")
-	withKeepalivedPolicy(t, leftOver+policy, func(l *policytest.Live) {
+	withKeepalivedPolicy(t, policy, func(l *policytest.Live) {
 		l.Advance(3 * time.Second)
+		// The fixture cannot restart, so the test supplies what the last process has left, and repeats the event.
+		l.RunLua(`store.set("keepalived.hooks virtual_server tcp 192.0.2.77:80 192.168.0.1:80", { kind = "down", is_up = false })`)
+		l.Policy.Config().Observer.Observe(model.Event{Kind: model.EventStart, At: time.Now()})
+		l.Advance(time.Second)
 
 		l.Load(keepalivedPrelude + gainsVIP + policy)
 		l.Advance(5 * time.Second)
