@@ -66,7 +66,9 @@ func (s *stream) startTLS(ctx context.Context, config *tls.Config, timeout time.
 	defer done()
 	secure := tls.Client(s.conn, config)
 	if err := secure.Handshake(); err != nil {
-		s.end = net.ErrClosed // the state of the handshake is unknown
+		// The state of the handshake is unknown, and whatever the script sends next would be in plain text.
+		s.close()
+		s.end = net.ErrClosed
 		if s.wasNeglected(err) {
 			return errNeglected
 		}

@@ -57,6 +57,8 @@ func TestStartTLS(t *testing.T) {
 		{Name: "a server without TLS", Script: `local ok, why, cause = tcp.connect(plain):starttls() print(why:match("^TLS handshake"), cause)`, Want: "TLS handshake\ttls"},
 		{Name: "a server that is silent", Script: `print(tcp.connect(mute):starttls { timeout = "50ms" })`, Want: "nil\tno TLS handshake within 50ms\ttimeout"},
 		{Name: "after a handshake that failed nothing can be said", Script: `local c = tcp.connect(plain) c:starttls() print((c:receive("line")))`, Want: "nil"},
+		{Name: "after a rejected certificate nothing is sent in plain text", Script: `local c = tcp.connect(implicit) c:starttls() print(c:send("PASS secret\n"))`,
+			Want: "nil\tthe connection is closed\tlocal"},
 		{Name: "what came before the handshake is not taken for protected", Script: `local c = tcp.connect(eager) c:receive("line") print(c:starttls { verify = false })`,
 			Want: "nil\t7 bytes received before the TLS handshake\tprotocol"},
 		{Name: "twice", Script: `local c = tcp.connect(implicit) c:starttls { verify = false } c:starttls()`, Err: "connection:starttls: the connection already uses TLS"},
