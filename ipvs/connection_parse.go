@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"net/netip"
 	"strconv"
 	"syscall"
@@ -26,7 +27,7 @@ func parseConnection(line []byte) (Connection, error) {
 	virtual := l.addrPort()
 	c.Destination = l.addrPort()
 	c.State = intern(l.word(), connectionStates)
-	c.Expires = time.Duration(l.number(l.word(), 10, 32)) * time.Second
+	c.Expires = l.expires()
 	c.PE, c.PEData = l.persistenceEngine()
 	c.Protocol = l.protocol(protocol)
 	if c.Family() != FamilyOf(virtual.Addr()) {
@@ -89,6 +90,16 @@ func (l *connectionLine) number(word []byte, base, size int) uint64 {
 		return 0
 	}
 	return n
+}
+
+// expires parses the seconds that a connection has left. If its timer is overdue, Linux before 4.19 prints the negative
+// time as a huge unsigned number.
+func (l *connectionLine) expires() time.Duration {
+	seconds := l.number(l.word(), 10, 64)
+	if seconds > math.MaxUint32 {
+		return 0
+	}
+	return time.Duration(seconds) * time.Second
 }
 
 func (l *connectionLine) addrPort() netip.AddrPort {

@@ -79,6 +79,13 @@ func TestConnectionsAreRead(t *testing.T) {
 	}
 }
 
+func TestAnOverdueConnectionOfAnOldKernelHasNoTimeLeft(t *testing.T) {
+	got, err := parseConnection([]byte("TCP 0A000002 C350 0A000001 0050 0A000009 0050 TIME_WAIT   18446744073709550"))
+
+	must(t, err)
+	expect(t, "connection", got, connection(TCP, "10.0.0.2:50000", "10.0.0.1:80", "10.0.0.9:80", "TIME_WAIT", 0))
+}
+
 func TestInvalidConnectionLinesAreErrors(t *testing.T) {
 	good := connectionLines[0].line
 	for name, line := range map[string]string{
