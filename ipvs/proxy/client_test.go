@@ -3,9 +3,14 @@ package proxy
 import (
 	"io"
 	"net"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
+	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 	"luavs/ipvs"
 )
 
@@ -22,7 +27,7 @@ func TestClientsWaitForFiles(t *testing.T) {
 		io.Copy(c, c)
 		present.Add(-1)
 	})
-	l.proxy.files.Store(limit * filesOfConnection)
+	l.proxy.files.connections.Store(limit * filesOfConnection)
 	var clients []*net.TCPConn
 	for range 6 {
 		clients = append(clients, l.dial())
@@ -55,6 +60,44 @@ func TestSlowClient(t *testing.T) {
 	if n, err := io.Copy(io.Discard, slow); n != size || err != nil {
 		t.Errorf("got %d bytes, %v", n, err)
 	}
+}
+
+// Slow downloads beyond the budget of pipes are copied, and pipes that are closed return to the budget.
+func TestPipesStayWithinTheirBudget(t *testing.T) {
+	l := newLab(t, "rr", "127.77.0.1:7025")
+	const budget = 2 * filesOfPipe
+	l.proxy.files.pipes.Store(budget)
+	l.serve(1, func(c net.Conn) { io.Copy(c, zeros{}) })
+	before := openPipeEnds()
+	var clients []*net.TCPConn
+	for range 8 {
+		c := l.dial()
+		clients = append(clients, c)
+		if _, err := io.CopyN(io.Discard, c, 4<<20); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := openPipeEnds() - before; got == 0 || got > budget {
+		t.Errorf("pipes have %d descriptors, want some and at most %d", got, budget)
+	}
+	for _, c := range clients {
+		checktest.Reset(c)
+	}
+	l.await("no connection is left", func(e ipvs.Entry) bool { return e.Destinations[0].Active == 0 })
+	servertest.Await(t, func() error {
+		open, free := openPipeEnds()-before, int(l.proxy.files.pipes.Load())
+		return servertest.Want(open+free == budget, "%d descriptors are open and %d free, want %d in all", open, free, budget)
+	})
+}
+
+func openPipeEnds() (n int) {
+	paths, _ := filepath.Glob("/proc/self/fd/*")
+	for _, path := range paths {
+		if target, _ := os.Readlink(path); strings.HasPrefix(target, "pipe:") {
+			n++
+		}
+	}
+	return n
 }
 
 type zeros struct{}

@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -24,7 +23,7 @@ type Proxy struct {
 	workers []*worker
 	start   time.Time
 	end     sync.Once
-	files   atomic.Int64 // how many more connections may use: five eighths of what the process may open; flows use a quarter
+	files   *fileBudgets
 
 	mu        sync.Mutex
 	services  map[ipvs.ServiceKey]*service
@@ -64,10 +63,10 @@ func New(o Options) (*Proxy, error) {
 		}
 	}
 	files, workers := maxFiles(), min(runtime.GOMAXPROCS(0), maxWorkers)
-	p.files.Store(files * 5 / 8)
+	p.files = newFileBudgets(files)
 	budget := newFlowBudget(files, workers)
 	for range workers {
-		w, err := newWorker(p.second, budget, &p.files)
+		w, err := newWorker(p.second, budget, p.files)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("start the proxy: %w", err), p.Close())
 		}
