@@ -12,9 +12,6 @@ const (
 
 	// datagramsAtOnce is how many datagrams a worker takes from one socket before it serves others.
 	datagramsAtOnce = 64
-
-	// flowNumber marks events of flows, where those of listeners have their number.
-	flowNumber = -1
 )
 
 // A flow is what a client and a destination send each other over UDP. It has a socket of its own, so that
@@ -25,6 +22,7 @@ type flow struct {
 	to       *destination
 	refused  []*destination // at which nothing listened
 	fd       int32
+	tag      tag
 	last     int64 // the second of the last datagram
 
 	older, newer *flow // in the worker's list
@@ -33,7 +31,7 @@ type flow struct {
 // A flowKey finds the flow of a datagram. With one-packet scheduling a client has a flow to each
 // destination; otherwise to is nil.
 type flowKey struct {
-	listener int32
+	listener tag
 	replyPath
 	to *destination
 }
@@ -41,7 +39,7 @@ type flowKey struct {
 // flows are the flows of a worker, also as a list from the oldest to the newest.
 type flows struct {
 	byKey          map[flowKey]*flow
-	bySocket       map[int32]*flow
+	byTag          map[tag]*flow
 	oldest, newest *flow
 	budget         *flowBudget
 
@@ -50,18 +48,18 @@ type flows struct {
 }
 
 func newFlows(budget *flowBudget) flows {
-	return flows{byKey: map[flowKey]*flow{}, bySocket: map[int32]*flow{}, budget: budget}
+	return flows{byKey: map[flowKey]*flow{}, byTag: map[tag]*flow{}, budget: budget}
 }
 
 func (all *flows) add(f *flow) {
-	all.byKey[f.key], all.bySocket[f.fd] = f, f
+	all.byKey[f.key], all.byTag[f.tag] = f, f
 	all.budget.used.Add(1)
 	all.append(f)
 }
 
 func (all *flows) remove(f *flow) {
 	delete(all.byKey, f.key)
-	delete(all.bySocket, f.fd)
+	delete(all.byTag, f.tag)
 	all.budget.used.Add(-1)
 	all.unlink(f)
 }
@@ -132,7 +130,7 @@ func (w *worker) answerClient(f *flow) {
 
 // flowOf returns the flow for the next datagram of a client; nil if no destination takes it.
 func (w *worker) flowOf(l *listener, path replyPath) *flow {
-	now, key := w.second(), flowKey{listener: l.number, replyPath: path}
+	now, key := w.second(), flowKey{listener: l.tag, replyPath: path}
 	if l.service.schedulesEachPacket() {
 		key.to = l.service.open(path.client, nil, now)
 		if key.to == nil {
@@ -172,9 +170,9 @@ func (w *worker) start(f *flow) bool {
 		f.listener.service.close(f.to, w.second())
 		return false
 	}
-	f.fd = fd
+	f.fd, f.tag = fd, w.newTag()
 	w.flows.add(f)
-	if w.watch(fd, unix.EPOLLIN, flowNumber) != nil {
+	if w.watch(fd, unix.EPOLLIN, f.tag) != nil {
 		w.endFlow(f)
 		return false
 	}
@@ -195,7 +193,7 @@ func (w *worker) redirect(f *flow) bool {
 
 func (w *worker) endFlow(f *flow) {
 	w.flows.remove(f)
-	closeNow(f.fd) // frees its port for the next flow, for which a stale event is harmless
+	closeNow(f.fd) // frees its port for the next flow
 	f.listener.service.close(f.to, w.second())
 }
 

@@ -141,7 +141,7 @@ func TestLimitOfFlows(t *testing.T) {
 	all := newFlows(&flowBudget{})
 	var made []*flow
 	for i := range 3 {
-		made = append(made, &flow{fd: int32(i), key: flowKey{listener: int32(i)}})
+		made = append(made, &flow{tag: tag(i), key: flowKey{listener: tag(i)}})
 		all.add(made[i])
 	}
 	all.use(made[0], 9)
@@ -153,7 +153,7 @@ func TestLimitOfFlows(t *testing.T) {
 		}
 		all.remove(want)
 	}
-	if all.oldest != nil || all.newest != nil || len(all.byKey)+len(all.bySocket) > 0 {
+	if all.oldest != nil || all.newest != nil || len(all.byKey)+len(all.byTag) > 0 {
 		t.Errorf("left: %+v", all)
 	}
 }

@@ -78,7 +78,7 @@ func (p *Proxy) adopt(key ipvs.ServiceKey) (*listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("take over the socket of %v: %w", key, err)
 	}
-	l := &listener{fd: fd, number: lastNumber.Add(1), addr: nameOf(int32(fd)), datagrams: key.Protocol == ipvs.UDP, adopted: true}
+	l := &listener{fd: fd, tag: newListenerTag(), addr: nameOf(int32(fd)), datagrams: key.Protocol == ipvs.UDP, adopted: true}
 	if l.datagrams {
 		l.requestLocalAddresses() // an earlier version may have opened it
 	}
@@ -109,7 +109,7 @@ func (p *Proxy) serveNew() {
 func (p *Proxy) serve(s *service) (err error) {
 	workers := p.workers
 	if s.listener.datagrams { // a flow belongs to one worker, and so do all datagrams of its client
-		i := int(s.listener.number) % len(workers)
+		i := int(s.listener.tag) % len(workers)
 		workers = workers[i : i+1]
 	}
 	for _, w := range workers {

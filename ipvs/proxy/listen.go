@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"os"
 	"sync"
-	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -31,7 +30,7 @@ const (
 // A listener is a socket that all workers accept from.
 type listener struct {
 	fd      int
-	number  int32 // never that of another listener, and never 0
+	tag     tag
 	addr    netip.AddrPort
 	service *service
 
@@ -41,9 +40,6 @@ type listener struct {
 	datagrams bool // UDP, not TCP
 	adopted   bool // an earlier process still accepts clients here
 }
-
-// lastNumber is the number of the newest listener.
-var lastNumber atomic.Int32
 
 // close may be called again.
 func (l *listener) close() {
@@ -157,7 +153,7 @@ func bind(kind int, addr netip.AddrPort, options ...option) (*listener, error) {
 		unix.Close(fd)
 		return fail(err)
 	}
-	return &listener{fd: fd, number: lastNumber.Add(1), addr: addr}, nil
+	return &listener{fd: fd, tag: newListenerTag(), addr: addr}, nil
 }
 
 func domain(addr netip.AddrPort) int {
