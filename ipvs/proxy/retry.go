@@ -39,8 +39,8 @@ func (c *connection) unanswered() bool { return c.attempt != nil && c.attempt.re
 func (w *worker) endedEarly(c *connection) step {
 	switch {
 	case c.unanswered():
-		c.server.failed = true
-		return broken
+		c.server.noteFailure(failed)
+		return blocked
 	case c.client.finished:
 		c.settled = true
 		return moved
@@ -85,7 +85,7 @@ func (w *worker) retry(c *connection) {
 
 // fail ends a connection that has failed, unless another destination can take over.
 func (w *worker) fail(c *connection) {
-	if c.settled || c.client.failed {
+	if c.settled || c.client.hasFailed() {
 		w.reset(c)
 	} else {
 		w.retry(c)

@@ -102,6 +102,12 @@ func resetOnClose(fd int32) {
 	unix.RawSyscall6(unix.SYS_SETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_LINGER, uintptr(unsafe.Pointer(&linger)), unsafe.Sizeof(linger), 0)
 }
 
+// unacknowledged returns how many of the bytes that were written the other end has yet to acknowledge.
+func unacknowledged(fd int32) (n int32) {
+	unix.RawSyscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCOUTQ, uintptr(unsafe.Pointer(&n)))
+	return n
+}
+
 func closeNow(fd int32) { unix.RawSyscall(unix.SYS_CLOSE, uintptr(fd), 0, 0) }
 
 // finish tells the other end that no more bytes follow.
