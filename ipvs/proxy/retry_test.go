@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"testing"
+	"time"
 )
 
 // A server that dies before it answers costs no request that another one may get; and no request that changes
@@ -36,4 +37,26 @@ func TestUnansweredRequests(t *testing.T) {
 	if got := answer("GET / HTTP/1.1\r\n"); got != "" {
 		t.Errorf("part of a GET: got %q", got)
 	}
+}
+
+// The proxy waits a moment for the request if a server ends before it. The end of that wait must not affect the next one.
+func TestRequestOutlivesTheWaitForIt(t *testing.T) {
+	const request = "GET / HTTP/1.1\r\n\r\n"
+	r := newRig(t)
+	second, third := r.addServer(), r.addServer()
+	client := r.dial()
+	c, first := r.admit()
+	first.Close()
+	r.handleUntil("the first server has ended", func() bool { return c.server.finished })
+	io.WriteString(client, request)
+	r.handleUntil("another has taken over", func() bool { return !c.server.finished })
+
+	r.alarm = time.Now()
+	r.ring()
+	r.start()
+
+	dying := r.opened(second.AcceptTCP())
+	expectText(t, dying, request)
+	dying.Close()
+	expectText(t, r.opened(third.AcceptTCP()), request)
 }
