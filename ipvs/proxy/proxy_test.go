@@ -229,3 +229,16 @@ func TestClose(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestZeroForgetsDeletedDestinations(t *testing.T) {
+	l := newLab(t, "rr", "127.77.0.1:7026")
+	d := l.serve(1, named("a"))
+	l.ask()
+	l.set(ipvs.DelDestination, d)
+	if err := l.proxy.Zero(); err != nil {
+		t.Fatal(err)
+	}
+	if got := l.entry().Stats; got != (ipvs.Stats{}) {
+		t.Errorf("got %+v", got)
+	}
+}

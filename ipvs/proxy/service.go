@@ -132,6 +132,7 @@ func (s *service) active() (n uint32) {
 func (s *service) zero() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.removed = ipvs.Stats{}
 	for _, d := range s.destinations {
 		d.connections = 0
 		d.in.Store(0)
