@@ -83,5 +83,8 @@ func (d *destination) setPrice(price float64) {
 	d.price = price
 }
 
-// usable reports whether it gets new connections.
-func (d *destination) usable() bool { return d.Weight > 0 && !d.overloaded && !d.gone.Load() }
+// serves reports whether persistence returns its clients to it. As in the kernel, thresholds do not apply to those.
+func (d *destination) serves() bool { return d.Weight > 0 && !d.gone.Load() }
+
+// usable reports whether the scheduler may select it.
+func (d *destination) usable() bool { return d.serves() && !d.overloaded }

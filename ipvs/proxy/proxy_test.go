@@ -242,3 +242,16 @@ func TestZeroForgetsDeletedDestinations(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestPersistenceOutranksThresholds(t *testing.T) {
+	l := startLab(t, ipvs.Service{
+		ServiceKey: ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("127.77.0.1:7027")), Scheduler: "rr", Persistence: time.Hour,
+	})
+	a := l.serve(1, named("a"))
+	l.serve(1, named("b"))
+	a.UpperThreshold = 1
+	l.set(ipvs.SetDestination, a)
+	if got := l.answers(3); got != "a a a" {
+		t.Errorf("got %s", got)
+	}
+}

@@ -147,7 +147,7 @@ func (s *service) open(client netip.AddrPort, refused []*destination, now int64)
 	defer s.mu.Unlock()
 	group := s.group(client.Addr())
 	if s.spec.Persistence > 0 {
-		if v, ok := s.known[group]; ok && v.until > now && v.to.usable() && !slices.Contains(refused, v.to) {
+		if v, ok := s.known[group]; ok && v.until > now && v.to.serves() && !slices.Contains(refused, v.to) {
 			return s.send(group, v.to, now)
 		}
 	}
