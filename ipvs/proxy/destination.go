@@ -13,11 +13,12 @@ import (
 const linger = 120
 
 // A destination is a real server with its counts. The lock of its service guards all fields but the
-// first three, which never change, and the atomic ones.
+// first four, which never change, and the atomic ones.
 type destination struct {
 	addr        netip.AddrPort // where it is reached
 	plain       bool           // it gets no header
 	mayBeItself bool           // the kernel uses its port for connections: see [worker.connectedToItself]
+	isProxy     bool           // it is the service's own listener, so its clients would go round in circles
 	ipvs.Destination
 
 	active, inactive uint32
@@ -87,4 +88,4 @@ func (d *destination) setPrice(price float64) {
 func (d *destination) serves() bool { return d.Weight > 0 && !d.gone.Load() }
 
 // usable reports whether the scheduler may select it.
-func (d *destination) usable() bool { return d.serves() && !d.overloaded }
+func (d *destination) usable() bool { return d.serves() && !d.overloaded && !d.isProxy }

@@ -51,6 +51,13 @@ func (l *listener) close() {
 	}
 }
 
+// covers reports whether what is sent to an address is known to arrive at the listener.
+func (l *listener) covers(addr netip.AddrPort) bool {
+	own := l.addr.Addr()
+	coversLoopback := own.IsUnspecified() && own.Is4() == addr.Addr().Is4() && l.addr.Port() == addr.Port()
+	return addr == l.addr || coversLoopback && addr.Addr().IsLoopback()
+}
+
 // listen listens for a service at its address, or at the IP at if that is valid.
 func listen(service ipvs.ServiceKey, at netip.Addr) (*listener, error) {
 	port, listenPort := service.Addr.Port(), listenTCP

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/ipvs"
 )
 
@@ -253,5 +254,27 @@ func TestPersistenceOutranksThresholds(t *testing.T) {
 	l.set(ipvs.SetDestination, a)
 	if got := l.answers(3); got != "a a a" {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestProxyDoesNotForwardToItself(t *testing.T) {
+	own := servertest.Port(t)
+	for _, listenAt := range []netip.Addr{own.Addr(), netip.IPv4Unspecified()} {
+		for _, protocol := range []ipvs.Protocol{ipvs.TCP, ipvs.UDP} {
+			t.Run(fmt.Sprint(protocol, " at ", listenAt), func(t *testing.T) {
+				spec := ipvs.Service{ServiceKey: ipvs.AddrKey(protocol, own), Scheduler: "fo"}
+				l := startLabWith(t, spec, Options{ListenAt: listenAt})
+				l.set(ipvs.AddDestination, ipvs.Destination{Addr: own, Weight: 2})
+				l.serve(1, named("a"))
+
+				s := l.proxy.services[spec.ServiceKey]
+				d := s.open(netip.AddrPort{}, nil, 0)
+				s.close(d, 0)
+
+				if d.addr == own {
+					t.Error("the proxy has selected itself")
+				}
+			})
+		}
 	}
 }

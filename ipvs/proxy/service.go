@@ -45,7 +45,8 @@ func (s *service) setDestination(to ipvs.Destination, at netip.AddrPort, plain b
 	defer s.mu.Unlock()
 	i := s.index(to.Addr)
 	if i < 0 {
-		i, s.destinations = len(s.destinations), append(s.destinations, &destination{addr: at, plain: plain, mayBeItself: isEphemeral(at.Port())})
+		d := &destination{addr: at, plain: plain, mayBeItself: isEphemeral(at.Port()), isProxy: s.listener.covers(at)}
+		i, s.destinations = len(s.destinations), append(s.destinations, d)
 	}
 	s.destinations[i].Destination = to
 	s.destinations[i].limit()
