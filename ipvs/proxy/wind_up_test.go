@@ -21,7 +21,7 @@ var longText = strings.Repeat("0123456789abcde\n", 24<<10)
 func sendAndReset(t *testing.T, c *net.TCPConn, text string) {
 	t.Helper()
 	if _, err := io.WriteString(c, text); err != nil {
-		t.Fatal(err)
+		t.Error(err)
 	}
 	checktest.AwaitAcknowledged(t, c)
 	checktest.Reset(c)
@@ -39,13 +39,14 @@ func TestSlowReaderGetsWhatWasSentBeforeAReset(t *testing.T) {
 		t.Run(resetBy, func(t *testing.T) {
 			r := newRig(t)
 			reader := r.dial()
-			_, sender := r.admit()
+			c, sender := r.admit()
 			if resetBy == "client" {
 				reader, sender = sender, reader
 			}
-			r.start()
 
-			sendAndReset(t, sender, longText)
+			go sendAndReset(t, sender, longText)
+			r.handleUntil("the proxy has seen the reset", func() bool { return c.client.hasFailed() || c.server.hasFailed() })
+			r.start()
 
 			expectText(t, reader, longText)
 			expectEnd(t, reader, syscall.ECONNRESET)

@@ -111,6 +111,8 @@ func (r *rig) handleUntil(what string, holds func() bool) {
 		for _, e := range events[:pollNow(r.poll, events)] {
 			r.handle(e)
 		}
+		r.continueUnfinished()
+		r.closeEnded()
 		return servertest.Want(holds(), "not so: %s", what)
 	})
 }
@@ -137,10 +139,7 @@ func TestEventsOfAClosedSocketDoNotReachItsSuccessor(t *testing.T) {
 		copies = append(copies, int32(fd))
 	}
 	r.end(earlier)
-	for _, fd := range r.closing {
-		closeNow(fd)
-	}
-	r.closing = nil
+	r.closeEnded()
 	_, server := r.admit() // it gets the lowest free descriptors, which are those just closed
 
 	checktest.Reset(earlierClient)
