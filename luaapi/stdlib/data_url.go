@@ -14,6 +14,7 @@ import (
 	"luavs/checks/textfile"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/settings"
 )
 
 // nextPage matches a Link header that points to a further page (RFC 8288).
@@ -25,16 +26,19 @@ func DecodeJSON(L *lua.LState, text json.RawMessage) (lua.LValue, error) {
 }
 
 // ReadDownload reads the options of http.get, raises all errors of their table, and returns a function that gets the
-// complete document at a URL. That function follows renewed certificates, and is not safe for concurrent use.
+// complete document at a URL. The function must not be called concurrently.
+//
+// A download is a declaration, like a source: it follows its TLS files, and a director can start without them.
 func ReadDownload(h *host.Host, f *args.Fields, url string) func(context.Context) ([]byte, error) {
+	t := readTransport(f, settings.ReadTrust(f))
+	secure, err := h.TLS.Client(t.tls)
+	settings.NoteSettings(f, err)
+	r := requestWithoutClient(f, http.MethodGet, url)
+	f.Raise()
+
 	clients := newHTTPClients(h.World)
-	r := readRequest(h, f, http.MethodGet, url, clients)
 	return func(ctx context.Context) ([]byte, error) {
-		client, err := clients.client(r.transport, &h.TLS)
-		if err != nil {
-			return nil, err
-		}
-		r.client = client
+		r.client = clients.current(t, secure)
 		answer, err := r.do(ctx)
 		switch {
 		case err != nil:

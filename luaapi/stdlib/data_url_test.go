@@ -3,7 +3,8 @@ package stdlib_test
 import (
 	"context"
 	"crypto/tls"
-	"encoding/pem"
+	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,42 +14,80 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/credentials"
 	"luavs/luaapi/scripttest"
 	"luavs/luaapi/stdlib"
 )
 
-func TestADownloadUsesARenewedCertificate(t *testing.T) {
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		pem.Encode(w, &pem.Block{Type: "CERTIFICATE", Bytes: r.TLS.PeerCertificates[0].Raw})
+// inventory starts an HTTPS server, and returns its URL and its certificate.
+func inventory(t *testing.T) (url, cert string) {
+	t.Helper()
+	cert, key := scripttest.Certificate(t)
+	pair, err := tls.X509KeyPair([]byte(cert), []byte(key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, "[1]")
 	}))
-	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert}
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
+	return server.URL, cert
+}
 
-	path := filepath.Join(t.TempDir(), "client.pem")
-	issue := func() string {
-		cert, key := scripttest.Certificate(t)
-		if err := os.WriteFile(path, []byte(cert+key), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return cert
-	}
-	first := issue()
-
-	b := scripttest.New(t)
-	var download func(context.Context) ([]byte, error)
-	b.VM.State().Register("follow", func(L *lua.LState) int {
-		download = stdlib.ReadDownload(b.Host, args.Optional(L, 1, "follow"), server.URL)
+// declareDownload declares a download that trusts the certificates in the file roots.
+func declareDownload(t *testing.T, b *scripttest.Bench, url, roots string) (download func(context.Context) ([]byte, error)) {
+	t.Helper()
+	L := b.VM.State()
+	L.SetGlobal("declare", L.NewFunction(func(L *lua.LState) int {
+		download = stdlib.ReadDownload(b.Host, args.Optional(L, 1, "declare"), url)
 		return 0
-	})
-	b.Set("path", path)
-	b.Must(t, `follow { certificate = path, verify = false, timeout = "1m" }`)
+	}))
+	b.Set("roots", roots)
+	b.Must(t, `declare { roots = roots, server_name = "mail.example.org", timeout = "1m" }`)
+	return download
+}
 
-	if got, err := download(t.Context()); string(got) != first {
-		t.Fatalf("the server did not get the first certificate; error: %v", err)
+func writeRoots(t *testing.T, path, cert string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(cert), 0o600); err != nil {
+		t.Fatal(err)
 	}
-	renewed := issue()
-	if got, err := download(t.Context()); string(got) != renewed {
-		t.Errorf("the server did not get the renewed certificate; error: %v", err)
+}
+
+func TestADownloadUsesRenewedCertificates(t *testing.T) {
+	url, cert := inventory(t)
+	roots := filepath.Join(t.TempDir(), "roots.pem")
+	old, _ := scripttest.Certificate(t)
+	writeRoots(t, roots, old)
+	download := declareDownload(t, scripttest.New(t), url, roots)
+	if _, err := download(t.Context()); err == nil {
+		t.Fatal("the server was trusted before the renewal")
+	}
+
+	writeRoots(t, roots, cert)
+
+	if got, err := download(t.Context()); err != nil || string(got) != "[1]" {
+		t.Errorf("after the renewal: got %q and %v, want the document", got, err)
+	}
+}
+
+func TestADownloadAwaitsItsCertificatesAtAStart(t *testing.T) {
+	url, cert := inventory(t)
+	roots := filepath.Join(t.TempDir(), "roots.pem")
+	b := scripttest.New(t)
+	files := credentials.ExcusingAll()
+	files.Bind(b.VM.State(), b.VM.Undo())
+
+	download := declareDownload(t, b, url, roots)
+
+	if _, err := download(t.Context()); err == nil || len(files.Problems()) != 1 {
+		t.Fatalf("without the file: got the error %v and the problems %v, want one of each", err, files.Problems())
+	}
+	writeRoots(t, roots, cert)
+	if got, err := download(t.Context()); err != nil || string(got) != "[1]" {
+		t.Errorf("after the repair: got %q and %v, want the document", got, err)
 	}
 }

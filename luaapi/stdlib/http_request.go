@@ -36,8 +36,7 @@ type httpRequest struct {
 	timeout      time.Duration
 	maxBody      int
 	parallelJSON bool
-	transport    transport
-	client       *resty.Client // for transport, with the certificates of the moment at which it was chosen
+	client       *resty.Client
 	lookup       lookupWatch
 
 	// gotClosedConn is true if the latest connection that the request got was closed before anything was sent on it.
@@ -53,6 +52,15 @@ func readRequest(h *host.Host, f *args.Fields, method, address string, clients *
 
 // requestOf reads a request from its table, and leaves the mistakes there.
 func requestOf(h *host.Host, f *args.Fields, method, address string, clients *httpClients) *httpRequest {
+	client, err := clients.client(readTransport(f, settings.ReadTrustFields(f)), &h.TLS)
+	settings.NoteSettings(f, err)
+	r := requestWithoutClient(f, method, address)
+	r.client = client
+	return r
+}
+
+// requestWithoutClient is [requestOf] for all fields that do not say how to connect.
+func requestWithoutClient(f *args.Fields, method, address string) *httpRequest {
 	r := &httpRequest{
 		method:  method,
 		url:     address,
@@ -63,10 +71,6 @@ func requestOf(h *host.Host, f *args.Fields, method, address string, clients *ht
 
 		parallelJSON: f.Bool("parallel_json", false),
 	}
-	var err error
-	r.transport = readTransport(f)
-	r.client, err = clients.client(r.transport, &h.TLS)
-	settings.NoteSettings(f, err)
 	if err := checkURL(address); err != nil {
 		f.Mistake("", "url: %v", err)
 	}
