@@ -65,9 +65,12 @@ func (w *Watcher[R]) Forget(r R) {
 	w.wake()
 }
 
-func (w *Watcher[R]) wake() {
+func (w *Watcher[R]) wake() { signal(w.pathsChanged) }
+
+// signal sends a value, unless one is waiting already.
+func signal(c chan<- struct{}) {
 	select {
-	case w.pathsChanged <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -81,6 +84,7 @@ func (w *Watcher[R]) Run(ctx context.Context, changed func(R)) {
 		return
 	}
 	defer notify.Close()
+	lost := signalErrors(notify)
 	look := time.NewTicker(rescanEvery)
 	defer look.Stop()
 	for {
@@ -92,7 +96,7 @@ func (w *Watcher[R]) Run(ctx context.Context, changed func(R)) {
 		case <-look.C:
 		case e := <-notify.Events:
 			hit = matcherOf(e)
-		case <-notify.Errors: // some changes were lost
+		case <-lost:
 			hit = func(string) bool { return true }
 		}
 		concerned := w.readersOf(hit)
@@ -104,6 +108,19 @@ func (w *Watcher[R]) Run(ctx context.Context, changed func(R)) {
 			changed(r)
 		}
 	}
+}
+
+// signalErrors returns a channel that receives a value when changes may have been lost. Errors need a goroutine of
+// their own, which ends when notify is closed: fsnotify sends some of them while it holds the lock that its methods
+// wait for.
+func signalErrors(notify *fsnotify.Watcher) <-chan struct{} {
+	lost := make(chan struct{}, 1)
+	go func() {
+		for range notify.Errors {
+			signal(lost)
+		}
+	}()
+	return lost
 }
 
 // matcherOf returns a function that reports whether an event concerns a mark: it

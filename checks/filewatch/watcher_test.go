@@ -107,6 +107,33 @@ func TestReplacedParentDirectory(t *testing.T) {
 	}
 }
 
+// TestDirectoryIsMovedAndRemoved replaces a watched directory as a deploy does. The old one is gone before its move is
+// noticed, which fsnotify reports as an error while it holds its lock.
+func TestDirectoryIsMovedAndRemoved(t *testing.T) {
+	files := filetest.New(t)
+	files.Do("mkdir @/site")
+	// Resolving many paths gives fsnotify the time to take its lock first.
+	var paths []string
+	for i := range 500 {
+		paths = append(paths, files.Path(fmt.Sprint("@/site/", i)))
+	}
+	w, reports := runWatcher(t)
+	w.Follow("one", paths)
+	awaitReader(t, reports, "one")
+	w.Follow("two", paths)
+	awaitReader(t, reports, "two")
+
+	// The report to the second reader holds the watcher up, while the events queue up.
+	files.Do("touch @/site/0")
+	<-reports
+	files.Do("touch @/site/1", "mv @/site @/old", "mkdir @/site", "rm @/old")
+	<-reports
+
+	awaitReader(t, reports, "one")
+	w.Follow("last", []string{files.Path("@/site/last")})
+	awaitReader(t, reports, "last")
+}
+
 func TestUnrelatedAndForgottenFiles(t *testing.T) {
 	files := filetest.New(t)
 	w, reports := runWatcher(t)
