@@ -252,7 +252,7 @@ func TestHTTPSCertificateExpiry(t *testing.T) {
 		settings.WarnBefore = tt.warn
 		settings.FailBefore = tt.fail
 		c := newHTTP(t, HTTP{TLS: true, TLSSettings: settings, Reuse: true})
-		for range 2 { // the second time on the same connection
+		for range 2 { // the second time with a kept connection
 			got := ask(t, c, addr)
 			checktest.ExpectBut(t, got, tt.want)
 		}

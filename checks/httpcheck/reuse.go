@@ -13,7 +13,6 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
-	"luavs/checks/tlsclient"
 )
 
 // IdleLimit is how long an idle connection stays open for the next run.
@@ -46,8 +45,8 @@ type idleConn struct {
 }
 
 // take attaches the idle connection to a server to the run, and returns it. It returns nil if there is none, if the
-// server has closed it, or if the credentials of client have changed. Without TLS, client is nil.
-func (pool *idleConns) take(r *check.Run, to connKey, client *tlsclient.Client) *connection {
+// server has closed it, or if it is outdated.
+func (pool *idleConns) take(r *check.Run, to connKey, isOutdated func(*connection) bool) *connection {
 	pool.mu.Lock()
 	idle := pool.conns[to]
 	delete(pool.conns, to)
@@ -60,8 +59,7 @@ func (pool *idleConns) take(r *check.Run, to connKey, client *tlsclient.Client) 
 		// The timer has fired, and closes the connection.
 		return nil
 	}
-	hasOldCredentials := client != nil && client.Credentials() != idle.credentials
-	if hasOldCredentials || !isOpenAndIdle(idle.tcp) {
+	if isOutdated(idle.connection) || !isOpenAndIdle(idle.tcp) {
 		connect.Close(idle.tcp)
 		return nil
 	}
@@ -69,9 +67,22 @@ func (pool *idleConns) take(r *check.Run, to connKey, client *tlsclient.Client) 
 	idle.isReused = true
 	idle.release = connect.Attach(r, idle.tcp)
 	r.AddStep("connection reused")
+	r.Expires = idle.expires
 	// If the server has died meanwhile, this connection is closed at the timeout, and the next run finds that out.
 	r.Contact = check.Accepted
 	return idle.connection
+}
+
+// isOutdated reports whether a kept connection needs a new handshake: our credentials have changed, or the server's
+// certificate would no longer pass. Only a handshake shows whether the server has renewed it.
+func (c *HTTPCheck) isOutdated(conn *connection) bool {
+	if c.tls == nil {
+		return false
+	}
+	margin := max(c.settings.WarnBefore, c.settings.FailBefore)
+	judgesExpiry := margin > 0 || !c.settings.InsecureSkipVerify
+	isExpiring := judgesExpiry && time.Until(conn.expires) < margin
+	return isExpiring || c.tls.Credentials() != conn.credentials
 }
 
 // put keeps a connection for the next run. It reports whether it did.

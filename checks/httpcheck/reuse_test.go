@@ -2,6 +2,7 @@ package httpcheck
 
 import (
 	"bufio"
+	"crypto/tls"
 	"maps"
 	"net"
 	"net/http"
@@ -14,6 +15,7 @@ import (
 	"luavs/checks/check"
 	"luavs/checks/checktest"
 	"luavs/checks/servertest"
+	"luavs/checks/tlsclient"
 )
 
 // countingServer counts its connections, and responds with answer(connection, request), both counted from 1. It closes
@@ -205,6 +207,48 @@ func TestReuseOverTLSWithNginx(t *testing.T) {
 			t.Errorf("the idle connections are %v and then %v, want the same one", before, after)
 		}
 	})
+}
+
+// TestReuseEndsBeforeTheCertificate checks that a kept connection hides neither the expiry nor the renewal of the
+// server's certificate.
+func TestReuseEndsBeforeTheCertificate(t *testing.T) {
+	const day = 24 * time.Hour
+	ca := checktest.NewAuthorityFor(t, 100*day)
+	template := checktest.CertificateFor("127.0.0.1", time.Now().Add(-time.Hour), time.Now().Add(90*day))
+	path := ca.Issue(t, t.TempDir(), "server", template, false)
+	pair, err := tls.LoadX509KeyPair(path+".crt", path+".key")
+	if err != nil {
+		t.Fatal(err)
+	}
+	addr := checktest.Echo(t, &tls.Config{Certificates: []tls.Certificate{pair}})
+	tests := []struct {
+		name     string
+		settings tlsclient.TLSSettings
+		left     time.Duration // of the certificate that the kept connection has seen
+		isReused bool
+	}{
+		{"valid for long", tlsclient.TLSSettings{WarnBefore: 14 * day}, 15 * day, true},
+		{"within warn_before", tlsclient.TLSSettings{WarnBefore: 14 * day}, day, false},
+		{"within fail_before", tlsclient.TLSSettings{FailBefore: 2 * day}, day, false},
+		{"expired", tlsclient.TLSSettings{}, -day, false},
+		{"expired, but not verified", tlsclient.TLSSettings{InsecureSkipVerify: true}, -day, true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			tt.settings.RootCAs = ca.Certificate()
+			c := newHTTP(t, HTTP{TLS: true, TLSSettings: tt.settings, Reuse: true})
+			defer c.Close()
+			checktest.ExpectBut(t, ask(t, c, addr), checktest.Pass)
+			seen := time.Now().Add(tt.left)
+			for _, idle := range c.idle.conns {
+				idle.expires = seen
+			}
+
+			expires := checktest.ExpectBut(t, ask(t, c, addr), checktest.Pass)
+
+			expect(t, "the result has the earlier certificate", expires.Equal(seen), tt.isReused)
+		})
+	}
 }
 
 // TestReuseIsBounded checks that concurrent runs leave only one idle connection to a server.

@@ -60,9 +60,9 @@ func (c *HTTPCheck) finish(r *check.Run, conn *connection, response *http.Respon
 // send sends a request and returns the header of the response. It uses an idle connection if there is one. The server
 // may close that at any time; then send repeats the request on a new connection.
 func (c *HTTPCheck) send(r *check.Run, t check.Target, req *request) (*connection, *http.Response, error) {
-	conn := c.idle.take(r, keyOf(c.settings.Route, t), c.tls)
+	conn := c.idle.take(r, keyOf(c.settings.Route, t), c.isOutdated)
 	if conn != nil {
-		response, err := c.sendReused(r, conn, req)
+		response, err := exchange(r, conn, req)
 		if err == nil || !conn.wasClosedByServer(err) {
 			return conn, response, err
 		}
@@ -74,18 +74,6 @@ func (c *HTTPCheck) send(r *check.Run, t check.Target, req *request) (*connectio
 	}
 	response, err := exchange(r, conn, req)
 	return conn, response, err
-}
-
-// sendReused sends a request on a connection of an earlier run. The certificate may have come too close to its expiry
-// since then.
-func (c *HTTPCheck) sendReused(r *check.Run, conn *connection, req *request) (*http.Response, error) {
-	if c.tls != nil {
-		if err := c.tls.JudgeExpiry(r, conn.expires); err != nil {
-			conn.close()
-			return nil, err
-		}
-	}
-	return exchange(r, conn, req)
 }
 
 // exchange sends a request, and closes the connection if there is no response.
