@@ -3,10 +3,12 @@ package httpcheck
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"io"
 	"net/http"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -61,7 +63,7 @@ type http2Conn struct {
 func newHTTP2Conn(conn io.ReadWriter) *http2Conn {
 	in := &limitedReader{r: conn}
 	c := &http2Conn{
-		out:           bufio.NewWriter(conn),
+		out:           bufio.NewWriter(closeTolerantWriter{conn}),
 		buf:           bufio.NewReader(in),
 		in:            in,
 		initialWindow: h2Window,
@@ -75,6 +77,19 @@ func newHTTP2Conn(conn io.ReadWriter) *http2Conn {
 	c.framer.ReadMetaHeaders = hpack.NewDecoder(h2HeaderTable, nil)
 	c.framer.MaxHeaderListSize = headerLimit
 	return c
+}
+
+// A closeTolerantWriter discards what it cannot send because the server has closed the connection. The response may have
+// arrived before that, and otherwise the next read reports the end.
+type closeTolerantWriter struct{ io.Writer }
+
+// Write implements [io.Writer].
+func (w closeTolerantWriter) Write(p []byte) (int, error) {
+	n, err := w.Writer.Write(p)
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
+		return len(p), nil
+	}
+	return n, err
 }
 
 func (c *http2Conn) isSilent() bool { return c.in.total == 0 }

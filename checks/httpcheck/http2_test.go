@@ -134,6 +134,21 @@ func sendsFrames(write func(*http2.Framer, checktest.HeaderWriter)) func(*net.TC
 	return checktest.Answers(checktest.Frames(write), checktest.Hold)
 }
 
+// TestHTTP2ResponseBeforeAClose has a server that closes right after its response, so that the acknowledgements of the
+// check cannot be sent.
+func TestHTTP2ResponseBeforeAClose(t *testing.T) {
+	response := checktest.Frames(func(f *http2.Framer, h checktest.HeaderWriter) {
+		h(1, false, ":status", "200")
+		f.WriteData(1, false, []byte("rea"))
+		f.WriteData(1, true, []byte("dy"))
+	})
+	addr := checktest.Serve(t, checktest.Answers(response, checktest.Reset))
+	c := newHTTP(t, HTTP{Version: HTTP2, BodyContains: "ready"})
+	for range 20 {
+		checktest.Expect(t, ask(t, c, addr), checktest.Passing("status 200"))
+	}
+}
+
 func TestHTTP2InvalidResponses(t *testing.T) {
 	tests := []struct {
 		name   string
