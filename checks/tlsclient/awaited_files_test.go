@@ -39,3 +39,18 @@ func TestAClientThatAwaitsItsFilesBlamesNoServerAndRecovers(t *testing.T) {
 		t.Error("the client does not verify servers with the roots that have arrived")
 	}
 }
+
+// Checks with the same identity share their runs, so one would be judged with the files of the other.
+func TestAwaitedFilesTellChecksApart(t *testing.T) {
+	seen := map[string]bool{}
+	for _, files := range []tlsclient.Files{
+		{}, {RootCAs: "/a"}, {RootCAs: "/b"}, {Certificate: "/a"}, {Certificate: "/a", Key: "/a"},
+	} {
+		var id check.Identity
+		tlsclient.AddSettings(&id, tlsclient.TLSSettings{Files: files, AwaitsFiles: true})
+		if seen[id.String()] {
+			t.Errorf("%+v have the identity %q, as other files do", files, id.String())
+		}
+		seen[id.String()] = true
+	}
+}

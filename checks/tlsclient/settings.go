@@ -125,6 +125,12 @@ func AddSettings(id *check.Identity, set TLSSettings) {
 	id.Digest("roots", set.RootCAs)
 	id.Digest("certificate", set.Certificate)
 	id.Digest("key", set.Key)
+	if set.AwaitsFiles {
+		// These files have not been read, so only their paths tell two checks apart.
+		id.Field("roots", set.Files.RootCAs)
+		id.Field("certificate", set.Files.Certificate)
+		id.Field("key", set.Files.Key)
+	}
 	for _, p := range set.ALPN {
 		id.Field("alpn", p)
 	}
