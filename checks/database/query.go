@@ -106,7 +106,7 @@ func (v *rowValidator) judge(name string, c cell) {
 		shown = "NULL"
 	}
 	if name != "" {
-		shown = check.Shorten(name, maxShownName) + " is " + shown
+		shown = check.Printable(name, maxShownName) + " is " + shown
 	}
 	want := v.set.Expect
 	if len(want) == 0 && c.isThread() {

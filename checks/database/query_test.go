@@ -48,6 +48,15 @@ func TestEachReplicationChannelMustRun(t *testing.T) {
 	}
 }
 
+// MySQL names a column after its expression, which may have several lines.
+func TestTheNameOfAColumnStaysOnOneLine(t *testing.T) {
+	v := &rowValidator{set: &Settings{Query: "SELECT lag\n< 30 FROM beat", Column: "1"}}
+	v.add(row{{column: "lag\n< 30", text: "1"}})
+	if want := `lag < 30 is "1"`; v.passed != want {
+		t.Errorf("got %q, want %q", v.passed, want)
+	}
+}
+
 func TestAServerThatServesNobodyDoesNotJustRefuseTheLogin(t *testing.T) {
 	for number, want := range map[uint16]bool{1045: true, 1040: false, 1047: false, 1135: false, 3032: false} {
 		if refusesLogin(&mysql.MySQLError{Number: number}) != want {
