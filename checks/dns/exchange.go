@@ -162,6 +162,10 @@ func (q Query) overUDP(ctx context.Context, to netip.AddrPort, wire []byte) (m M
 			return m, err
 		}
 		m, err = q.Read(data[:n])
+		if m.Truncated {
+			// This comes before the errors, because even the question may be cut off.
+			return m, nil
+		}
 		if !errors.Is(err, ErrOther) {
 			return m, err
 		}

@@ -82,6 +82,26 @@ func TestForgedResponsesAreIgnored(t *testing.T) {
 	}
 }
 
+func TestTruncatedResponseMayLackTheQuestion(t *testing.T) {
+	server := forgingServer(t, func(_ int, m *dnsmessage.Message) bool {
+		m.Truncated, m.Questions, m.Answers = true, nil, nil
+		return false
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
+	defer cancel()
+	query := NewQuery(mustName(t, "www.example"), dnsmessage.TypeA)
+	wire, err := query.Wire()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	response, err := query.overUDP(ctx, server, wire)
+
+	if err != nil || !response.Truncated {
+		t.Errorf("got %v, %v, want a truncated response", response.Header, err)
+	}
+}
+
 func TestLostQueryIsRepeated(t *testing.T) {
 	t.Parallel()
 	server := forgingServer(t, func(n int, m *dnsmessage.Message) bool {
