@@ -93,9 +93,7 @@ func urlRules(entries []*entry) map[string]rule {
 	whole := differs("LuaVS searches the whole page, so a match elsewhere counts too")
 	return map[string]rule{
 		"path": isText, "virtualhost": isText,
-		"status_code": func(e *entry) result {
-			return result{code: "status_code " + draft.Quote(strings.Join(e.words[1:], " "))}
-		},
+		"status_code": statusRule(sectionOf(&entry{inner: entries}).all("status_code")),
 		"digest": func(e *entry) result {
 			if len(e.value(1)) != 32 || strings.Trim(e.value(1), "0123456789abcdefABCDEF") != "" {
 				return leftOut("keepalived expects 32 hexadecimal digits")
@@ -120,6 +118,20 @@ func urlRules(entries []*entry) map[string]rule {
 		},
 		"regex_no_match": func(*entry) result { return result{} }, "regex_options": isRegexOptions,
 		"regex_stack": passedOver("LuaVS matches without a stack"), "regex_min_offset": whole, "regex_max_offset": whole,
+	}
+}
+
+// statusRule gives the first status_code line of a url the codes of all of them, because keepalived adds them up.
+func statusRule(lines []*entry) rule {
+	var codes []string
+	for _, e := range lines {
+		codes = append(codes, e.words[1:]...)
+	}
+	return func(e *entry) result {
+		if e != lines[0] {
+			return result{}
+		}
+		return result{code: "status_code " + draft.Quote(strings.Join(codes, " "))}
 	}
 }
 

@@ -62,6 +62,7 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		{"the end of a page", url("path /; regex ok$"), `regex "ok\\n?$"`, ""},
 		{"its very end", url("path /; regex ok$; regex_options dollar_endonly"), `regex "ok$"`, ""},
 		{"a short digest", url("path /; digest abc"), `path "/"`, "digest"},
+		{"status codes add up", url("path /; status_code 200; status_code 301-302 404"), `{ path "/", status_code "200 301-302 404" }`, ""},
 		{"the weight of a file", file(""), `path = "/run/f", want = "number", weight = 2 }`, ""},
 		{"the checker's weight wins", file("weight -3 reverse"), "weight = -3, reverse = true", ""},
 		{"a file has weight 1", "track_file f {; file /run/f; };" + server("FILE_CHECK {; track_file f; }"), `"number", weight = 1 }`, ""},
