@@ -101,7 +101,11 @@ func urlRules(entries []*entry) map[string]rule {
 			return isText(e)
 		},
 		"regex": func(e *entry) result {
-			text := e.value(1)
+			given := commandWords(e.text)
+			if len(given) != 2 {
+				return changed("keepalived ignores it, because it expects one expression, in quotes if that has spaces")
+			}
+			text := given[1]
 			if options != "" {
 				text = "(?" + options + ")" + text
 			}

@@ -2,13 +2,15 @@ package keepalived
 
 import (
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"luavs/luaapi/importer/draft"
 )
 
-// commandWords splits a line as keepalived splits those with programs: quotes of both kinds and
+// commandWords splits a line as keepalived splits those with a program or a regex: quotes of both kinds and
 // backslashes count. Escapes such as \n stand for their character. A quote that is not closed makes the line
 // void.
 func commandWords(line string) (all []string) {
@@ -20,8 +22,9 @@ func commandWords(line string) (all []string) {
 		isSpace := c == ' ' || c == '\t'
 		switch {
 		case c == '\\' && i+1 < len(line):
-			i++
-			word, open = append(word, unescaped(line[i])), true
+			meant, length := unescaped(line[i+1:])
+			i += length
+			word, open = append(word, meant), true
 		case quote != 0 && c == quote:
 			quote = 0
 		case quote == 0 && isQuote:
@@ -44,11 +47,29 @@ func commandWords(line string) (all []string) {
 	return all
 }
 
-func unescaped(c byte) byte {
-	if i := strings.IndexByte("abEfnrtv", c); i >= 0 {
-		return "\a\b\x1b\f\n\r\t\v"[i]
+var (
+	hexEscape   = regexp.MustCompile(`^x[[:xdigit:]]+`)
+	octalEscape = regexp.MustCompile(`^[0-7]{1,3}`)
+)
+
+// unescaped returns the byte that a backslash before a text stands for, and how much of the text belongs to it.
+func unescaped(text string) (meant byte, length int) {
+	const controlBits = 0x1f
+	if escape := hexEscape.FindString(text); escape != "" {
+		n, _ := strconv.ParseUint(escape[1:], 16, 64) // the expression allows only digits
+		return byte(n), len(escape)
 	}
-	return c
+	if escape := octalEscape.FindString(text); escape != "" {
+		n, _ := strconv.ParseUint(escape, 8, 64)
+		return byte(n), len(escape)
+	}
+	if text[0] == 'c' && len(text) > 1 {
+		return text[1] & controlBits, 2
+	}
+	if i := strings.IndexByte("abEfnrtv", text[0]); i >= 0 {
+		return "\a\b\x1b\f\n\r\t\v"[i], 1
+	}
+	return text[0], 1
 }
 
 const (
