@@ -98,6 +98,13 @@ func TestALostServerIsReported(t *testing.T) {
 	}
 }
 
+func TestAStrayBraceHidesNoUnreadInclude(t *testing.T) {
+	p := imported(t, filepath.Join(t.TempDir(), "keepalived.conf"), conf("")+"}\ninclude /etc/web.d/*.conf", Options{})
+	if p.Complete() {
+		t.Errorf("no decision in\n%s", p.Text())
+	}
+}
+
 func TestFilesOfAnotherMachine(t *testing.T) {
 	root := writeFiles(t, map[string]string{
 		"etc/keepalived/web.d/a.conf": conf("weight 2"), "srv/b.conf": conf("weight 3"), "srv/c.conf": conf("weight 4"),

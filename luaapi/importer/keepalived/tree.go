@@ -186,6 +186,9 @@ func (t *treeReader) unknownAtTop(g *grammar, e *entry) string {
 func (t *treeReader) skipToNextBlock(line int) int {
 	for ; t.next < len(t.pieces); t.next++ {
 		p := t.pieces[t.next]
+		if p.level == draft.Impossible { // an include that was not read may have such a word
+			break
+		}
 		word, _, _ := strings.Cut(strings.ReplaceAll(p.text, "\t", " "), " ")
 		if allGrammars.file.knows(word) || slices.Contains(others, word) || slices.Contains(settings, word) {
 			break
