@@ -41,7 +41,7 @@ func (c *converter) scheduling(vs *entry, v map[string]*entry, results map[*entr
 	if slices.ContainsFunc([]string{"sh-fallback", "mh-fallback", "flag-1"}, isSet) {
 		s.SchedFlags = ipvs.SchedFlag1
 	}
-	if isSet("persistence_timeout") || isSet("persistence_granularity") || isForAllPorts(vs) {
+	if isSet("persistence_timeout") || isSet("persistence_granularity") || c.isForAllPorts(vs) {
 		s.Persistence = time.Second // its length does not matter
 	}
 	if c.hasAddress(vs) {

@@ -103,10 +103,12 @@ func (c *converter) where(e *entry) (text, why string) {
 	return text, ""
 }
 
-// isForAllPorts reports whether a virtual server has one address, with port 0 or without a port.
-func isForAllPorts(e *entry) bool {
-	isOneAddress := e.value(1) != "group" && e.value(1) != "fwmark"
-	return isOneAddress && strings.TrimLeft(e.value(2), "0") == ""
+// isForAllPorts reports whether a virtual server is known to have an address with port 0 or without a port.
+func (c *converter) isForAllPorts(e *entry) bool {
+	if e.value(1) == "group" && c.groups[e.value(2)] == nil {
+		return false
+	}
+	return slices.ContainsFunc(c.ports(e), func(port string) bool { return strings.TrimLeft(port, "0") == "" })
 }
 
 // hasAddress reports whether a virtual server has not only firewall marks.
@@ -123,7 +125,7 @@ func (c *converter) ports(e *entry) (all []string) {
 			return []string{""}
 		}
 		for _, line := range group.inner {
-			if len(line.words) > 0 && line.words[0] != "fwmark" {
+			if len(line.words) > 0 && line.words[0] != "fwmark" && groupLine(line).code != "" {
 				all = append(all, line.value(1))
 			}
 		}
@@ -233,7 +235,7 @@ func (c *converter) complete(e *entry, v map[string]*entry, results map[*entry]r
 	if set := v["ops"]; set != nil && protocol != "UDP" {
 		results[set] = leftOut("keepalived supports it only for UDP")
 	}
-	if isForAllPorts(e) && v["persistence_timeout"] == nil && v["persistence_granularity"] == nil {
+	if c.isForAllPorts(e) && v["persistence_timeout"] == nil && v["persistence_granularity"] == nil {
 		c.p.Note(e.at, draft.Changed, "%s: without a port, keepalived makes it persistent", e.text)
 		c.p.Entry("persistence_timeout (360)", "")
 	}

@@ -54,6 +54,9 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		{"a short range", group("10.0.0.1-2 80"), `{ "10.0.0.1 80", "10.0.0.2 80" }`, ""},
 		{"a network", group("10.0.0.2/31 80"), `{ "10.0.0.2 80", "10.0.0.3 80" }`, ""},
 		{"a group of marks", group("fwmark 7"), `"fwmark 7"`, "protocol"},
+		{"a group with port 0 is persistent", group("10.0.0.1 80; 10.0.0.2"), "persistence_timeout (360)", ""},
+		{"a group with ports is not", group("10.0.0.1 80"), "10.0.0.1 80", "persistence"},
+		{"nor with a line that is no address", group("10.0.0.1 80; 10.0.0.2:80"), "10.0.0.1 80", "persistence"},
 
 		{"a checker may have no retry", server("retry 0; TCP_CHECK {; retry 0; }"), `80" { TCP_CHECK { retry (0) }`, ""},
 		{"nb_get_retry", server("HTTP_GET {; nb_get_retry 2; url {; path /; };}"), "{ retry (2)", ""},
