@@ -22,7 +22,7 @@ const (
 )
 
 // balance sets who gets the traffic of a virtual server, which has its servers.
-func (b *backend) balance(s *draft.Service, members []member, onlyOne bool) {
+func (b *backend) balance(s *draft.Service, members []member, e entrance) {
 	members = withoutRepeats(members)
 	algo, stick := b.algorithm(), b.stickiness()
 	isSingle := algo == firstAvailable || stick == stickToOne
@@ -47,11 +47,11 @@ func (b *backend) balance(s *draft.Service, members []member, onlyOne bool) {
 	if preferred := b.preferredServers(s, stick); len(preferred) > 0 {
 		fields.Code("use_server", preferred)
 	}
-	if onlyOne {
+	if e.onlyOne {
 		fields.Code("only_one", true)
 	}
 	s.Fields.Code("policy", "policy.haproxy "+fields.String())
-	b.noteIdleTimeout()
+	b.noteIdleTimeout(e.frontend)
 	b.noteRetries()
 }
 

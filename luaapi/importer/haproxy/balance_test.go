@@ -50,6 +50,18 @@ func TestBalancingIsCarriedOver(t *testing.T) {
 	}
 }
 
+func TestTheFrontendSetsTheTimeoutOfItsClients(t *testing.T) {
+	const text = "defaults\ntimeout client 30s\ntimeout server 8h\n" +
+		"frontend f\nbind 10.0.0.1:80\ntimeout client 2h\ndefault_backend db\nbackend db\nserver a 192.168.0.1\n"
+	p := &draft.Policy{}
+	if err := Import(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+		t.Fatal(err)
+	}
+	if report := strings.Join(p.Report(), "\n"); !strings.Contains(report, "ipvsadm --set 7200 0 0") {
+		t.Errorf("got\n%s", report)
+	}
+}
+
 func TestBalancingThatNeedsADecision(t *testing.T) {
 	for _, tt := range []struct{ directives, options, want string }{
 		{"balance uri", "", "no such scheduler"},

@@ -175,7 +175,7 @@ func (b *backend) write(p *draft.Policy, entrances []entrance) error {
 		s.ServiceKey = ipvs.AddrKey(ipvs.TCP, e.addr)
 		members := b.addServers(&s)
 		members = append(members, b.addOutage(&s, e.outage, members)...)
-		b.balance(&s, members, e.onlyOne)
+		b.balance(&s, members, e)
 		b.drainFormerAddresses(&s, members)
 		b.noteUnused()
 		s.Remarks = b.remarks.Take()

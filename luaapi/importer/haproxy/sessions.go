@@ -12,8 +12,8 @@ import (
 const ipvsIdleTimeout = 15 * time.Minute
 
 // noteIdleTimeout tells how long idle connections last with IPVS.
-func (b *backend) noteIdleTimeout() {
-	l, idle := b.idleTimeout()
+func (b *backend) noteIdleTimeout(frontend *section) {
+	l, idle := b.idleTimeout(frontend)
 	switch {
 	case idle == 0:
 		b.remarks.Note(l.at, draft.Changed, "no timeout: IPVS forgets a connection that is idle for 15 minutes; use TCP keepalives, or ipvsadm --set")
@@ -26,8 +26,8 @@ func (b *backend) noteIdleTimeout() {
 }
 
 // idleTimeout returns the timeout that closes an idle connection first, or 0.
-func (b *backend) idleTimeout() (*line, time.Duration) {
-	timeouts := []*line{b.last("timeout server"), b.last("timeout client")}
+func (b *backend) idleTimeout(frontend *section) (*line, time.Duration) {
+	timeouts := []*line{b.last("timeout server"), frontend.last("timeout client")}
 	if tunnel := b.last("timeout tunnel"); tunnel.name != "" {
 		timeouts = []*line{tunnel}
 	}
