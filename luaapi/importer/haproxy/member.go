@@ -116,7 +116,8 @@ func (b *backend) noteTemplates(members []member, isSingle bool) {
 	isWeighted := slices.ContainsFunc(members, func(m member) bool { return m.weight != members[0].weight })
 	hasServers := slices.ContainsFunc(members, func(m member) bool { return !m.isTemplate() })
 	for _, m := range members {
-		weightMatters := isWeighted || hasServers
+		isDisabled := m.weight == 0 && b.hasServers()
+		weightMatters := isWeighted || hasServers || isDisabled
 		switch {
 		case !m.isTemplate():
 		case isSingle || m.backup:

@@ -273,6 +273,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + "use-server a if { srv_is_up(a) }" + serverA + "weight 0", "use-server: choose"},
 		{web + "stick on src" + serverA + "on-marked-up shutdown-backup-sessions", "all servers alike"},
 		{web + "server-template a 3 192.168.0.1:80", "expected a name in DNS"},
+		{web + "server-template a 3 shop:80 disabled", "get weight 1, not 0"},
 		{web + "server-template a 3 a:80 check|server-template b 3 b:80", "the same checks"},
 		{web + "option mysql-check" + serverA + "check check-ssl", "no longer uses TLS"},
 		{web + "option external-check|external-check command up" + serverA + "check", "absolute path"},
