@@ -56,11 +56,8 @@ func (w *world) resolve(name string) (found []netip.AddrPort, err error) {
 // other virtual servers.
 func (d *daemon) addressesOf(name string) ([]netip.AddrPort, error) {
 	found, err := d.resolve(name)
-	if err == nil {
-		return found, nil
-	}
 	for _, srv := range d.serversNamed(name) {
-		found = append(found, netip.MustParseAddrPort(srv.Addr))
+		found = appendNew(found, netip.MustParseAddrPort(srv.Addr))
 	}
 	if len(found) == 0 {
 		return nil, err
