@@ -187,10 +187,24 @@ func sendReport(L *lua.LState, s simulated) int {
 	f := args.Optional(L, 3, "reports")
 	r.Text, r.Weight, r.Check = f.String("text", ""), f.String("weight", ""), f.String("check", "")
 	f.Raise()
-	b := s.behaviourAt(s.addrs[0])
-	b.isReportedByTest = true
-	s.become("reports "+r.Outcome, b)
-	return s.command(L, "reports", func() error { _, err := s.engine.Report(s.ctx, r); return err })
+	s.add("test: %s reports %s", s.name, r.Outcome)
+	return s.command(L, "reports", func() error {
+		s.endOwnReports()
+		_, err := s.engine.Report(s.ctx, r)
+		return err
+	})
+}
+
+// endOwnReports stops the automatic reports of each selected server, and leaves the rest of its behaviour as it is.
+func (s simulated) endOwnReports() {
+	for _, srv := range s.servers() {
+		addr, _ := netip.ParseAddrPort(srv.Addr)
+		if s.is(addr) {
+			b := s.behaviourAt(addr)
+			b.isReportedByTest = true
+			s.setBehaviour(addr, b)
+		}
+	}
 }
 
 func setConnections(L *lua.LState, s simulated) int {

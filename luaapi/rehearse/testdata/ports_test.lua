@@ -12,3 +12,17 @@ test("a name selects all its ports, although one of them has another name too", 
   t:expect("http", {})
   t:expect("https", {})
 end)
+
+for _, name in ipairs { "web1", "192.168.0.1" } do
+  test("a report for " .. name .. " leaves each of its ports as it is", function(t)
+    start(t)
+    t:server("192.168.0.1:80"):refuses()
+
+    t:server(name):reports("pass")
+    t:wait "30s"
+
+    t:expect("http", {})
+    t:expect("https", { "web1" })
+    t:expect("https", {}, { within = "1m" }) -- no further report comes
+  end)
+end
