@@ -26,3 +26,13 @@ for _, name in ipairs { "web1", "192.168.0.1" } do
     t:expect("https", {}, { within = "1m" }) -- no further report comes
   end)
 end
+
+test("a server that has recovered does not hide a failure behind a shared health port", function(t)
+  start(t)
+  t:server("shop1"):dies()
+  t:server("shop1"):recovers()
+
+  t:server("blog1"):dies()
+
+  t:expect("blog", {}, { within = "30s" })
+end)
