@@ -1,6 +1,8 @@
 package rehearse
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,7 +37,11 @@ func setFile(L *lua.LState, t *test) int {
 
 func replaceFile(path string, text []byte) error {
 	if text == nil {
-		return os.Remove(path)
+		err := os.Remove(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

@@ -44,3 +44,8 @@ test("mocks match headers and respond with JSON", function(t)
   t:expect_called("http.get", { headers = { Authorization = "Bearer s3cret", Host = "inner" } }, 1)
   t:expect_called("http.get", { headers = { Cookie = "" } }, 0)
 end)
+
+test("a file that does not exist can be deleted", function(t)
+  t:file("/etc/luavs/maintenance/web1", nil)
+  start(t)
+end)
