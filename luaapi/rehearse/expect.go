@@ -193,7 +193,7 @@ func hasServed(L *lua.LState, t *test) int {
 func expectCalled(L *lua.LState, t *test) int {
 	pattern, times := argPattern(L, "t:expect_called"), L.OptInt(4, -1)
 	var calls []call
-	t.locked(func() { calls = slices.Clone(t.calls) })
+	t.locked(func() { calls = slices.Concat(t.checkCalls, t.calls) })
 	calls = slices.DeleteFunc(calls, func(c call) bool { return c.name != pattern.name })
 	got := len(slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return !c.matches(pattern) }))
 	meetsAnyCount := times < 0 && got > 0
