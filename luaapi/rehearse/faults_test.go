@@ -352,3 +352,14 @@ func TestExtendedRecipesHaveNoFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultSearchUsesADataFileThatOnlyTheTestsProvide(t *testing.T) {
+	const (
+		source = faultySite + `assert(data.load("secrets.yaml").key)`
+		tests  = `test("without a key", function(t) t:file("secrets.yaml", "a: b") assert(not pcall(t.load, t, "web.lua")) end)
+			test("with a key", function(t) t:file("secrets.yaml", "key: k") t:load "web.lua" end)`
+	)
+	if notes := wantNoFault(t, policyWithTests(t, "web", source, tests)); len(notes) > 0 {
+		t.Errorf("the notes are %q", notes)
+	}
+}

@@ -1,7 +1,11 @@
 package rehearse
 
 import (
+	"maps"
 	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -65,6 +69,21 @@ func (r *recorder) noteServer(s simulated, reply check.Reply, written lua.LValue
 			name = addr.Addr().String()
 		}
 		r.note(faultsearch.Server, name, written)
+	}
+}
+
+// noteData records the data files with which a policy has loaded, if its directory lacks them, as it may lack secrets.
+// The search examines the real ones where they exist.
+func (r *recorder) noteData(d *daemon, policy string) {
+	if r == nil {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.data)) {
+		_, err := os.Stat(filepath.Join(filepath.Dir(policy), name))
+		isRead := d.data[name] != nil && slices.Contains(d.readersOf(name), policy)
+		if err != nil && isRead {
+			r.note(faultsearch.File, name, lua.LString(d.data[name]))
+		}
 	}
 }
 

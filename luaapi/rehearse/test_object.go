@@ -121,7 +121,9 @@ func loadPolicy(L *lua.LState, t *test) int {
 	text, err := readText(t.policy)
 	raise(L, "t:load", err)
 	raise(L, "t:store", t.flushStore())
-	return t.apply(L, "t:load", text)
+	t.apply(L, "t:load", text)
+	t.recorder.noteData(t.daemon, t.policy)
+	return 0
 }
 
 func reloadPolicy(L *lua.LState, t *test) int {

@@ -3,6 +3,7 @@ package faultsearch
 import (
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"time"
 )
@@ -195,7 +196,9 @@ func (s *Search) mockScenarios() (all []scenario) {
 			add(m, "fails", "nil")
 			add(m, "lists no servers", "{}")
 		case File:
-			add(m, "is missing", "nil")
+			if filepath.IsAbs(m.Name) { // without a data file, the policy does not load
+				add(m, "is missing", "nil")
+			}
 		}
 	}
 	return all
