@@ -113,6 +113,7 @@ func (d *daemon) load(paths ...string) error {
 		options.Following = d.following(path)
 		p, err := luaapi.Load(d.ctx, path, d.texts[path], options)
 		if err != nil {
+			d.observer.noteLoadError(err)
 			return err
 		}
 		if err := d.engine.Load(d.ctx, d.simulate(p.Config())); err != nil {

@@ -363,3 +363,12 @@ func TestFaultSearchUsesADataFileThatOnlyTheTestsProvide(t *testing.T) {
 		t.Errorf("the notes are %q", notes)
 	}
 }
+
+func TestFaultSearchNotesAPolicyThatCannotLoadWhatItHasStored(t *testing.T) {
+	notes := wantNoFault(t, policyWithTests(t, "web", faultySite+`local last = store.get("last")
+		if last then log.info(last.server.name) end
+		on("down", function() store.set("last", {}) end)`, ""))
+	if len(notes) != 1 || !strings.Contains(notes[0], "web.lua:3:") {
+		t.Errorf("the notes are %q, want one with the error", notes)
+	}
+}

@@ -164,6 +164,10 @@ func (o *observer) noteUnset(variable string) {
 	o.record(func(out *faultsearch.Outcome) { out.UnsetVariables = appendNew(out.UnsetVariables, variable) })
 }
 
+func (o *observer) noteLoadError(err error) {
+	o.record(func(out *faultsearch.Outcome) { out.LoadErr = err })
+}
+
 // noteBug records the first error of each line.
 func (o *observer) noteBug(err error) {
 	o.record(func(out *faultsearch.Outcome) {

@@ -44,6 +44,9 @@ type Outcome struct {
 	Guesses   []string
 	LastGuess time.Duration
 
+	// LoadErr says why the policy did not load, at the start or later.
+	LoadErr error
+
 	UnsetVariables []string
 	UsedMocks      []Mock // without their values
 	MissingMocks   Mocks  // with examples as their values

@@ -141,6 +141,9 @@ func (s *Search) examine(sc scenario) {
 	if !sc.isVariation() {
 		s.noteGaps(out)
 	}
+	if sc.hasStep(interruption) && out.LoadErr != nil {
+		s.note("a reload or restart can fail, and what follows was not tested: %v", out.LoadErr)
+	}
 	s.noteExposed(sc, out)
 	for _, f := range out.Faults {
 		s.evaluate(sc, out, f)
