@@ -28,18 +28,20 @@ local function healthy(ip)
 end
 
 -- Many inactive connections and few active ones indicate a hung web server.
-local function restart_if_hung(ip, held)
-  if held.inactive_connections > 500 and held.active_connections < 50 then
-    log.warn("restarting a hung web server", { ip = ip })
-    local res, err = exec.run { "ssh", ip, "-t", "sudo", "systemctl", "restart", "httpd", timeout = "30s" }
-    if not res or not res.ok then
-      log.error("restart failed", { ip = ip, err = err or res.stderr })
-    end
+local function is_hung(held)
+  return held.inactive_connections > 500 and held.active_connections < 50
+end
+
+local function restart(ip)
+  log.warn("restarting a hung web server", { ip = ip })
+  local res, err = exec.run { "ssh", ip, "-t", "sudo", "systemctl", "restart", "httpd", timeout = "30s" }
+  if not res or not res.ok then
+    log.error("restart failed", { ip = ip, err = err or res.stderr })
   end
 end
 
 every("2s", function()
-  local svc, serving = service(), 0
+  local svc, serving, hung = service(), 0, {}
   for _, ip in ipairs(webs) do
     local addr = ip .. ":80"
     local held = svc:find_dest(addr)
@@ -47,7 +49,7 @@ every("2s", function()
       serving = serving + 1
       if not held then svc:add_dest(ipvs.dest { addr = addr }) end
     elseif held then
-      restart_if_hung(ip, held)
+      if is_hung(held) then hung[#hung + 1] = ip end
       svc:del_dest(held)
     end
   end
@@ -55,4 +57,7 @@ every("2s", function()
   local apology = svc:find_dest(sorry)
   if serving == 0 and not apology then svc:add_dest(ipvs.dest { addr = sorry }) end
   if serving > 0 and apology then svc:del_dest(apology) end
+
+  -- A restart takes time, so it comes after the changes to the table.
+  for _, ip in ipairs(hung) do restart(ip) end
 end)

@@ -1,5 +1,5 @@
 test("a server that hangs is restarted and taken out", function(t)
-  t:answer("exec.run", { command = "ssh" })
+  t:answer("exec.run", { command = "ssh" }, { after = "20s" })
   t:server("192.168.31.101"):answers { status = 200 }
   t:server("192.168.31.102"):answers { status = 200 }
   t:load "policy.lua"
