@@ -164,3 +164,46 @@ func TestAListedMarkEndsWhenThePolicyDeclaresItsServer(t *testing.T) {
 		})
 	}
 }
+
+func TestAResumeOverridesTheListedMarkOfARemovedServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kernel, saved := ipvs.NewMemory(), newMemoryKeeper()
+		start := func() (*Engine, func()) {
+			e := New(kernel, slog.New(slog.DiscardHandler))
+			e.UseKeeper(saved)
+			return e, startEngine(t, e)
+		}
+		b := farms(1).Services[0].Servers[1]
+		b.Drain = time.Hour
+		config := func(sources ...model.Discovery) model.Config {
+			c := farms(1)
+			web := &c.Services[0]
+			web.Spec.Persistence = time.Hour
+			web.Servers = web.Servers[:1]
+			web.Join = func(model.Member) (model.Server, error) { return b, nil }
+			web.Sources = sources
+			return c
+		}
+		listed := model.Member{Addr: b.Destination.Addr, Weight: b.Destination.Weight}
+		registry := func() model.Discovery {
+			return model.Discovery{ID: "registry", Source: sourceOf(listed), Every: time.Minute, Timeout: time.Second}
+		}
+		e, stop := start()
+		mustLoad(t, e, config(registry()))
+		advance(5 * time.Second)
+		must(t, kernel.SetConnections(tabletest.VIP(1), listed.Addr, 1, 0))
+		listed.Mark = model.MarkDrain
+		mustLoad(t, e, config(registry()))
+		advance(5 * time.Second)
+		stop()
+		e, _ = start()
+		mustLoad(t, e, config())
+		advance(5 * time.Second)
+
+		resumed, err := e.Order(t.Context(), Order{Do: DoResume, Server: listed.Addr.String()})
+
+		if err != nil || len(resumed) != 1 || !resumed[0].Removed {
+			t.Errorf("got %+v and the error %v, want the removed server", resumed, err)
+		}
+	})
+}
