@@ -111,6 +111,21 @@ func TestAJobKeepsItsIntervalAfterTheClockWasSetBack(t *testing.T) {
 	}
 }
 
+// The loop may notice the change only when it wakes for the job, or while the job waits for the first decision.
+func TestASingleRunThatIsDueStaysDueAfterTheClockWasSet(t *testing.T) {
+	for _, shift := range []time.Duration{-time.Hour, time.Hour} {
+		l := idleLoopForJobs(t)
+		due := time.Now().Add(time.Minute)
+		job := l.jobs.Start(idleJob(model.Once(due)))
+
+		l.handleStall(stall.Stall{ClockShift: shift}, shiftClock(due, shift))
+
+		if got := l.queue.When(job); got.IsZero() || got.After(due) {
+			t.Errorf("after a shift of %v: the job is due at %v, want by %v", shift, got, due)
+		}
+	}
+}
+
 // The engine does not notice a small shift of the clock, so a job may run a little before or after its time of day.
 func TestATimeOfDayComesOnlyOnceAfterASmallClockShift(t *testing.T) {
 	due := time.Date(2026, 3, 1, 12, 0, 10, 0, time.UTC)

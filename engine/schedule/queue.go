@@ -138,7 +138,7 @@ func (q *Queue) FireDue(now time.Time) (fired bool) {
 }
 
 // ClockSet reschedules a timer that waits for a time of day, after the clock was set: for now if that
-// time has passed, or else for the next one.
+// time has passed, or else for the next one. A timer whose schedule has no next one stays due.
 func (q *Queue) ClockSet(t Timer, s model.Schedule, now time.Time) {
 	if !t.Index().Taken() {
 		return
@@ -150,5 +150,7 @@ func (q *Queue) ClockSet(t Timer, s model.Schedule, now time.Time) {
 	if was := q.When(t).Round(0); !was.After(now.Round(0)) {
 		next = was
 	}
-	q.Schedule(t, Monotonic(next, now))
+	if !next.IsZero() {
+		q.Schedule(t, Monotonic(next, now))
+	}
 }
