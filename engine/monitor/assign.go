@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -56,17 +57,18 @@ func (s *Set) Assign(server Server, before []*Monitor, state health.State, now t
 	return monitors
 }
 
-// findMonitor returns the monitor with a [historyID], or nil. If a server has the same check twice, it prefers the monitor
-// that has not been reused yet.
+// findMonitor returns the monitor with a [historyID], or nil. If a server has the same check twice, it prefers the first
+// monitor that has not been reused yet.
 func (s *Set) findMonitor(monitors []*Monitor, id string) *Monitor {
 	var found *Monitor
 	for _, m := range monitors {
 		if historyID(m.check) != id {
 			continue
 		}
-		if found == nil || !s.isDeclared(m) {
-			found = m
+		if !s.isDeclared(m) {
+			return m
 		}
+		found = cmp.Or(found, m)
 	}
 	return found
 }

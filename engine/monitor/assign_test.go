@@ -53,3 +53,16 @@ func TestASharedMonitorStopsWithItsLastServer(t *testing.T) {
 		t.Errorf("got %d monitors without servers, want 0", got)
 	}
 }
+
+func TestTwoChecksWithOneIDKeepTheirOwnHistories(t *testing.T) {
+	server := newServer("192.168.0.1", tcpCheck(), patientCheck())
+	loop := newLoop()
+	loop.load(model.Config{}, server)
+	report(server.monitors[0], refused)
+	report(server.monitors[1], passed)
+
+	loop.load(model.Config{}, server)
+
+	expect(t, "the first check", server.monitors[0].State(), stateDown)
+	expect(t, "the second check", server.monitors[1].State(), stateUp)
+}

@@ -188,13 +188,23 @@ func (srv *Server) restoreHealth(saved *model.KeptServer) {
 	if saved.HeldUntil.After(time.Now()) {
 		initial = health.StateUp
 	}
-	for _, m := range srv.checks {
-		m.Restore(saved.Checks, initial, saved.Reason)
+	for i, m := range srv.checks {
+		m.Restore(srv.savedCheck(i, saved), initial, saved.Reason)
 	}
 
 	if srv.combined != nil {
 		srv.combined.restore(saved)
 	}
+}
+
+// savedCheck returns the saved checks among which the check at index i looks for its ID. Checks that differ only in
+// their timing have the same ID, so the one at its own position has priority.
+func (srv *Server) savedCheck(i int, saved *model.KeptServer) []model.KeptCheck {
+	isAtSamePosition := i < len(saved.Checks) && saved.Checks[i].ID == srv.checks[i].Kept().ID
+	if isAtSamePosition {
+		return saved.Checks[i : i+1]
+	}
+	return saved.Checks
 }
 
 // restore continues with the saved state, unless the Combiner already has a newer one. If the server had no Combiner
@@ -224,9 +234,9 @@ func (srv *Server) RestoreSuspended(saved *model.KeptServer, now time.Time) {
 	if saved == nil || saved.Health != health.StateDown {
 		return
 	}
-	for _, m := range srv.checks {
+	for i, m := range srv.checks {
 		if m.IsSuspended(now) {
-			m.Restore(saved.Checks, saved.Health, saved.Reason)
+			m.Restore(srv.savedCheck(i, saved), saved.Health, saved.Reason)
 		}
 	}
 }
@@ -240,9 +250,10 @@ func (srv *Server) RestoreSettings(saved *model.KeptServer, now time.Time) {
 	srv.isFull = saved.Full
 	srv.hasWorked = saved.Full
 	srv.restoreHistory(saved)
-	for _, m := range srv.checks {
-		m.RestoreStandbyRun(saved.Checks)
-		m.RestoreVerdict(saved.Checks)
+	for i, m := range srv.checks {
+		check := srv.savedCheck(i, saved)
+		m.RestoreStandbyRun(check)
+		m.RestoreVerdict(check)
 	}
 	srv.restoreRegistryWait(saved, now)
 	srv.restoreRecovery(saved, now)

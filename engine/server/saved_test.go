@@ -181,3 +181,16 @@ func TestLongReasonsAreSavedInPart(t *testing.T) {
 	expect(t, "a short reason", Truncate("refused"), "refused")
 	expect(t, "length of a long reason", len(Truncate(strings.Repeat("x", 1000))), maxSavedText)
 }
+
+func TestTwoChecksWithOneIDAreRestoredSeparately(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		twice := func(d *Declaration) { d.Checks = append(d.Checks, d.Checks[0]) }
+		f := after(t, nil, twice)
+		f.report(pass, fail)
+
+		restored := restart(t, new(f.Saved(nil)), inKernel{}, twice)
+
+		expect(t, "state", restored.State(), health.StateDown)
+		expect(t, "first check", restored.checks[0].State(), health.StateUp)
+	})
+}
