@@ -79,8 +79,14 @@ func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state 
 	shared := s.shareable.find(check, server.Declared().Destination.Addr)
 	if shared != nil && !shared.stopped && !shared.assumesOpposite(old, state) {
 		shared.servers = append(shared.servers, server)
+
+		// The new server may be this one, or an earlier one for which the monitor was made.
+		hasNewServer := old == nil || !shared.hasResult
 		if !shared.hasResult && shared != old {
 			s.inherit(shared, old, state, now)
+		}
+		if hasNewServer && shared.mayNotRunSoon() {
+			shared.RunNow()
 		}
 		return shared
 	}
@@ -95,6 +101,13 @@ func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state 
 	s.inherit(m, old, state, now)
 	s.shareable.add(m, m.addr())
 	return m
+}
+
+// mayNotRunSoon reports whether the next run may be days away, because the check has had its first result and then
+// follows the time of day, or is left to other directors.
+func (m *Monitor) mayNotRunSoon() bool {
+	isSpared := m.voting != nil && m.voting.isSpared
+	return m.hasResult && (m.isCron() || isSpared)
 }
 
 // assumesOpposite reports whether m has started as up for another server while this one needs it to start as down, or

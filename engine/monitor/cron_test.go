@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -55,6 +56,24 @@ func TestOnlyACronCheckWithAResultRestartsItsScheduleWithATime(t *testing.T) {
 
 		if !m.scheduledAt.Equal(tt.want) {
 			t.Errorf("%s: the next regular run is at %v, want %v", tt.name, m.scheduledAt, tt.want)
+		}
+	}
+}
+
+func TestACronCheckRunsForANewServerThatSharesIt(t *testing.T) {
+	for _, position := range []int{0, 1} {
+		check := checkOnceAt(time.Now().Add(24 * time.Hour))
+		servers := []*fakeServer{newServer("192.168.0.1", check)}
+		loop := newLoop()
+		loop.load(model.Config{}, servers...)
+		loop.set.Report(servers[0].monitors[0], passed, time.Now())
+
+		servers = slices.Insert(servers, position, newServer("192.168.0.1", check))
+		loop.load(model.Config{}, servers...)
+
+		next := servers[position].monitors[0].View().Next
+		if wait := time.Until(next); wait > time.Minute {
+			t.Errorf("with the new server at position %d, the next run is in %v, want it now", position, wait)
 		}
 	}
 }

@@ -3,12 +3,14 @@ package monitor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/share"
@@ -163,5 +165,26 @@ func TestACheckSavesItsMemoryWhileTheVerdictReplacesItsResult(t *testing.T) {
 		c.settle()
 
 		expect(t, "the saved memory", c[0].monitor.Kept().Memory, "drain")
+	})
+}
+
+// spared returns the director that leaves the check to the others.
+func (c cluster) spared() *director {
+	return c[slices.IndexFunc(c, func(d *director) bool { return d.monitor.isResting() })]
+}
+
+func TestASparedDirectorRunsACheckForANewServerThatSharesIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, passed, passed, passed)
+		d := c.spared()
+		added := time.Now()
+
+		done := d.set.BeginAssign(false)
+		d.set.Assign(newServer("192.168.0.1", sharedCheck(d)), nil, health.StateUnknown, added)
+		done()
+		c.settle()
+
+		expect(t, "has confirmed its state", d.monitor.AgreesSince(added), true)
+		expect(t, "rests again", d.monitor.isResting(), true)
 	})
 }
