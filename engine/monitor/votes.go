@@ -184,10 +184,12 @@ func (v *voting) needsRun(latest share.Verdict) bool {
 	return isNoLongerSpared || hasLostVerdict || owesVote
 }
 
-// adoptVerdict makes a verdict the monitor's own health, result and advice.
+// adoptVerdict makes a verdict the monitor's own health, result and advice. Votes carry no memory, so that stays.
 func (s *Set) adoptVerdict(m *Monitor, verdict *share.Vote) {
 	m.health = health.Health{State: verdict.State()}
-	m.last = s.results.intern(resultOf(verdict))
+	result := resultOf(verdict)
+	result.Memory = m.ownResult().Memory
+	m.last = s.results.intern(result)
 	m.outage = nil
 	m.resultIgnored = false
 	m.setAdvice(verdict.Advice)
@@ -214,7 +216,11 @@ func (s *Set) leaveToOtherDirectors(m *Monitor, now time.Time) bool {
 	if v.hasPendingVerdict {
 		s.applyVerdict(m, now)
 	}
-	v.isResting = v.isSpared && v.verdictRequest == nil && !s.isolation.isHolding()
+
+	// What an agent has said stays valid while it is unreachable, so each director must have heard it.
+	_, asksAgent := m.check.Probe.(checks.Agent)
+	isNeeded := asksAgent || v.verdictRequest != nil || s.isolation.isHolding()
+	v.isResting = v.isSpared && !isNeeded
 	if !v.isResting {
 		return false
 	}

@@ -188,3 +188,25 @@ func TestASparedDirectorRunsACheckForANewServerThatSharesIt(t *testing.T) {
 		expect(t, "rests again", d.monitor.isResting(), true)
 	})
 }
+
+func TestNoDirectorLeavesAnAgentToTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newCluster(t, passed, passed, passed).spared()
+		d.monitor.check.Probe = checks.Agent{}
+
+		skipsRun := d.set.leaveToOtherDirectors(d.monitor, time.Now())
+
+		expect(t, "skips the run", skipsRun, false)
+	})
+}
+
+func TestACheckKeepsItsMemoryWhenItAdoptsAVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		drained := checks.Result{Outcome: checks.Pass, Memory: "drain"}
+		m := monitorAfter(tcpCheck(), drained)
+
+		m.owningSet().adoptVerdict(m, plainPass)
+
+		expect(t, "the memory of the next run", m.target().Memory, "drain")
+	})
+}
