@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"luavs/checks"
@@ -211,4 +212,31 @@ func TestOnlyAFalseAlarmKeepsTheSameSilentServersFromBeginningAnotherHold(t *tes
 			}
 		})
 	}
+}
+
+func TestARareCheckDoesNotKeepAnIgnoredFailureUntilItsNextRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		loop := newLoopOfServers(4)
+		all := loop.set.all
+		for _, m := range all {
+			m.check.Schedule = model.Once(time.Now().Add(24 * time.Hour))
+			m.restartSchedule(time.Now())
+			loop.set.Report(m, passed, time.Now())
+			m.scheduledAt = time.Now()
+		}
+		loop.set.isolation.lastReply = time.Now()
+		time.Sleep(time.Second)
+
+		for _, m := range all {
+			loop.set.Report(m, timedOut, time.Now())
+		}
+		all[0].RevertFailures(time.Now().Add(-time.Second))
+
+		for _, m := range []*Monitor{all[0], all[3]} {
+			expect(t, "the failure is ignored", m.ResultIgnored(), true)
+			if wait := time.Until(loop.queue.When(m)); wait > time.Minute {
+				t.Errorf("the next run is in %v, want it soon", wait)
+			}
+		}
+	})
 }
