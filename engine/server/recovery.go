@@ -22,7 +22,7 @@ type recovery struct {
 	slowStartSince time.Time
 
 	// isCold is true if the server gets a slow start when it next comes up, although no check of this process may have
-	// seen it fail: it is new, or was held down when the process started.
+	// seen it fail just before: it is new, was held down when the process started, or has recovered during a drain.
 	isCold bool
 
 	// lowersWeight is true while the slow start has an effect, which it cannot have on a weight of 1.
@@ -43,7 +43,7 @@ type recovery struct {
 
 // startRecovery is called when the server has changed its state. It begins a hold-down if the server has gone down.
 // It begins a slow start if the server has come up after a failure, after maintenance, or for the first time after
-// [Server.JoinSlowly]. A drained server has kept running, so it needs none.
+// [Server.JoinSlowly]. A drained server needs none if it has kept running; see [Server.recordRepair].
 func (srv *Server) startRecovery(before snapshot, now time.Time) {
 	hasHoldDown := srv.decl.HoldDown.Base > 0
 	hasSlowStart := srv.decl.SlowStart > 0
@@ -72,6 +72,18 @@ func (srv *Server) startRecovery(before snapshot, now time.Time) {
 		r.slowStartSince = now
 		r.isCold = false
 	}
+}
+
+// recordRepair saves the slow start of a server that recovers during a drain for the time when it is resumed.
+func (srv *Server) recordRepair(before snapshot) {
+	hasRecovered := before.failed && !srv.failed
+	if !hasRecovered || !srv.IsMarked() || srv.decl.SlowStart == 0 {
+		return
+	}
+	if srv.recovery == nil {
+		srv.recovery = &recovery{}
+	}
+	srv.recovery.isCold = true
 }
 
 // recordDown ends the slow start, and begins the hold-down, of a server that has gone down after being up for uptime.

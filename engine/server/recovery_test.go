@@ -74,6 +74,12 @@ func TestOnlyAColdServerStartsSlowly(t *testing.T) {
 			"joining":           {(*fixture).JoinSlowly, true},
 			"after maintenance": {resume(maintenance), true},
 			"after a drain":     {resume(drain), false},
+			"repaired during a drain": {func(f *fixture) {
+				f.report(fail)
+				f.mark(drain)
+				f.report(pass)
+				f.mark(noMark)
+			}, true},
 		} {
 			f := after(t, nil, withSlowStart)
 			tt.prepare(f)
