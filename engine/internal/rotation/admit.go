@@ -129,8 +129,7 @@ func (s Service) isDeselected(addr netip.AddrPort, next []ipvs.Destination) bool
 // not declare their sorry servers, so an address also counts as one if it leaves just when the first real server
 // returns.
 func (s Service) isSorryServer(addr netip.AddrPort, next []ipvs.Destination) bool {
-	isDeclared := slices.ContainsFunc(s.Decl.Adds, func(d ipvs.Destination) bool { return d.Addr == addr })
-	if isDeclared {
+	if isInAdds(s.Decl, addr) {
 		return true
 	}
 	return s.Settled && s.endsOutage(next)

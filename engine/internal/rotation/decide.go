@@ -176,7 +176,12 @@ func addSorryPage(s Service, r Rotation) Rotation {
 // IsDeclaredSorry reports whether an address is that of a declared sorry server or of the sorry page. Such an address
 // can be in the kernel's table without ever having been a server.
 func IsDeclaredSorry(decl *model.Service, addr netip.AddrPort) bool {
-	return plan.Has(decl.Adds, addr) || IsSorryPage(decl, addr)
+	return isInAdds(decl, addr) || IsSorryPage(decl, addr)
+}
+
+// isInAdds searches the whole list, because it is in the order of the policy.
+func isInAdds(decl *model.Service, addr netip.AddrPort) bool {
+	return slices.ContainsFunc(decl.Adds, func(d ipvs.Destination) bool { return d.Addr == addr })
 }
 
 // IsSorryPage reports whether an address is that of the virtual server's sorry page.
