@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/engine/health"
 	"luavs/engine/model"
 )
 
@@ -39,5 +40,21 @@ func TestANewListingUpdatesACachedView(t *testing.T) {
 		expect(t, "origin", relist(func(d *Declaration) { d.Origin = "dns" }).Origin, "dns")
 		expect(t, "tier", relist(asBackup).Tags.Tier(), 1)
 		expect(t, "name", relist(func(d *Declaration) { d.Name = "new" }).Name, "new")
+	})
+}
+
+func TestAnEditedCheckStartsFromWhatTheOldChecksFound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		edited := func(d *Declaration) { d.Checks[0].ID = "edited" }
+
+		unready := after(t, results(pass))
+		unready.list(registryFails)
+		unready.reload(t, edited, failingInRegistry)
+		expect(t, "may finish its connections if only its registry fails it", unready.CanFinish(), true)
+
+		dead := after(t, flapped, withHoldDown)
+		dead.reload(t, edited, withHoldDown)
+		dead.wait(time.Minute)
+		expect(t, "state of a failed server after its hold-down", dead.State(), health.StateDown)
 	})
 }
