@@ -5,6 +5,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,7 @@ type Scheduler struct {
 	env   *script.Env
 	class *object.Class[*Job]
 
-	// These number the jobs of every and cron. A title is the name under which the errors of a job are recorded.
+	// These number the jobs of every and cron.
 	ids, names, titles numbering
 
 	// unnamed has the jobs of every and cron that the file declares without a name.
@@ -44,7 +45,7 @@ func NewScheduler(env *script.Env) *Scheduler {
 // A Job is the object that every, cron and after return.
 type Job struct {
 	scheduler *Scheduler
-	name      string
+	name      string // what tostring returns
 	schedule  model.Schedule
 	file      string // it also runs when this file changes, if it is not empty
 	canceled  atomic.Bool
@@ -63,6 +64,7 @@ type Job struct {
 
 	// Only for cron and every:
 	tracking  *model.Tracking
+	numbered  string // the name, made unique among the jobs of one line
 	isNamed   bool
 	identity  *continuity.Declaration // only for those in Scheduler.unnamed
 	timeout   time.Duration           // zero: none
@@ -70,6 +72,9 @@ type Job struct {
 }
 
 func (j *Job) String() string { return j.name }
+
+// title returns the name under which the errors of the job are recorded.
+func (j *Job) title() string { return cmp.Or(j.numbered, j.name) }
 
 // Next implements [model.Schedule]. A cancelled job has no next time.
 func (j *Job) Next(after time.Time) time.Time {
@@ -138,7 +143,7 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 		origin := model.WorkOrigin{ID: j.tracking.ID, IsJob: true, NeedsWarning: true}
 		j.begins = &work.Run{Origin: origin, IsReserved: true, HasTimeout: j.timeout > 0}
 	}
-	declared := model.Job{Name: j.name, Schedule: j, Run: run, Tracking: j.tracking}
+	declared := model.Job{Name: j.title(), Schedule: j, Run: run, Tracking: j.tracking}
 	if j.file != "" {
 		declared.Files = []string{j.file}
 	}
@@ -257,10 +262,10 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		err = cause // unlike other cancellations, this is a failure
 	}
 	if j.tracking != nil {
-		s.env.LogResult(j.String, err) // the job's record keeps the result across a reload
+		s.env.LogResult(j.title, err) // the job's record keeps the result across a reload
 		s.env.Work.NoteResult(ctx, err)
 	} else {
-		s.env.LogRunResult(ctx, j.String, err)
+		s.env.LogRunResult(ctx, j.title, err)
 	}
 	last := item.End()
 	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {

@@ -131,3 +131,7 @@ func TestJobsOfOneLineKeepTheirOwnErrors(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestTheTextOfAJobHasNoNumber(t *testing.T) {
+	newPolicy(t).Must(t, `for _ = 1, 2 do assert(tostring(every(60, print)) == "every 1m0s at test.lua:1") end`)
+}

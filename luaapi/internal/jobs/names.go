@@ -18,7 +18,7 @@ func (s *Scheduler) reserveNames(j *Job) (free func()) {
 	id, freeID := s.ids.take(log, j.tracking.ID)
 	name, freeName := s.names.take(log, j.tracking.Name)
 	title, freeTitle := s.titles.take(log, j.name)
-	j.tracking.ID, j.tracking.Name, j.name = id, name, title
+	j.tracking.ID, j.tracking.Name, j.numbered = id, name, title
 	return func() {
 		freeID()
 		freeName()
