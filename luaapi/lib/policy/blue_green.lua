@@ -32,7 +32,7 @@ local OTHER_COLOUR = { blue = "green", green = "blue" }
 ---@param option string[]|luavs.Selector the option blue or green
 ---@return table<string, true>
 local function addresses_of(vs, option)
-  if not parts.is_selector(option) then return parts.set(option) end
+  if not parts.is_selector(option) then return parts.normal_set(option) end
   local addresses = {}
   for _, rs in ipairs(vs.servers) do
     if parts.matches(rs, option) then addresses[rs.addr] = true end
@@ -243,7 +243,7 @@ local function validate_group(vs, colour, option, colours)
       return colour .. ": " .. tostring(addr) .. " is not a real server of this virtual server"
     end
     if not parts.is_address(vs, addr) then return colour .. ": want the address of " .. addr .. ", not its name" end
-    local err = assign(colours, parts.address(addr), colour)
+    local err = assign(colours, parts.normal_address(addr), colour)
     if err then return err end
   end
 end

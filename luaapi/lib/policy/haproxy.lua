@@ -28,7 +28,7 @@ local get_queue, set_queue = parts.memory("policy.haproxy queue")
 ---@param option luavs.Servers
 ---@return luavs.ServerTest
 local function named_by(option)
-  local listed = parts.set(option)
+  local listed = parts.normal_set(option)
   return function(rs) return option == true or listed[rs.addr] == true end
 end
 
@@ -139,7 +139,7 @@ local function preferred(able, rules)
   local usable = {}
   for _, rs in ipairs(parts.split(able, parts.has_weight)) do usable[rs.addr] = rs end
   for _, rule in ipairs(rules) do
-    local rs = usable[parts.address(rule)]
+    local rs = usable[parts.normal_address(rule)]
     if rs and holds(rule) then return rs end
   end
 end
@@ -165,7 +165,7 @@ end
 ---@return string? error
 local function validate_address(vs, name, addr)
   local rs = type(addr) == "string" and vs:find(addr)
-  if not rs or rs.addr ~= parts.address(addr) then
+  if not rs or rs.addr ~= parts.normal_address(addr) then
     return name .. ": " .. tostring(addr) .. " is not the address of a real server of this virtual server"
   end
 end

@@ -20,9 +20,9 @@ local function nothing() end
 ---@return luavs.Member[]
 local function with_sorry_at_zero(list, sorry)
   for _, item in ipairs(list) do
-    if parts.address(item) == parts.address(sorry) then return list end
+    if parts.normal_address(item) == parts.normal_address(sorry) then return list end
   end
-  list[#list + 1] = { parts.address(sorry), weight = 0 }
+  list[#list + 1] = { parts.normal_address(sorry), weight = 0 }
   return list
 end
 

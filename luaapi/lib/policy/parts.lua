@@ -4,7 +4,7 @@ local parts = {}
 
 ---Returns an address as rs.addr spells it, because one of IPv6 has many spellings. A copy of this file cannot do that.
 ---@type fun(text: string): string
-local normal_address = loader and loader.address or tostring
+local respell = loader and loader.address or tostring
 
 ---Returns a copy of a list without its nils, at which ipairs would stop. A conditional item, such as
 ---is_big and "192.168.0.3:80" or nil, leaves one. Named fields are kept, and a value that is no table is returned as it is.
@@ -38,13 +38,21 @@ end
 function parts.has_weight(rs) return rs.effective_weight > 0 end
 
 ---Returns the address of an item in a policy's list: a server, an address, or a table with
----one of them and settings, such as { "192.168.0.9:80", weight = 5 }. The result can be compared with rs.addr.
+---one of them and settings, such as { "192.168.0.9:80", weight = 5 }.
 ---@param item luavs.Member
 ---@return string
 function parts.address(item)
   if type(item) == "table" then item = item[1] end
-  if type(item) == "string" then return normal_address(item) end
+  if type(item) == "string" then return item end
   return item.addr
+end
+
+---Like parts.address, but the result can be compared with rs.addr however an IPv6 address is written.
+---@param item luavs.Member
+---@return string
+function parts.normal_address(item)
+  local addr = parts.address(item)
+  return addr and respell(addr)
 end
 
 ---Returns the servers that can be in rotation: those that are up. If a server's state is
@@ -80,7 +88,7 @@ function parts.is_marked(rs) return rs.state == "draining" or rs.state == "maint
 ---@return luavs.Member[] list
 function parts.rest_at_zero(list, servers, f)
   local listed = {}
-  for _, item in ipairs(list) do listed[parts.address(item)] = true end
+  for _, item in ipairs(list) do listed[parts.normal_address(item)] = true end
   for _, rs in ipairs(servers) do
     if not listed[rs.addr] then
       if not f or f(rs) then list[#list + 1] = { rs, weight = 0 } end
@@ -99,15 +107,24 @@ function parts.is_address(vs, text)
   return rs.addr == text or rs.name ~= text
 end
 
----Returns a set with the addresses of a list, in which rs.addr can be looked up.
+---Returns a set with the addresses of a list.
 ---@param addresses any anything other than a list counts as an empty one
 ---@return table<string, true>
 function parts.set(addresses)
   if type(addresses) ~= "table" then return {} end
   local set = {}
-  for _, addr in ipairs(parts.without_nils(addresses)) do
-    if type(addr) == "string" then addr = normal_address(addr) end
-    set[addr] = true
+  for _, addr in ipairs(parts.without_nils(addresses)) do set[addr] = true end
+  return set
+end
+
+---Like parts.set, but rs.addr can be looked up in the result however an IPv6 address is written.
+---@param addresses any the result of real_server stands for its address
+---@return table<string, true>
+function parts.normal_set(addresses)
+  local set = {}
+  for item in pairs(parts.set(addresses)) do
+    local is_address = type(item) == "string" or type(item) == "userdata"
+    if is_address then set[parts.normal_address(item)] = true end
   end
   return set
 end
@@ -240,7 +257,7 @@ local function weights_of(list)
   local all = {}
   for _, item in ipairs(list) do
     local weight = listed_weight(item)
-    if weight > 0 then all[#all + 1] = tostring(parts.address(item)) .. "*" .. weight end
+    if weight > 0 then all[#all + 1] = tostring(parts.normal_address(item)) .. "*" .. weight end
   end
   return table.concat(all, " ")
 end

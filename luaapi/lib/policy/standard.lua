@@ -53,10 +53,7 @@ local function tiers_of(servers, backups)
     if rs.tier > 0 then tiers[rs.addr] = rs.tier end
   end
   for tier, item in ipairs(backups) do
-    for addr in pairs(parts.set(item)) do
-      if type(addr) == "userdata" then addr = addr.addr end -- the result of real_server stands for its address
-      tiers[addr] = tier
-    end
+    for addr in pairs(parts.normal_set(item)) do tiers[addr] = tier end
     if parts.is_selector(item) then
       for _, rs in ipairs(servers) do
         if parts.matches(rs, item) then tiers[rs.addr] = tier end
@@ -375,7 +372,7 @@ return function(given)
     minimum_up   = 0,
   })
   local backups = read_backups(o.backups)
-  local sorry_addr = o.sorry_server and parts.address(o.sorry_server)
+  local sorry_addr = o.sorry_server and parts.normal_address(o.sorry_server)
 
   local result = {
     decide = function(vs) return decide(vs, o, backups, sorry_addr) end,

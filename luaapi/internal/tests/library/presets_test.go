@@ -364,3 +364,17 @@ virtual_server "10.0.0.1:80" {
 		l.ExpectMembers("after the switch", "192.168.0.2:80*7")
 	})
 }
+
+func TestPartsRespellAnAddressOnlyOnRequest(t *testing.T) {
+	got, err := policytest.ScriptOutput(t, `
+local parts, addr = require "policy.parts", "[2001:0db8::A]:80"
+print(parts.address { addr })
+print((next(parts.set { addr })))
+print(parts.normal_address { addr })
+print((next(parts.normal_set { addr })))`)
+
+	const want = "[2001:0db8::A]:80, [2001:0db8::A]:80, [2001:db8::a]:80, [2001:db8::a]:80"
+	if got != want || err != nil {
+		t.Errorf("got %q and the error %v, want %q", got, err, want)
+	}
+}
