@@ -255,8 +255,10 @@ local function validate(vs, o)
   local colours = {}
   local err = validate_group(vs, "blue", o.blue, colours) or validate_group(vs, "green", o.green, colours)
   if err then return err end
+  local blue, green = addresses_of(vs, o.blue), addresses_of(vs, o.green) -- these include what follows a nil
   for _, rs in ipairs(vs.servers) do
-    if not colours[rs.addr] then return rs.addr .. " is neither in blue nor in green, so it would never get traffic" end
+    local has_colour = blue[rs.addr] or green[rs.addr]
+    if not has_colour then return rs.addr .. " is neither in blue nor in green, so it would never get traffic" end
   end
   if o.active ~= "blue" and o.active ~= "green" and type(o.active) ~= "function" then
     return 'active: want "blue", "green", or a function that returns one of them, got ' .. tostring(o.active)
@@ -279,7 +281,6 @@ return function(given)
     sorry_server = false,
     every        = false,
   })
-  o.blue, o.green = parts.without_nils(o.blue), parts.without_nils(o.green)
   local switch = Switch.new(o)
   return {
     decide = function(vs) return switch:decide(vs) end,

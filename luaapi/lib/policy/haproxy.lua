@@ -131,6 +131,21 @@ local function holds(rule)
   return not rule.monitor or #rule.monitor:up() >= rule.at_least
 end
 
+---Reports whether a value has an address, and either a complete condition or no other field.
+---@param value any
+---@return boolean
+local function is_rule(value)
+  if type(value) ~= "table" or type(value[1]) ~= "string" then return false end
+  local has_condition = type(value.monitor) == "userdata" and parts.is_whole(value.at_least, 0)
+  local first_field = next(value)
+  return has_condition or not next(value, first_field)
+end
+
+---Returns the rules of the option use_server. The validation ends at a nil, so what follows one may be no rule.
+---@param option table
+---@return luavs.UseServer[]
+local function rules_of(option) return (parts.split(parts.without_nils(option), is_rule)) end
+
 ---Returns the server of the first rule that holds, if any.
 ---@param able luavs.RealServer[]
 ---@param rules luavs.UseServer[]
@@ -138,7 +153,7 @@ end
 local function preferred(able, rules)
   local usable = {}
   for _, rs in ipairs(parts.split(able, parts.has_weight)) do usable[rs.addr] = rs end
-  for _, rule in ipairs(rules) do
+  for _, rule in ipairs(rules_of(rules)) do
     local rs = usable[parts.normal_address(rule)]
     if rs and holds(rule) then return rs end
   end
@@ -149,7 +164,7 @@ end
 ---@param services table<string, luavs.VirtualServer>
 local function follow_monitors(rules, services)
   local function changed(ev)
-    for _, rule in ipairs(rules) do
+    for _, rule in ipairs(rules_of(rules)) do
       if rule.monitor == ev.service then
         for _, vs in pairs(services) do vs:decide() end
       end
@@ -184,16 +199,6 @@ local function validate_servers(vs, name, option)
     local err = validate_address(vs, name, addr)
     if err then return err end
   end
-end
-
----Reports whether a value has an address, and either a complete condition or no other field.
----@param value any
----@return boolean
-local function is_rule(value)
-  if type(value) ~= "table" or type(value[1]) ~= "string" then return false end
-  local has_condition = type(value.monitor) == "userdata" and parts.is_whole(value.at_least, 0)
-  local first_field = next(value)
-  return has_condition or not next(value, first_field)
 end
 
 ---@param vs luavs.VirtualServer
@@ -238,9 +243,6 @@ return function(given)
     only_one                 = false,
     use_server               = false,
   })
-  for _, name in ipairs(SERVER_OPTIONS) do o[name] = parts.without_nils(o[name]) end
-  o.use_server = parts.without_nils(o.use_server)
-
   local is_backup = named_by(o.backups)
   local is_non_stick = named_by(o.non_stick)
   local shuts_down = named_by(o.shutdown_sessions)

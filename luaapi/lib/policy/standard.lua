@@ -36,11 +36,23 @@ local function read_backups(option)
   if type(option) ~= "table" then return {} end
   if parts.is_selector(option) then return { option } end
   local backups = {}
-  for tier, item in ipairs(parts.without_nils(option)) do
+  for tier, item in ipairs(option) do
     if type(item) ~= "table" then item = { item } end
     backups[tier] = item
   end
   return backups
+end
+
+---Returns the backups without nils, and with each address as rs.addr spells it.
+---@param backups luavs.standard.Backups
+---@return luavs.standard.Backups
+local function normalised(backups)
+  local result = {}
+  for tier, item in ipairs(backups) do
+    result[tier] = parts.is_selector(item) and { tags = item.tags } or {}
+    for addr in pairs(parts.normal_set(item)) do table.insert(result[tier], addr) end
+  end
+  return result
 end
 
 ---Finds the backups. The option backups overrides the tier that a server is listed with.
@@ -53,7 +65,7 @@ local function tiers_of(servers, backups)
     if rs.tier > 0 then tiers[rs.addr] = rs.tier end
   end
   for tier, item in ipairs(backups) do
-    for addr in pairs(parts.normal_set(item)) do tiers[addr] = tier end
+    for _, addr in ipairs(item) do tiers[addr] = tier end
     if parts.is_selector(item) then
       for _, rs in ipairs(servers) do
         if parts.matches(rs, item) then tiers[rs.addr] = tier end
@@ -371,12 +383,22 @@ return function(given)
     max_ejection = false,
     minimum_up   = 0,
   })
-  local backups = read_backups(o.backups)
+  local as_written = read_backups(o.backups)
+  local backups = read_backups(parts.without_nils(o.backups))
   local sorry_addr = o.sorry_server and parts.normal_address(o.sorry_server)
 
+  -- Versions up to 0.10.0 overlook a backup that follows a nil or is spelt unlike rs.addr. A policy that they accept
+  -- must still load, so an error that only such a backup causes is a warning.
+  local function check(vs)
+    local err = validate(vs, o, as_written)
+    if err then return err end
+    err = validate(vs, o, normalised(backups))
+    if err then log.warn("the backups do not suit the virtual server", { service = vs.name, err = err }) end
+  end
+
   local result = {
-    decide = function(vs) return decide(vs, o, backups, sorry_addr) end,
-    check = function(vs) return validate(vs, o, backups) end,
+    decide = function(vs) return decide(vs, o, normalised(backups), sorry_addr) end,
+    check = check,
     adds = { o.sorry_server or nil },
     early = true,
   }

@@ -378,3 +378,31 @@ print((next(parts.normal_set { addr })))`)
 		t.Errorf("got %q and the error %v, want %q", got, err, want)
 	}
 }
+
+func TestPoliciesThatAnEarlierVersionAcceptsStillLoad(t *testing.T) {
+	const template = `
+local a, b, unknown, capital = "[2001:db8::a]:80", "[2001:db8::b]:80", "[2001:db8::c]:80", "[2001:db8::B]:80"
+local function filled_later()
+  local blue, green = {}, {}
+  local result = policy.blue_green { blue = blue, green = green, active = "blue" }
+  blue[1], green[1] = a, b
+  return result
+end
+virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), real_server(b), policy = %s }`
+	for policy, warnings := range map[string]int{
+		`policy.standard { backups = { b, nil, unknown } }`:                                1,
+		`policy.standard { backups = { nil, b }, panic = "30%" }`:                          1,
+		`policy.standard { backups = { capital }, quorum = 2 }`:                            1,
+		`policy.standard { backups = { nil, capital } }`:                                   0,
+		`policy.haproxy { backups = { b, nil, unknown } }`:                                 0,
+		`policy.haproxy { use_server = { { a }, nil, true } }`:                             0,
+		`policy.blue_green { blue = { a }, green = { b, nil, unknown }, active = "blue" }`: 0,
+		`filled_later()`: 0,
+	} {
+		t.Run(policy, func(t *testing.T) {
+			policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
+				l.ExpectLogged("the backups do not suit the virtual server", warnings)
+			})
+		})
+	}
+}

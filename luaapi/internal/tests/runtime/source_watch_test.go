@@ -1,6 +1,7 @@
 package runtime_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -219,9 +220,11 @@ func TestAWatchThatEndsWithItsPolicyIsNotLoggedAsFailed(t *testing.T) {
 	})
 }
 
-func TestTheServersOfAKubernetesSourceContinueAfterANil(t *testing.T) {
+func TestAKubernetesSourceSkipsANilAndToleratesWhatFollows(t *testing.T) {
 	const policy = `virtual_server "10.0.0.1:80" {
-  servers_from = source.kubernetes { service = "default/web", server = { "https://127.0.0.1:1", nil, "no URL" } },
+  servers_from = source.kubernetes { service = "default/web", server = { nil, "https://127.0.0.1:1", "no URL" } },
 }`
-	policytest.ExpectLoadError(t, policy, luaapi.Options{}, `field "server": want a URL`)
+	source := policytest.Load(t, "policy.lua", policy, luaapi.Options{}).Config().Services[0].Sources[0]
+
+	policytest.ExpectContains(t, "the source", fmt.Sprint(source), "https://127.0.0.1:1")
 }
