@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"net/netip"
+	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -33,6 +34,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"address": normalAddress,
 
 		"advise":         ld.hints.advise,
+		"tolerate":       ld.tolerate,
 		"omit_absent":    ld.checks.omitAbsent,
 		"forbidden":      ld.hints.forbidden,
 		"is_local":       isLocalTo(checks.NewMachine()),
@@ -58,6 +60,25 @@ func (ld *loader) libraryPart(L *lua.LState) int {
 	name := L.CheckString(1)
 	results := runLibrary(L, name, lua.LString(name), ld.internals(L))
 	L.Push(results[0])
+	return 1
+}
+
+// tolerate implements tolerate(EFFECT, f), which calls f and reports whether that has recorded no error. Otherwise it
+// undoes what f has declared, and turns each error into a hint that ends with the text EFFECT.
+func (ld *loader) tolerate(L *lua.LState) int {
+	effect := L.CheckString(1)
+	known := len(ld.mistakes.List)
+	checkpoint := ld.checkpoint()
+	L.CallByParam(lua.P{Fn: L.CheckFunction(2)})
+
+	found := slices.Clone(ld.mistakes.List[known:])
+	if len(found) > 0 {
+		ld.undo().RollBack(checkpoint)
+	}
+	for _, m := range found {
+		ld.hints.add(host.Position{File: m.File, Line: m.Line}, m.Text+"; "+effect)
+	}
+	L.Push(lua.LBool(len(found) == 0))
 	return 1
 }
 

@@ -94,7 +94,7 @@ local function declare_server(service, block)
   -- Checkers use the port that is written, even if clients reach another.
   local written_port = tonumber(block.addr:match(":(%d+)$")) or 0
   if addr ~= block.addr and written_port > 0 then values.checked_port = written_port end
-  local checks, is_alpha = checks_of(contents.blocks, values, service.values)
+  local checks, is_alpha = checks_of(contents, service.values)
   for _, native in ipairs(values.check or {}) do checks[#checks + 1] = native end
 
   local method = values.lb_kind or {}
@@ -322,7 +322,8 @@ local function declare_service(block, target)
   fields.policy = policy_of(service, run)
   read.overlay(contents, fields, SOURCES)
   warn_of_unused_weight(contents)
-  for i, server_block in ipairs(contents.blocks) do fields[i] = declare_server(service, server_block) end
+  local servers = read.convert_blocks(contents, function(server) return { declare_server(service, server) } end)
+  for i, rs in ipairs(servers) do fields[i] = rs end
 
   local may_inhibit = service.values.inhibit_on_failure or next(service.inhibited)
   if may_inhibit or not contents.native.policy then fields.policy = with_inhibition(service, fields.policy) end

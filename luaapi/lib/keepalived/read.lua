@@ -26,6 +26,7 @@ local read = {}
 ---@field words keepalived.Words those that it can have
 ---@field values keepalived.Values
 ---@field blocks keepalived.Block[] the blocks in it
+---@field after_nil table<any, true> the entries that follow a nil
 ---@field native table<string, any>
 
 -- In keepalived.Words, this value marks an inner block.
@@ -207,19 +208,54 @@ local function read_field(contents, name, value)
   end
 end
 
+---Calls a function that reads an entry after a nil, and reports whether that is valid. Versions up to 0.10.0 ignore
+---such entries, so an error in one must not keep the policy from loading.
+---@param f fun()
+---@return boolean
+function read.after_nil(f) return loader.tolerate("the entry is ignored, because it follows a nil", f) end
+
 ---Reads a block, and reports its errors.
 ---@param block keepalived.Block
 ---@param words keepalived.Words
 ---@return keepalived.Contents
 function read.contents(block, words)
-  local contents = { block = block, words = words, values = {}, blocks = {}, native = {} }
-  -- A conditional entry can be nil, at which ipairs would stop.
-  for index = 1, table.maxn(block.fields) do
-    local entry = block.fields[index]
-    if entry ~= nil then read_entry(contents, index, entry) end
+  local contents = { block = block, words = words, values = {}, blocks = {}, after_nil = {}, native = {} }
+  local last_before_nil = 0
+  for index, entry in ipairs(block.fields) do
+    read_entry(contents, index, entry)
+    last_before_nil = index
   end
   for _, name in ipairs(sorted_names(block.fields)) do read_field(contents, name, block.fields[name]) end
+
+  -- A conditional entry can be nil. What follows comes last, so that it is the one to give way if a word is set twice.
+  for index = last_before_nil + 1, table.maxn(block.fields) do
+    local entry = block.fields[index]
+    if entry ~= nil then
+      contents.after_nil[entry] = true
+      read.after_nil(function() read_entry(contents, index, entry) end)
+    end
+  end
   return contents
+end
+
+---Converts the blocks inside a block, and returns all results in one list.
+---@generic T
+---@param contents keepalived.Contents
+---@param convert fun(block: keepalived.Block): T[]
+---@return T[]
+function read.convert_blocks(contents, convert)
+  local all = {}
+  for _, block in ipairs(contents.blocks) do
+    local results
+    if contents.after_nil[block] then
+      local is_valid = read.after_nil(function() results = convert(block) end)
+      if not is_valid then results = {} end
+    else
+      results = convert(block)
+    end
+    for _, result in ipairs(results) do all[#all + 1] = result end
+  end
+  return all
 end
 
 ---Puts the native fields of a block over those that its words have produced, and reports contradictions.

@@ -10,6 +10,7 @@
 -- Scripts start in order, and none waits for another. Each runs to its end, even across a reload.
 local _, loader = ...
 local parts = require "policy.parts"
+local read = require "keepalived.read"
 local words = require "keepalived.words"
 
 ---@alias keepalived.State "MASTER"|"BACKUP"|"FAULT"|"STOP"
@@ -224,7 +225,10 @@ function scripts.group(name)
     local names = parts.without_nils(fields)
     if #names == 0 then loader.mistake(at, ("scripts.group %q: want the names of its vrrp first"):format(name)) end
     local members = {}
-    for _, member in ipairs(names) do members[#members + 1] = declared(at, member) end
+    for _, member in ipairs(fields) do members[#members + 1] = declared(at, member) end
+    for i = #members + 1, #names do
+      read.after_nil(function() members[#members + 1] = declared(at, names[i]) end)
+    end
     follow("GROUP " .. name, members, function(state)
       return commands_for(found, "GROUP", name, state, GROUP_PRIORITY)
     end)

@@ -87,7 +87,9 @@ func TestInvalidKeepalivedScriptsAreRejected(t *testing.T) {
 }
 
 func TestTheMembersOfAGroupContinueAfterANil(t *testing.T) {
-	const policy = `require("keepalived.scripts").group "site" { nil, "db" }`
+	const src = `require("keepalived.scripts").group "site" { nil, "db" }`
 
-	policytest.ExpectLoadError(t, policy, luaapi.Options{}, `there is no vrrp "db"`)
+	policy := policytest.Load(t, "policy.lua", src, luaapi.Options{})
+
+	policytest.ExpectHint(t, policy, `there is no vrrp "db" above this line; the entry is ignored`)
 }

@@ -529,3 +529,27 @@ func TestAnInvalidPersistenceKeywordSaysWhatItWants(t *testing.T) {
 		policytest.ExpectPrefix(t, "the error for "+keyword, fmt.Sprint(err), want)
 	}
 }
+
+func TestAnInvalidEntryAfterANilIsIgnoredWithAHint(t *testing.T) {
+	const template = `require "keepalived"
+virtual_server "10.0.0.1 80" {
+  servers_from = source.dns { name = "web.test" },
+  real_server "192.168.0.1 80" { weight = 2, HTTP_GET { nil, %s }, nil, %s }, nil, %s
+}`
+	tests := []struct{ inChecker, inServer, inService, hint string }{
+		{inChecker: `url { pth = "/" }`, hint: `unknown field "pth"`},
+		{inServer: `weight (3)`, hint: "weight: is already set"},
+		{inServer: `MISC_CHECK {}`, hint: "misc_path is missing"},
+		{inServer: `HTTP_GET { url { path "/a" }, url { pth = "/" } }`, hint: `unknown field "pth"`},
+		{inService: `real_server "192.168.0.2 80" { TCP_CHECK {}, weight "much" }`, hint: "weight: want"},
+	}
+	want := firstServiceSettings(t, fmt.Sprintf(template, "", "", ""))
+	for _, tt := range tests {
+		src := fmt.Sprintf(template, tt.inChecker, tt.inServer, tt.inService)
+
+		policytest.ExpectHint(t, policytest.Load(t, "policy.lua", src, luaapi.Options{}), tt.hint)
+		if got := firstServiceSettings(t, src); got != want {
+			t.Errorf("%s: got\n%swant\n%s", src, got, want)
+		}
+	}
+}
