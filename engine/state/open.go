@@ -28,7 +28,7 @@ func Open(dir string, log *slog.Logger) (*Store, error) {
 		return nil, withAdvice(err)
 	}
 	refusal := otherUserError(dir)
-	lock, err := acquireLock(filepath.Join(dir, "lock"), refusal == nil)
+	lock, err := acquireLock(lockPath(dir, refusal != nil))
 	if err != nil {
 		return nil, err
 	}
@@ -125,8 +125,8 @@ func (s *Store) parse(path string) (err error) {
 // acquireLock locks a file for this process, and writes the process ID into it. The kernel releases the lock however
 // the process exits. A symbolic link is an error, because in a directory where other users can write, it could make the
 // daemon overwrite any file.
-func acquireLock(path string, mayCreate bool) (*os.File, error) {
-	f, err := openLock(path, mayCreate)
+func acquireLock(path string) (*os.File, error) {
+	f, err := openLock(path)
 	if err != nil {
 		return nil, withAdvice(err)
 	}
@@ -142,12 +142,8 @@ func acquireLock(path string, mayCreate bool) (*os.File, error) {
 }
 
 // openLock opens the lock file. On a read-only disk it opens the file for reading, which is enough to lock it.
-func openLock(path string, mayCreate bool) (*os.File, error) {
-	flags := os.O_RDWR | syscall.O_NOFOLLOW
-	if mayCreate {
-		flags |= os.O_CREATE
-	}
-	f, err := os.OpenFile(path, flags, 0o600)
+func openLock(path string) (*os.File, error) {
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err == nil {
 		return f, nil
 	}

@@ -20,6 +20,16 @@ func otherUserError(dir string) error {
 		"run LuaVS as that user, or choose another directory with --state DIR", dir, user)
 }
 
+// lockPath returns the file to lock. If another user has no lock file, that is the directory itself, because that user
+// could not open a file that root creates.
+func lockPath(dir string, isOthers bool) string {
+	path := filepath.Join(dir, "lock")
+	if _, err := os.Lstat(path); err != nil && isOthers {
+		return dir + "/." // The directory may be a symbolic link, which acquireLock does not follow.
+	}
+	return path
+}
+
 // ownerOf returns the ID of the user who owns a file, or that of root if there is no such file.
 func ownerOf(path string) uint32 {
 	var info syscall.Stat_t

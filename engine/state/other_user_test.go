@@ -58,3 +58,21 @@ func TestRootUsesTheStateOfAnotherUserWithoutChangingIt(t *testing.T) {
 		t.Error("root has changed the files")
 	}
 }
+
+// A state that was restored from a backup may have no lock file.
+func TestRootReadsTheStateOfAnotherUserWithoutItsLockFile(t *testing.T) {
+	servertest.AsRoot(t)
+	dir := t.TempDir()
+	service := open(t, dir)
+	service.Keep(vip(1), serviceOf("web.lua"))
+	service.stop()
+	ownedFiles(t, dir)
+	lock := filepath.Join(dir, "lock")
+	must(t, os.Remove(lock))
+
+	open(t, dir).expectServices(1)
+
+	if _, err := os.Lstat(lock); err == nil {
+		t.Error("root has created a lock file, which the service could not open")
+	}
+}
