@@ -45,6 +45,9 @@ type machine struct {
 	// deadline is when a master advertises next, a backup takes over, or a leaving master stops waiting.
 	deadline time.Time
 
+	// leaveBy is when a leaving master ends at the latest.
+	leaveBy time.Time
+
 	// current is the master that a backup follows, and was last heard at currentHeard.
 	current        netip.Addr
 	currentHeard   time.Time
@@ -154,6 +157,12 @@ func (m *machine) leave(now time.Time) {
 		return
 	}
 	m.role = leaving
+	m.leaveBy = now.Add(maxHandOver)
+	m.askForSuccessor(now)
+}
+
+// askForSuccessor sends a resignation, and plans to wait for as long as a backup needs to take over.
+func (m *machine) askForSuccessor(now time.Time) {
 	m.deadline = now.Add(min(m.handOverTime(), maxHandOver))
 	m.out.adverts = []uint8{noPriority}
 }
@@ -217,7 +226,7 @@ func (m *machine) tick(now time.Time) {
 	case backup:
 		m.endWait(now)
 	case leaving:
-		m.endWithoutSuccessor()
+		m.askAgainOrEnd(now)
 	}
 }
 
@@ -234,6 +243,17 @@ func (m *machine) endWait(now time.Time) {
 	}
 	m.takeOver(now, m.wait.cause)
 	m.replacedLostMaster = m.wait.lost
+}
+
+// askAgainOrEnd resigns again while a peer is known and there is time, because an advert may have been lost, or the
+// peer may be waiting for its group. If it took over after the end, both directors would have the VIPs for good.
+func (m *machine) askAgainOrEnd(now time.Time) {
+	hasTime := m.leaveBy.Sub(now) >= m.handOverTime()
+	if hasTime && m.hasPeer(now) {
+		m.askForSuccessor(now)
+	} else {
+		m.endWithoutSuccessor()
+	}
 }
 
 // endWithoutSuccessor keeps the VIPs. A peer that has had enough time to take them is forgotten, so that they do not

@@ -79,3 +79,20 @@ func TestOnlyTheFirstMemberIsNoFollower(t *testing.T) {
 
 	expect(t, "followers", []bool{first.member.isFollower, second.member.isFollower}, []bool{false, true})
 }
+
+func TestAStoppingGroupWaitsForItsSlowestMember(t *testing.T) {
+	s, first, second := settled(t, testSpec(3), 2)
+	for _, d := range s.directors {
+		d.machines[0].every = 100 * time.Millisecond
+	}
+	// A backup that is not ready waits for a whole interval of each member.
+	second.fit.Failing = true
+	s.pass(5 * time.Second)
+
+	for _, m := range first.machines {
+		m.leave(s.now)
+	}
+	s.pass(maxHandOver)
+
+	expect(t, "the successor alone has the VIPs", s.onlyHolder() == second, true)
+}

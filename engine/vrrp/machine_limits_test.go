@@ -116,3 +116,16 @@ func TestABackupGreetsAgainAfterOneAndAHalfIntervals(t *testing.T) {
 		expect(t, fmt.Sprint("adverts after ", pause), x.out.adverts, want)
 	}
 }
+
+func TestAStoppingMasterHandsOverAlthoughAnAdvertIsLost(t *testing.T) {
+	s, first, second := settled(t, testSpec(3), 1)
+
+	first.machines[0].leave(s.now)
+	first.cut = true
+	s.pass(100 * time.Millisecond)
+	first.cut = false
+	s.pass(maxHandOver)
+
+	expect(t, "role", first.machines[0].role, ended)
+	expect(t, "the successor alone has the VIP", s.onlyHolder() == second, true)
+}
