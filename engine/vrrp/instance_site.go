@@ -14,7 +14,7 @@ type site struct {
 	// self is the source address of adverts. While the interface has none, it keeps its last value.
 	self netip.Addr
 
-	// lacksOwnAddress is true if the interface of the adverts works, but has only addresses that are declared as VIPs.
+	// lacksOwnAddress is true if the interface of the adverts has only addresses that are declared as VIPs.
 	lacksOwnAddress bool
 }
 
@@ -26,14 +26,14 @@ func (s *site) update(spec Spec, all links, vips map[netip.Addr]bool) {
 	}
 	s.advertTrouble = all.trouble(spec.Interface)
 	l := all.get(spec.Interface)
+	self := spec.source(l, vips)
+	s.lacksOwnAddress = !self.IsValid() && slices.ContainsFunc(spec.Advertised(), l.has)
 	if !l.up {
 		return
 	}
 
-	self := spec.source(l, vips)
 	if !self.IsValid() {
 		s.advertTrouble = "interface " + spec.Interface + " has no source address for advertisements"
-		s.lacksOwnAddress = slices.ContainsFunc(spec.Advertised(), l.has)
 		return
 	}
 	s.self = self

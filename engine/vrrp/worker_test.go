@@ -148,14 +148,18 @@ func TestAMasterRestoresItsVIPAfterAChangeOfTheInterface(t *testing.T) {
 }
 
 func TestTheOnlyAddressOfTheDirectorIsNotTakenForAVIP(t *testing.T) {
-	withWorker(t, func(t *testing.T, w *testWorker) {
-		w.setLinks(upLink("eth0", 2, "10.0.0.1/24"))
+	for name, hasCarrier := range map[string]bool{"with a carrier": true, "without one": false} {
+		withWorker(t, func(t *testing.T, w *testWorker) {
+			eth0 := upLink("eth0", 2, "10.0.0.1/24")
+			eth0.up = hasCarrier
+			w.setLinks(eth0)
 
-		w.declare(testSpec(3))
-		pass(10 * time.Second)
+			w.declare(testSpec(3))
+			pass(10 * time.Second)
 
-		expect(t, "requests", w.takeCalls(""), nil)
-	})
+			expect(t, "requests "+name, w.takeCalls(""), nil)
+		})
+	}
 }
 
 func TestAFailedRequestIsAProblemUntilItSucceeds(t *testing.T) {
