@@ -101,6 +101,7 @@ func New(o Options) *Group {
 		changed:        make(chan struct{}),
 		disconnect:     func() {},
 		drained:        map[string]Revisions{},
+		witness:        recallWitness(saved, o.Name),
 		jobs:           map[string]*job{},
 		knownDirectors: map[string]knownDirector{},
 		clock:          newVectorClock(saved),
@@ -111,7 +112,6 @@ func New(o Options) *Group {
 
 	// Without a saved ID, any etcd counts as new, and is offered the records.
 	json.Unmarshal(saved[idKey], &g.id)
-	json.Unmarshal(saved[witnessKey], &g.witness.revision)
 	return g
 }
 

@@ -206,6 +206,23 @@ func TestARestoredEtcdGetsTheLaterChangesAgain(t *testing.T) {
 	})
 }
 
+func TestARenamedDirectorDoesNotTakeEtcdForRestored(t *testing.T) {
+	withEtcd(t, func(c *cluster) {
+		lb1, lb2 := c.joinTwo()
+		put(lb1.Orders, 0, "1")
+		propagate()
+		lb2.stop()
+		lb1.Orders.Put(keyOf(0), nil, 0)
+		propagate()
+
+		c.adjust = func(o *share.Options) { o.Name = "renamed" }
+		renamed := c.join(2)
+
+		c.expect("deleted order", valueOf(lb1.Orders, 0), "")
+		c.expectLogged(renamed, "etcd was restored", 0)
+	})
+}
+
 func TestOnlyComputedWeightsWaitForTheBudget(t *testing.T) {
 	withEither(t, func(c *cluster) {
 		lb1, lb2 := c.joinTwo()

@@ -1,14 +1,16 @@
 package share
 
 import (
+	"encoding/json"
 	"time"
 
 	"luavs/engine/share/etcd"
 )
 
 const (
-	// witnessKey has the revision of the witness in the saved state.
-	witnessKey = "witness"
+	// witnessKey has the revision of the witness in the saved state, and witnessNameKey the name of its director.
+	witnessKey     = "witness"
+	witnessNameKey = "witness_name"
 
 	// witnessPause is the least time between two writes of the witness that are not urgent.
 	witnessPause = 3 * time.Second
@@ -27,6 +29,17 @@ type witness struct {
 	isUrgent bool
 }
 
+// recallWitness returns the saved witness, unless the director had another name then. It would miss that witness under
+// its new name, and so write records again that others have deleted. Releases up to 0.10.0 save no name.
+func recallWitness(saved map[string][]byte, name string) (w witness) {
+	savedName := name
+	json.Unmarshal(saved[witnessNameKey], &savedName)
+	if savedName == name {
+		json.Unmarshal(saved[witnessKey], &w.revision)
+	}
+	return w
+}
+
 func (g *Group) witnessPath() string { return "witnesses/" + g.Name }
 
 func (w *witness) noteChange(isUrgent bool) {
@@ -42,6 +55,7 @@ func (w *witness) isDue() bool {
 func (g *Group) setWitness(revision int64) {
 	g.witness.revision = revision
 	g.Keeper.Keep(witnessKey, revision)
+	g.Keeper.Keep(witnessNameKey, g.Name)
 }
 
 // writeWitness counts the witness as written from now on, because [Group.restart] follows a write that fails.
