@@ -56,3 +56,27 @@ func TestComputedWeightsReachEtcdInFullBatchesWithinTheirBudget(t *testing.T) {
 		c.expectAtMost("batches", int(deliveries.Load()), 15)
 	})
 }
+
+func TestAWaitingWeightYieldsOnlyToALaterOne(t *testing.T) {
+	withEither(t, func(c *cluster) {
+		const setEarlier, setLater, other = 0, 1, 2
+		lb1, lb2 := c.joinTwo()
+		c.cut(lb2)
+		lb2.Orders.PutSoon(keyOf(setEarlier), []byte("2"), 0)
+		lb1.Orders.PutSoon(keyOf(other), largeValue, 0)
+		propagate()
+
+		// The budget of lb1 is used up, so these wait until after the reconnection.
+		lb1.Orders.PutSoon(keyOf(setEarlier), []byte("1"), 0)
+		lb1.Orders.PutSoon(keyOf(setLater), []byte("1"), 0)
+		propagate()
+		lb2.Orders.PutSoon(keyOf(setLater), []byte("2"), 0)
+		c.reconnect(lb2)
+		time.Sleep(5 * time.Minute)
+
+		for _, d := range []*director{lb1, lb2} {
+			c.expect("weight that lb2 has set earlier, on "+d.Name, valueOf(d.Orders, setEarlier), "1")
+			c.expect("weight that lb2 has set later, on "+d.Name, valueOf(d.Orders, setLater), "2")
+		}
+	})
+}

@@ -204,12 +204,26 @@ func (r *Records) merge(records []gossip.Record, theirSeen, ourSeen gossip.Seen)
 		}
 		if gossip.Replaces(theirs, ours) {
 			stored := storedRecord{Value: record.Value, By: record.By, TTL: record.TTL, Age: record.Age, Stamp: record.Stamp}
-			r.replace(k, stored.record(), record.Version)
+			r.adopt(k, stored.record(), record.Version)
 		} else if theirs.Version != ours.Version {
 			lacking[Key{k.Topic, subjectOf(k.Name)}] = true
 		}
 	}
 	return lacking
+}
+
+// adopt is replace for the record of a peer. A change that waits for its budget stays if it was made later, as it does
+// with etcd.
+func (r *Records) adopt(k Key, next Record, version gossip.Version) {
+	s := r.slot(k)
+	before := *s
+	r.replace(k, next, version)
+	if before.Unsent != nil && before.Unsent.Stamp > next.Stamp {
+		s.Unsent = before.Unsent
+		s.Origin = before.Origin
+		s.InUse = before.InUse
+		r.save(k, s)
+	}
 }
 
 // byKey indexes the records of a peer. It adds the zero record for each key that only this director has, because the
