@@ -52,8 +52,11 @@ func (v *Vote) equal(other *Vote) bool {
 	return v != nil && other != nil && *v == *other
 }
 
-// differsOnlyInWeight reports whether both votes are up, and neither takes the server out by its weight.
-func (v *Vote) differsOnlyInWeight(o *Vote) bool { return v.keepsInRotation() && o.keepsInRotation() }
+// differsOnlyInWeight reports whether both votes are up, and neither takes the server out by its weight. They must
+// be about the same run of the server, because one that has restarted no longer counts as promoted.
+func (v *Vote) differsOnlyInWeight(o *Vote) bool {
+	return v.keepsInRotation() && o.keepsInRotation() && v.RunID == o.RunID
+}
 
 func (v *Vote) keepsInRotation() bool {
 	if v.State() != health.StateUp {

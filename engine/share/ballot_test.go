@@ -44,6 +44,7 @@ func TestOnlyAVoteThatKeepsAServerInRotationCanWait(t *testing.T) {
 		"weight 1":    {weightVote(1), true},
 		"weight 0":    {weightVote(0), false},
 		"scaled to 0": {&Vote{Advice: checks.Advice{Kind: checks.ScaleWeight}}, false},
+		"restarted":   {&Vote{RunID: 2}, false},
 		"down":        {&Vote{Down: true}, false},
 		"no vote":     {nil, false},
 	} {
