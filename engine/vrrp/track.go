@@ -17,6 +17,9 @@ type Tracked struct {
 	// Weight is added to the priority: a positive one while the check is up, a negative one while it is
 	// down. Without a weight, a check that is down makes the director unfit.
 	Weight int `json:"weight,omitempty"`
+
+	// WeightAdvised is true if the results of the check supply Weight, which can then change from zero at any time.
+	WeightAdvised bool `json:"-"`
 }
 
 // Failure returns a text such as "tracked check haproxy is down: no such process", or "" if the check is not down.
@@ -29,6 +32,8 @@ func (t Tracked) Failure() string {
 
 func (t Tracked) isDown() bool { return t.State == health.StateDown }
 
+func (t Tracked) canChangePriority() bool { return t.Weight != 0 || t.WeightAdvised }
+
 // currentWeight returns what the check adds to the priority now. One without a result counts as up, so that a master
 // keeps its priority across a restart.
 func (t Tracked) currentWeight() int {
@@ -40,8 +45,7 @@ func (t Tracked) currentWeight() int {
 
 // withTracked returns the fitness that remains after the tracked checks.
 func (f fitness) withTracked(all []Tracked, isStrict bool) fitness {
-	// Checks without a weight count too, because a tracked file can supply one at any time.
-	f.Weighted = len(all) > 0
+	f.Weighted = slices.ContainsFunc(all, Tracked.canChangePriority)
 	for _, t := range all {
 		hasResult := t.State != health.StateUnknown
 		f.Known = f.Known && hasResult

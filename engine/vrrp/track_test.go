@@ -101,10 +101,10 @@ func TestOnlyANewFailureOfACheckWithAWeightIsAnEvent(t *testing.T) {
 	expect(t, "failures", got, []string{"tracked check new is down: gone"})
 }
 
-func TestOnlyADirectorWithTrackedChecksIsWeighted(t *testing.T) {
-	for checks, want := range map[int]bool{0: false, 1: true} {
-		got := fitness{}.withTracked(make([]Tracked, checks), false)
+func TestOnlyATrackedCheckThatCanHaveAWeightLetsAnIncompleteDirectorPreempt(t *testing.T) {
+	for tracked, want := range map[Tracked]bool{{}: false, {Weight: -20}: true, {WeightAdvised: true}: true} {
+		got := fitness{Incomplete: true}.withTracked([]Tracked{tracked}, false)
 
-		expect(t, fmt.Sprintf("weighted with %d checks", checks), got.Weighted, want)
+		expect(t, fmt.Sprintf("preempts with %+v", tracked), got.allowsPreemption(), want)
 	}
 }

@@ -109,6 +109,7 @@ func TestWhatATrackPublishes(t *testing.T) {
 			decl := declare("vrrp web", "uplink", "ping")
 			decl.Weight, decl.Reverse, decl.WeightAdvised = c.options.Weight, c.options.Reverse, c.options.WeightAdvised
 			c.had.Name, c.want.Name = "uplink", "uplink"
+			c.had.WeightAdvised, c.want.WeightAdvised = decl.WeightAdvised, decl.WeightAdvised
 			decl.State.Set(c.had)
 			p := newPolicy(t)
 			p.load(decl)

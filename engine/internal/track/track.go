@@ -60,6 +60,7 @@ func (t *Track) publish(now time.Time) {
 	}
 	t.updateFailure()
 	state := vrrp.Tracked{Name: t.Name(), State: t.server.Health(), Reason: t.failure, Weight: t.decl.Weight}
+	state.WeightAdvised = t.decl.WeightAdvised
 	if t.decl.WeightAdvised && state.State == health.StateUp {
 		state = withAdvice(state, t.Checks()[0])
 	}
