@@ -237,6 +237,26 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /v1/jobs/pause:
+    post:
+      operationId: pause
+      summary: Pause or resume jobs, remedies or windows
+      description: If a name is unknown or ambiguous, nothing changes.
+      x-role: socket
+      security: []
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/PauseRequest"}}}
+      responses:
+        "200":
+          description: The pauses that were set or ended.
+          content: {application/json: {schema: {$ref: "#/components/schemas/PauseReply"}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/NoKey"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /v1/notifiers/tested:
     post:
       operationId: notifierTested
@@ -602,6 +622,8 @@ components:
         jobs: {type: array, items: {$ref: "#/components/schemas/Job"}, description: "Its jobs, ordered by name."}
         work: {type: array, items: {$ref: "#/components/schemas/Work"}, description: "What is running, and then what is pending."}
         windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "The windows."}
+        remedies: {type: array, items: {type: string}, description: "The names of its remedies."}
+        pauses: {type: array, items: {$ref: "#/components/schemas/Paused"}, description: "Its paused jobs, remedies and windows."}
         more_work: {type: integer, description: "How many entries of `work` are left out."}
         interrupted: {type: array, items: {$ref: "#/components/schemas/Work"}, description: "Up to 20 jobs, handlers and remedies, or tasks of them, that a reload has cut off in the last minute."}
 
@@ -923,6 +945,7 @@ components:
         last: {$ref: "#/components/schemas/JobRun"}
         last_success: {type: string, format: date-time, description: "When the last successful run started."}
         runs: {type: object, additionalProperties: {type: integer}, description: "Runs since the daemon started, by result: `ok`, `failed`, `timeout`, `interrupted`, `skipped` or `missed`."}
+        pause: {$ref: "#/components/schemas/Pause"}
 
     Work:
       description: A function of a policy that is running, or is due to run once.
@@ -953,6 +976,46 @@ components:
         name: {type: string, description: "Its name."}
         until: {type: string, format: date-time, description: "The end of the current period, if it is active."}
         next: {type: string, format: date-time, description: "Its next start."}
+
+    Pause:
+      description: The pause of a job, which skips its scheduled runs meanwhile.
+      type: object
+      required: [since, until]
+      properties:
+        by: {type: string, description: "Who gave the command."}
+        why: {type: string, description: "The reason that was given."}
+        since: {type: string, format: date-time, description: "When the pause began."}
+        until: {type: string, format: date-time, description: "When it expires."}
+
+    Paused:
+      description: A job, remedy or window with its pause.
+      type: object
+      required: [policy, kind, name, since, until]
+      properties:
+        policy: {type: string, description: "The path of its policy."}
+        kind: {type: string, enum: [job, remedy, window], description: "What it is."}
+        name: {type: string, description: "Its name."}
+        by: {type: string, description: "Who gave the command."}
+        why: {type: string, description: "The reason that was given."}
+        since: {type: string, format: date-time, description: "When the pause began."}
+        until: {type: string, format: date-time, description: "When it expires."}
+
+    PauseRequest:
+      type: object
+      required: [names]
+      properties:
+        names: {type: array, items: {type: string}, description: "Jobs, remedies or windows. A name may have its kind in front, as in `window backup`."}
+        policy: {type: string, description: "The path or file name of the only policy to search."}
+        for: {type: string, description: "How long the pause lasts, such as `1h`. It is required without `resume`."}
+        resume: {type: boolean, description: "Ends the pauses instead."}
+        why: {type: string, description: "A reason for the status and the event history."}
+
+    PauseReply:
+      type: object
+      required: [pauses]
+      properties:
+        pauses: {type: array, items: {$ref: "#/components/schemas/Paused"}, description: "The pauses that were set or ended."}
+        warning: {type: string, description: "A line for each reason why the command may not hold after a restart or a failover."}
 
     JobRun:
       description: A finished run of a job.

@@ -25,6 +25,7 @@ type activeConfig struct {
 	problems  func() []model.Problem
 	dismiss   func(model.Problem) bool
 	console   model.Console
+	remedies  []model.Remedy
 
 	// hints tell the operator what the reload has left undone; see [successor].
 	hints []string

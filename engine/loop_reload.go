@@ -74,6 +74,7 @@ func (l *loop) replaceCode(c model.Config, isFirst bool) {
 	l.config.dismiss = c.Dismiss
 	l.config.usage = c.Usage
 	l.config.console = c.Console
+	l.config.remedies = c.Remedies
 	l.jobs.StopAll()
 
 	l.config.hints = nil

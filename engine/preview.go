@@ -61,7 +61,7 @@ type Previewer struct {
 // Preview returns the steps that c would take, see [Preview].
 func (p Previewer) Preview(ctx context.Context, c model.Config, table ipvs.Table) ([]plan.Step, error) {
 	kernel := plan.ByKey(table)
-	maintenance := window.MaintenanceAt(c.Windows, time.Now())
+	maintenance := window.MaintenanceAt(p.Running.unpausedWindows(c), time.Now())
 	var views previewViews
 	if c.Handle != nil {
 		endPreview := c.Handle.ShowPreview(views.of)

@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"luavs/engine/internal/marks"
+	"luavs/engine/internal/pause"
 	"luavs/engine/membership"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -23,6 +26,8 @@ type Running struct {
 
 	// drains says whether a destination has time to finish after its removal. It lacks those for which nothing is set.
 	drains map[serverKey]bool
+
+	pauses []status.PauseStatus
 }
 
 // RunningOf extracts the services that a daemon owns from its status.
@@ -30,6 +35,7 @@ func RunningOf(s status.Status) (Running, error) {
 	r := Running{policy: map[ipvs.ServiceKey]string{}, servers: map[ipvs.ServiceKey]runningServers{}}
 	r.drains = map[serverKey]bool{}
 	for _, p := range s.Policies {
+		r.pauses = append(r.pauses, p.Pauses...)
 		for _, service := range p.Services {
 			key, err := ipvs.ParseServiceKey(service.Service)
 			if err != nil {
@@ -58,6 +64,16 @@ func (r Running) recordDrains(key ipvs.ServiceKey, service *status.ServiceStatus
 			r.drains[serverKey{key, addr}] = true
 		}
 	}
+}
+
+// unpausedWindows returns the windows of a config, except those that the daemon has paused in a file of the same name.
+func (r Running) unpausedWindows(c model.Config) []*model.Window {
+	return filter(c.Windows, func(w *model.Window) bool {
+		return !slices.ContainsFunc(r.pauses, func(p status.PauseStatus) bool {
+			isSameFile := filepath.Base(p.Policy) == filepath.Base(c.Name)
+			return isSameFile && pause.Kind(p.Kind) == pause.Window && p.Name == w.Name
+		})
+	})
 }
 
 // Refused returns a config without the services that belong to other programs, and the keys of those services. They are

@@ -100,6 +100,9 @@ func (ld *loader) buildConfig(p *Policy) model.Config {
 	for _, w := range ld.windows {
 		config.Windows = append(config.Windows, &w.Window)
 	}
+	for _, call := range ld.remedyCalls {
+		config.Remedies = append(config.Remedies, call.listed())
+	}
 	return config
 }
 

@@ -35,6 +35,7 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 		"ended":        rt.remedyEnded,
 		"lead":         rt.leadRemedy,
 		"prefix":       remedyPrefix,
+		"paused":       isRemedyPaused,
 		"expires":      rt.expires,
 		"repair":       rt.spawnRepair,
 		"begin_run":    rt.beginRemedyRun,

@@ -1,6 +1,8 @@
 package luaapi
 
 import (
+	"cmp"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
+	"luavs/luaapi/internal/pause"
 )
 
 // A remedyCall describes one call of remedy {...}. The Go functions behind lib/remedy.lua take it as the argument REMEDY.
@@ -19,6 +22,7 @@ type remedyCall struct {
 	handler  *lua.LFunction
 	kind     continuity.Kind
 	identity *continuity.Declaration
+	pause    pause.Switch
 
 	// lacksPer is true if the field per is not set, which says whether the limits apply to a server or to a machine.
 	lacksPer bool
@@ -65,6 +69,7 @@ func (ld *loader) declareRemedy(L *lua.LState) int {
 		key := ld.rt.Rosters.LateKey(call.kind, declared.Family, declared.DefaultKey)
 		call.identity = &continuity.Declaration{DefaultKey: key}
 	}
+	call.pause = pause.Switch{Values: ld.rt.storedValues(), Kind: "remedy", Name: declared.Name, Identity: call.prefix}
 	L.Push(&lua.LUserData{Value: call})
 	return 1
 }
@@ -85,6 +90,17 @@ func (c *remedyCall) prefix() string {
 func remedyPrefix(L *lua.LState) int {
 	L.Push(lua.LString(argRemedy(L).prefix()))
 	return 1
+}
+
+// isRemedyPaused implements paused(REMEDY).
+func isRemedyPaused(L *lua.LState) int {
+	L.Push(lua.LBool(argRemedy(L).pause.Get() != nil))
+	return 1
+}
+
+// listed returns the remedy as operators see it. Like a job, one without a name is shown by its file and line.
+func (c *remedyCall) listed() model.Remedy {
+	return model.Remedy{Name: cmp.Or(c.identity.Name, filepath.Base(c.at.String())), Pause: c.pause}
 }
 
 // setTriggers completes the identities of the remedies with the events for which the whole file has registered them.

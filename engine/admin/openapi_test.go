@@ -34,6 +34,7 @@ var jsonBodies = map[string]struct{ request, reply any }{
 	"POST /v1/jobs/run":      {engine.JobRequest{}, status.JobRun{}},
 	"POST /v1/jobs/cancel":   {engine.JobRequest{}, model.Work{}},
 	"POST /v1/jobs/dismiss":  {dismissal{}, []string{}},
+	"POST /v1/jobs/pause":    {engine.PauseRequest{}, PauseReply{}},
 	"POST /v1/eval":          {engine.EvalRequest{}, evalReply{}},
 	"POST /v1/eval/complete": {engine.EvalRequest{}, completeReply{}},
 	"POST /v1/keys":          {KeyRequest{}, KeyReply{}},

@@ -41,6 +41,7 @@ func Routes() []Route {
 		{http.MethodPost, "/v1/jobs/run", SocketOnly, func(s *Server) http.Handler { return http.HandlerFunc(s.runJob) }},
 		{http.MethodPost, "/v1/jobs/cancel", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("job", s.cancelWork)) }},
 		{http.MethodPost, "/v1/jobs/dismiss", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("dismiss", s.dismissWarnings)) }},
+		{http.MethodPost, pausePath, SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("pause", s.pause)) }},
 		{http.MethodPost, testedPath, SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("notifier", s.notifierTested)) }},
 		{http.MethodPost, "/v1/eval", SocketOnly, func(s *Server) http.Handler { return http.HandlerFunc(s.eval) }},
 		{http.MethodPost, "/v1/eval/complete", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("eval", s.complete)) }},

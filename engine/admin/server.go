@@ -59,6 +59,9 @@ type Server struct {
 	// CancelWork ends a run of a job, or other work of a policy.
 	CancelWork func(context.Context, engine.JobRequest) (model.Work, error)
 
+	// Pause pauses or resumes jobs, remedies or windows.
+	Pause func(context.Context, engine.PauseRequest) (PauseReply, error)
+
 	// DismissWarnings ends the warnings about unfinished work and failed handlers.
 	DismissWarnings func(ctx context.Context, policy string) ([]string, error)
 

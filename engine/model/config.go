@@ -17,6 +17,7 @@ type Config struct {
 	Services []Service
 	Jobs     []Job
 	Windows  []*Window
+	Remedies []Remedy
 
 	// VIPs are the virtual IPs that the director may hold. They are managed by a [vrrp.Set], not by the engine.
 	VIPs []vrrp.Spec

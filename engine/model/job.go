@@ -43,6 +43,9 @@ type Tracking struct {
 	// CatchUp is how long after its due time a run that was missed during a restart is still started.
 	CatchUp time.Duration
 
+	// Pause makes the job skip its scheduled runs. If it is nil, the job cannot be paused.
+	Pause PauseSwitch
+
 	// Run is called instead of [Job.Run]. Its error is recorded as the result of the run.
 	Run func(ctx context.Context) error
 }

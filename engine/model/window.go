@@ -7,7 +7,7 @@ import (
 )
 
 // A Window is a recurring period of time, such as a nightly maintenance window. Whether it is active is computed from
-// the wall clock alone, so a restart, a reload or a change of the clock cannot leave it in the wrong state.
+// the wall clock and its pause alone, so a restart, a reload or a change of the clock cannot leave it in the wrong state.
 type Window struct {
 	// Name is unique within the policy.
 	Name string
@@ -28,6 +28,9 @@ type Window struct {
 	// Follow is called with the state of the window when the policy becomes active, and after each change. Calls never
 	// overlap, and ctx is cancelled when the state changes again. Follow may be nil.
 	Follow func(ctx context.Context, active bool)
+
+	// Pause makes the window count as ended. If it is nil, the window cannot be paused.
+	Pause PauseSwitch
 }
 
 // Owner returns the owner of the marks with which the window puts servers in maintenance.
@@ -45,6 +48,13 @@ func (w *Window) Holds(isService, isServer func(name string) bool) bool {
 func (w *Window) At(now time.Time) (active bool, next time.Time) {
 	// Round(0) strips the monotonic clock reading, so that the comparisons follow the wall clock.
 	now = now.Round(0)
+
+	if w.Pause != nil {
+		pause := w.Pause.Get()
+		if pause != nil && now.Before(pause.Until) {
+			return false, pause.Until.Round(0)
+		}
+	}
 
 	// A period that includes now must have begun less than Duration ago.
 	start := w.Starts.Next(now.Add(-w.Duration))

@@ -161,15 +161,16 @@ func (v *Values) Delete(name string) bool {
 	return exists && !old.isExpired(time.Now())
 }
 
-// Names returns the names with a prefix, sorted. It omits those under [RosterPrefix], which a policy that walks or
-// clears its store does not expect.
+// Names returns the names with a prefix, sorted. It omits those under [RosterPrefix] and [PausePrefix], which a
+// policy that walks or clears its store does not expect.
 func (v *Values) Names(prefix string) []string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.removeExpiredExcept("")
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(v.all)) {
-		if strings.HasPrefix(name, prefix) && !strings.HasPrefix(name, RosterPrefix) {
+		isHidden := strings.HasPrefix(name, RosterPrefix) || strings.HasPrefix(name, PausePrefix)
+		if strings.HasPrefix(name, prefix) && !isHidden {
 			names = append(names, name)
 		}
 	}

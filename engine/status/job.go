@@ -17,6 +17,16 @@ type JobStatus struct {
 	LastSuccess  time.Time `json:"last_success,omitzero"` // when that run started
 
 	Runs map[JobResult]uint64 `json:"runs"` // since the daemon started
+
+	Pause *model.Pause `json:"pause,omitempty"` // nil unless it is paused
+}
+
+// PauseStatus is the pause of a job, a remedy or a window.
+type PauseStatus struct {
+	Policy string `json:"policy"`
+	Kind   string `json:"kind"` // "job", "remedy" or "window"
+	Name   string `json:"name"`
+	model.Pause
 }
 
 // A JobRun is a run of a job that has ended.

@@ -102,6 +102,12 @@ type PolicyStatus struct {
 	// Windows are in the order of their declarations.
 	Windows []WindowStatus `json:"windows,omitempty"`
 
+	// Remedies has the names of the remedies, in the order of their declarations.
+	Remedies []string `json:"remedies,omitempty"`
+
+	// Pauses lists the paused jobs, remedies and windows, in this order.
+	Pauses []PauseStatus `json:"pauses,omitempty"`
+
 	// Undecided lists the problems that cannot be evaluated now, so that their absence does not resolve them.
 	Undecided []model.ProblemKey `json:"-"`
 

@@ -406,7 +406,6 @@ return function(given)
     o = o,
     repair = o[1],
     at = at,
-    safety = Safety.new(o, is_allowed),
     running = 0,
     may_suggest_per = lacks_per,
   }, Remedy)
@@ -421,6 +420,7 @@ return function(given)
     runs_everywhere = lacks_once and o.only_if == always,
   })
   self.report = Report.new(o, self.identity)
+  self.safety = Safety.new(o, self.identity, is_allowed)
   self.saved = Saved.new(self.identity, o.within)
 
   -- The function on fails once the policy has loaded. A remedy that is created so late has nothing to reopen.

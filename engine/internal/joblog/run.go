@@ -8,6 +8,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/schedule"
 	"luavs/engine/status"
 )
 
@@ -43,6 +44,21 @@ func (r *Record) skip(due, now time.Time) {
 	r.lose(status.JobSkipped, singleRun(due), "the previous run was still in progress", now)
 	interval := r.state.Due.Sub(due)
 	if interval >= saveInterval {
+		r.save()
+	}
+}
+
+// SkipPaused gives up the runs that are due while the job is paused, and plans the next. No restart catches them up.
+func (r *Record) SkipPaused(now time.Time) {
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	due := r.state.Due
+	last := schedule.Latest(due, now)
+	r.lose(status.JobSkipped, r.runsBetween(due, last), "the job was paused", now)
+	r.planAfter(last)
+
+	catchesUp := r.job.Tracking.CatchUp > 0
+	if catchesUp || r.state.Due.Sub(due) >= saveInterval {
 		r.save()
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/internal/pause"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
 	"luavs/engine/status"
@@ -47,6 +48,14 @@ func (s *Set) Close() {
 
 func (j *Job) isCancelled(now time.Time) bool { return j.Schedule.Next(now).IsZero() }
 
+// currentPause returns nil unless the job is paused.
+func (j *Job) currentPause() *model.Pause {
+	if j.Tracking.Pause == nil {
+		return nil
+	}
+	return j.Tracking.Pause.Get()
+}
+
 func (j *Job) scheduleByRecord(now time.Time) {
 	j.set.env.Queue.Schedule(j, schedule.Monotonic(j.record.Next(now), now))
 }
@@ -55,6 +64,9 @@ func (j *Job) fireTracked(now time.Time) {
 	switch {
 	case j.isCancelled(now):
 		j.set.Stop(j)
+	case j.currentPause() != nil:
+		j.record.SkipPaused(now)
+		j.scheduleByRecord(now)
 	case j.set.env.IsStopping():
 		staysDue := j.record.Defer(now, j.set.env.Elections.won())
 		if staysDue {
@@ -105,7 +117,17 @@ func (s *Set) listed(now time.Time) (all []*Job) {
 // Statuses returns the jobs that operators see, by name.
 func (s *Set) Statuses(now time.Time) (all []status.JobStatus) {
 	for _, j := range s.listed(now) {
-		all = append(all, j.record.Status())
+		one := j.record.Status()
+		one.Pause = j.currentPause()
+		all = append(all, one)
+	}
+	return all
+}
+
+// PauseTargets returns the jobs that operators see, by name.
+func (s *Set) PauseTargets() (all []pause.Target) {
+	for _, j := range s.listed(time.Now()) {
+		all = append(all, pause.Target{Policy: s.env.Policy, Kind: pause.Job, Name: j.Tracking.Name, Switch: j.Tracking.Pause})
 	}
 	return all
 }

@@ -1,7 +1,7 @@
 // Package window tracks which windows of a policy are active, and derives the marks that they put on servers.
 //
-// That depends on the wall clock alone, so nothing is saved. A [Set] belongs to the loop of its policy, which
-// alone calls it.
+// That depends on the wall clock and on pauses alone, so nothing is saved here. A [Set] belongs to the loop of its
+// policy, which alone calls it.
 package window
 
 import (
@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"luavs/engine/internal/pause"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
 	"luavs/engine/status"
@@ -111,6 +112,14 @@ func (s *Set) Maintenance() (m Maintenance) {
 		}
 	}
 	return m
+}
+
+// PauseTargets returns the windows in the order of their declarations.
+func (s *Set) PauseTargets(policy string) (all []pause.Target) {
+	for _, w := range s.all {
+		all = append(all, pause.Target{Policy: policy, Kind: pause.Window, Name: w.Name, Switch: w.Pause})
+	}
+	return all
 }
 
 // Statuses returns the state of each window.

@@ -13,6 +13,7 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/pause"
 	"luavs/luaapi/settings"
 )
 
@@ -71,6 +72,8 @@ func (s *Scheduler) startTracked(L *lua.LState, what, when string, schedule mode
 		ID: cmp.Or(o.name, when), Name: cmp.Or(o.name, filepath.Base(at.String())), When: when, Jitter: o.jitter, CatchUp: o.catchUp,
 		Run: func(ctx context.Context) error { return s.run(ctx, j, f) },
 	}
+	// The ID of a named job is its name, with a number if the policy creates several such jobs.
+	j.tracking.Pause = pause.Switch{Values: s.env.Store.Values(s.env.Name), Kind: "job", Identity: func() string { return j.tracking.ID }}
 	s.add(L, what, j, f, s.runner(j, f))
 	L.Push(s.class.Object(L, j))
 	return 1

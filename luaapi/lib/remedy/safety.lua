@@ -4,16 +4,18 @@ local _, loader = ...
 
 ---@class luavs.remedy.Safety
 ---@field o table the options of the remedy
+---@field identity userdata identifies the remedy
 ---@field is_allowed fun(): boolean false while the window in the option during or except suspends the remedy
 ---@field recovering table<string, luavs.remedy.Case> by name, the cases that have had a run, and may not be back yet
 local Safety = {}
 Safety.__index = Safety
 
 ---@param o table
+---@param identity userdata
 ---@param is_allowed fun(): boolean
 ---@return luavs.remedy.Safety
-function Safety.new(o, is_allowed)
-  return setmetatable({ o = o, is_allowed = is_allowed, recovering = {} }, Safety)
+function Safety.new(o, identity, is_allowed)
+  return setmetatable({ o = o, identity = identity, is_allowed = is_allowed, recovering = {} }, Safety)
 end
 
 ---Records whether a case may still be recovering from a run.
@@ -181,6 +183,7 @@ end
 ---@param alarm luavs.remedy.Alarm
 ---@return string?
 function Safety:objection(case, alarm)
+  if loader.paused(self.identity) then return "an operator has paused the remedy" end
   if not self.is_allowed() then return "a window suspends the remedy" end
   return self:harm_to_servers(alarm)
     or self:recent_switchover(case)

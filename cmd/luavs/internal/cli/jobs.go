@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -35,7 +36,7 @@ func jobsCommand() command {
 	o.cancelFlag = stringFlag("cancel", &o.request.Name, "cancel the running or pending work with this `NAME`; a job keeps its schedule")
 	return command{
 		name:    "jobs",
-		summary: "List jobs, running work and windows, or run or cancel a job",
+		summary: "List jobs, running work, windows and remedies, or run or cancel a job",
 		example: "luavs jobs --run nightly",
 		flags: []cli.Flag{
 			listenFlag(&o.socket),
@@ -84,6 +85,8 @@ func (o *jobsOptions) run(_ []string, env Env) error {
 	printJobs(env.Out, all.Jobs(), all.Now)
 	printWork(env.Out, all)
 	printWindows(env.Out, all.Windows(), all.Now)
+	printRemedies(env.Out, all.Policies)
+	printPauseTable(env.Out, all.Policies, all.Now)
 	return nil
 }
 
@@ -140,30 +143,59 @@ func (o *jobsOptions) dismiss(client *admin.Client, w io.Writer) error {
 
 func printWork(w io.Writer, s status.Status) {
 	all, more := s.Work()
-	if len(all) == 0 {
-		return
-	}
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nWORK\tKIND\tAGE\tSTATE\tABOUT\tPOLICY")
+	var rows []string
 	for _, work := range all {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", terminal.Line(work.Name), work.Kind, since(work.Since, s.Now),
-			terminal.Line(work.Progress(s.Now)), terminal.Line(cmp.Or(work.About, "-")), terminal.Line(work.Policy))
+		rows = append(rows, tableRow(work.Name, string(work.Kind), since(work.Since, s.Now), work.Progress(s.Now), work.About, work.Policy))
 	}
-	table.Flush()
+	printSection(w, "WORK\tKIND\tAGE\tSTATE\tABOUT\tPOLICY", rows)
 	if more > 0 {
 		fmt.Fprintln(w, check.AndMore(more))
 	}
 }
 
 func printWindows(w io.Writer, windows []status.WindowStatus, now time.Time) {
-	if len(windows) == 0 {
+	var rows []string
+	for _, window := range windows {
+		rows = append(rows, tableRow(window.Name, upcoming(window.Until, now), upcoming(window.Next, now), window.Policy))
+	}
+	printSection(w, "WINDOW\tACTIVE UNTIL\tNEXT START\tPOLICY", rows)
+}
+
+func printRemedies(w io.Writer, policies []status.PolicyStatus) {
+	var rows []string
+	for _, policy := range policies {
+		for _, name := range policy.Remedies {
+			rows = append(rows, tableRow(name, policy.Name))
+		}
+	}
+	printSection(w, "REMEDY\tPOLICY", rows)
+}
+
+func printPauseTable(w io.Writer, policies []status.PolicyStatus, now time.Time) {
+	var rows []string
+	for _, policy := range policies {
+		for _, p := range policy.Pauses {
+			rows = append(rows, tableRow(p.Name, p.Kind, upcoming(p.Until, now), p.By, p.Why, p.Policy))
+		}
+	}
+	printSection(w, "PAUSED\tKIND\tUNTIL\tBY\tREASON\tPOLICY", rows)
+}
+
+// tableRow joins cells for [printSection], with a dash for each empty one.
+func tableRow(cells ...string) string {
+	for i, cell := range cells {
+		cells[i] = terminal.Line(cmp.Or(cell, "-"))
+	}
+	return strings.Join(cells, "\t")
+}
+
+// printSection prints a table after an empty line, unless it has no rows.
+func printSection(w io.Writer, heading string, rows []string) {
+	if len(rows) == 0 {
 		return
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nWINDOW\tACTIVE UNTIL\tNEXT START\tPOLICY")
-	for _, window := range windows {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", terminal.Line(window.Name), upcoming(window.Until, now), upcoming(window.Next, now), terminal.Line(window.Policy))
-	}
+	fmt.Fprintf(table, "\n%s\n%s\n", heading, strings.Join(rows, "\n"))
 	table.Flush()
 }
 
@@ -176,7 +208,7 @@ func printJobs(w io.Writer, jobs []status.JobStatus, now time.Time) {
 	fmt.Fprintln(table, "JOB\tSCHEDULE\tLAST RUN\tRESULT\tDURATION\tNEXT RUN\tPOLICY")
 	for _, j := range jobs {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n",
-			terminal.Line(j.Name), terminal.Line(j.Schedule), lastRunCells(j, now), upcoming(j.Next, now), terminal.Line(j.Policy))
+			terminal.Line(j.Name), terminal.Line(j.Schedule), lastRunCells(j, now), nextRunCell(j, now), terminal.Line(j.Policy))
 	}
 	table.Flush()
 	for _, j := range jobs {
@@ -194,6 +226,13 @@ func lastRunCells(j status.JobStatus, now time.Time) string {
 		return "never\t-\t-"
 	}
 	return fmt.Sprintf("%s ago\t%s\t%v", since(j.Last.Started, now), j.Last.Result, j.Last.Took().Round(time.Millisecond))
+}
+
+func nextRunCell(j status.JobStatus, now time.Time) string {
+	if j.Pause != nil && j.Next.Before(j.Pause.Until) {
+		return "paused"
+	}
+	return upcoming(j.Next, now)
 }
 
 // upcoming returns a future time, and how far away it is.

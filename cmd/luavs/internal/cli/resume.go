@@ -17,7 +17,7 @@ func resumeCommand() command {
 	return command{
 		name:     "resume",
 		operands: someServers,
-		summary:  "End the drain or maintenance of a server, or undo a yield",
+		summary:  "End the drain or maintenance of a server, or end a yield or a pause",
 		example:  "luavs resume web1 --wait --timeout 2m",
 		flags: o.flags(
 			o.allFlag(),
@@ -33,6 +33,9 @@ func resumeCommand() command {
 func (o *markOptions) resume(args []string, env Env) error {
 	o.order.Repeat = o.waits()
 	servers, err := o.sendFor(args, env)
+	if err != nil && len(servers) == 0 {
+		return o.resumePaused(args, env, err)
+	}
 	if err != nil {
 		return err
 	}

@@ -80,6 +80,8 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	local.expect("POST /v1/eval/complete", `{"code": "services."}`, 200, `"shop"`)
 	local.expect("GET /v1/outlook", "", 200, `"due"`, `"windows"`)
 	local.expect("POST /v1/jobs/cancel", `{"name": "eval:1"}`, 200, `"after"`)
+	local.expect("POST /v1/jobs/pause", `{"names": ["good"], "for": "1h", "why": "incident"}`, 200, `"until"`)
+	local.expect("POST /v1/jobs/pause", `{"names": ["good"]}`, 400, "duration")
 	local.expect("POST /v1/jobs/dismiss", `{}`, 200, "")
 	local.expect("POST /v1/notifiers/tested", `{"id": "none"}`, 400, "no active policy has the notifier")
 	local.expect("POST /v1/reload", "", 200, `"errors":[]`)

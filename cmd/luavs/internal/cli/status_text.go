@@ -26,6 +26,7 @@ func printStatus(w *page, current status.Status, now time.Time, style rotationSt
 	for _, p := range current.Policies {
 		printPolicy(w, p, now)
 		printPolicyUsage(w, p.Usage)
+		printPauses(w, p.Pauses, now)
 		for _, text := range p.Hints {
 			terminal.Fprintf(w, "  HINT %s\n", text)
 		}

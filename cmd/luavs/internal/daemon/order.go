@@ -71,8 +71,7 @@ func (p *process) orderServers(ctx context.Context, o engine.Order) ([]engine.Or
 		return servers, err
 	}
 
-	hasVIPs := len(p.vips.Status()) > 0
-	hint := replicationHint(ctx, p.group, hasVIPs)
+	hint := p.replicationHint(ctx, p.group.Orders)
 	for i := range servers {
 		servers[i].Hint = joinNonEmpty("; ", servers[i].Hint, hint)
 	}
@@ -171,21 +170,22 @@ func (p *process) forgetDirector(o engine.Order) bool {
 	return true
 }
 
-// replicationHint waits briefly until the other directors have the last command. If they do not get it, the result
-// explains that to the operator; otherwise it is empty.
-func replicationHint(ctx context.Context, group *share.Group, hasVIPs bool) string {
-	if !group.IsDeclared() {
+// replicationHint waits briefly until the other directors have the records with the last command. If they do not get
+// them, the result explains that to the operator; otherwise it is empty.
+func (p *process) replicationHint(ctx context.Context, records *share.Records) string {
+	if !p.group.IsDeclared() {
+		hasVIPs := len(p.vips.Status()) > 0
 		if hasVIPs {
 			return "this command applies only to this director; repeat it on the others"
 		}
 		return ""
 	}
 
-	isReplicated := group.Orders.Sync(ctx)
+	isReplicated := records.Sync(ctx)
 	if isReplicated {
 		return ""
 	}
-	if group.Elects() {
+	if p.group.Elects() {
 		return "etcd is unavailable; the other directors get this command when it is back"
 	}
 	return "a peer is unreachable; it gets this command when it is back; see luavs status"

@@ -182,6 +182,7 @@ func (p *process) newAdminServer(collector metricsSource) *admin.Server {
 		NoteNotifierTest: p.policies.NoteNotifierTest,
 		Journal:          p.engine.Journal(),
 		Report:           p.engine.Report,
+		Pause:            p.pause,
 		RunJob:           p.engine.RunJob,
 		CancelWork:       p.engine.CancelWork,
 		DismissWarnings:  p.engine.DismissWarnings,

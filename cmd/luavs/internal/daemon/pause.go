@@ -1,0 +1,31 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+
+	"luavs/engine"
+	"luavs/engine/admin"
+)
+
+// pause sets or ends pauses, and waits until they are saved and the other directors have them. The reply warns if not.
+func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.PauseReply, error) {
+	verb := "pause"
+	tooOld := olderDirectorsWarning(p.group.Status(), verb, release{0, 11})
+	if r.Resume {
+		verb = engine.DoResume
+		tooOld = ""
+	}
+
+	pauses, err := p.engine.Pause(ctx, r)
+	// A request can fail after it has changed some pauses, and those changes must be saved too.
+	if len(pauses) > 0 {
+		p.unsaved.save(ctx, p.store, engine.Order{Do: verb, Servers: &r.Names})
+	}
+	if err != nil {
+		return admin.PauseReply{}, fmt.Errorf("%s: %w", verb, err)
+	}
+
+	notShared := p.replicationHint(ctx, p.group.Values)
+	return admin.PauseReply{Pauses: pauses, Warning: joinNonEmpty("\n", p.unsavedWarning(), notShared, tooOld)}, nil
+}

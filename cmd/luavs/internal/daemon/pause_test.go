@@ -1,0 +1,174 @@
+package daemon
+
+import (
+	"context"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine"
+	"luavs/engine/admin"
+	"luavs/engine/checkpath"
+	"luavs/engine/journal"
+	"luavs/engine/share"
+	"luavs/engine/share/sharetest"
+	"luavs/engine/status"
+	"luavs/ipvs"
+	"luavs/luaapi/host"
+)
+
+const pausablePolicy = `
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80" }
+cron("* * * * *", { name = "recycle", catch_up = "1h" }, function() end)
+window { name = "backup", cron = "* * * * *", duration = "1h", maintenance = { "web1" } }
+`
+
+// A pausingDirector is a whole daemon with pausablePolicy, in virtual time.
+type pausingDirector struct {
+	*testing.T
+	config  Config
+	network share.Options
+	kernel  *ipvs.Memory
+	admin   *admin.Server
+	stop    func()
+}
+
+// withPausingDirectors runs a test with lb1 and lb2, once as a pair and once as a cluster. Only lb2 saves its state.
+func withPausingDirectors(t *testing.T, versionOfLB2 string, test func(lb1, lb2 *pausingDirector)) {
+	for name, shares := range map[string]string{
+		"pair":    `share { peers = { "10.0.0.2", "10.0.0.3" }, secret_file = "DIR/secret" }`,
+		"cluster": `share { etcd = "http://127.0.0.1:1", insecure = true }`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				etcd, peers := sharetest.NewMemory(), sharetest.NewNetwork()
+				start := func(name, ip, version, stateDir string) *pausingDirector {
+					dir := t.TempDir()
+					policy := filepath.Join(dir, "web.lua")
+					must(t, os.WriteFile(policy, []byte(strings.ReplaceAll(shares, "DIR", dir)+pausablePolicy), 0o600))
+					must(t, os.WriteFile(filepath.Join(dir, "secret"), []byte(strings.Repeat("0123456789abcdef", 4)), 0o600))
+					d := &pausingDirector{T: t, kernel: ipvs.NewMemory()}
+					d.network = share.Options{Dial: etcd.Dialer(name), Host: peers.Host(netip.MustParseAddr(ip))}
+					d.config = Config{
+						Version: version, Director: name, Policies: []string{policy}, NoWatch: true, StateDir: stateDir,
+						Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second,
+					}
+					d.start()
+					return d
+				}
+				lb1 := start("lb1", "10.0.0.2", "0.11.0", noState)
+				lb2 := start("lb2", "10.0.0.3", versionOfLB2, filepath.Join(t.TempDir(), "state"))
+				defer func() {
+					lb1.stop()
+					lb2.stop()
+					// The last probes of peers must time out before virtual time ends.
+					advance(time.Minute)
+				}()
+				advance(20 * time.Second)
+				test(lb1, lb2)
+			})
+		})
+	}
+}
+
+func (d *pausingDirector) start() {
+	server, run, err := Simulate(d.config, Surroundings{World: &host.World{}, Network: d.network}, d.kernel, discardLog)
+	must(d.T, err)
+	ctx, cancel := context.WithCancel(d.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := run(ctx); ctx.Err() == nil {
+			d.Errorf("%s has exited: %v", d.config.Director, err)
+		}
+	})
+	d.admin = server
+	d.stop = func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// pause sends a request for the job and the window, and returns its warning.
+func (d *pausingDirector) pause(r engine.PauseRequest) string {
+	d.Helper()
+	r.Names, r.By = []string{"recycle", "backup"}, "maria"
+	reply, err := d.admin.Pause(d.Context(), r)
+	must(d.T, err)
+	return reply.Warning
+}
+
+// expect compares the runs of the job since the start of the daemon, and the number of servers in the IPVS table.
+func (d *pausingDirector) expect(when string, runs uint64, servers int) {
+	d.Helper()
+	current, err := d.admin.Stream(d.Context())
+	must(d.T, err)
+	table, err := d.kernel.Table()
+	must(d.T, err)
+	gotRuns, gotServers := current.Jobs()[0].Runs[status.JobOK], len(table[0].Destinations)
+	if gotRuns != runs || gotServers != servers {
+		d.Errorf("%s %s: got %d runs and %d servers, want %d and %d", d.config.Director, when, gotRuns, gotServers, runs, servers)
+	}
+}
+
+func (d *pausingDirector) expectEvent(text string) {
+	d.Helper()
+	entries := d.admin.Journal.Find(journal.Query{}).Entries
+	if !slices.ContainsFunc(entries, func(e journal.Entry) bool { return strings.Contains(e.Text(), text) }) {
+		d.Errorf("the event history of %s lacks %q: %v", d.config.Director, text, entries)
+	}
+}
+
+func TestAPauseAndItsEndReachTheOtherDirector(t *testing.T) {
+	withPausingDirectors(t, "0.11.0", func(lb1, lb2 *pausingDirector) {
+		lb2.expect("before the pause", 0, 1)
+
+		if warning := lb1.pause(engine.PauseRequest{For: "1h"}); warning != "" {
+			lb1.Errorf("got the warning %q, want none", warning)
+		}
+		advance(5 * time.Minute)
+		lb2.expect("during the pause", 0, 2)
+		lb2.expectEvent("paused, by maria on lb1")
+
+		lb2.pause(engine.PauseRequest{Resume: true})
+		advance(time.Minute)
+		lb1.expect("after the resume", 1, 1)
+		lb1.expectEvent("resumed: on another director")
+	})
+}
+
+func TestAPauseOutlastsARestartAndTheLossOfItsDirector(t *testing.T) {
+	withPausingDirectors(t, "0.11.0", func(lb1, lb2 *pausingDirector) {
+		lb1.pause(engine.PauseRequest{For: "10m"})
+		lb1.stop()
+		lb2.stop()
+		advance(3 * time.Minute)
+
+		lb2.start()
+		advance(6 * time.Minute)
+		lb2.expect("after the restart", 0, 2)
+
+		// The pause expires at 10:20, and the next run is due at 11:00.
+		advance(70 * time.Second)
+		lb2.stop()
+		lb2.start()
+		advance(15 * time.Second)
+		lb2.expect("after the pause and another restart", 0, 1)
+		advance(time.Minute)
+		lb2.expect("a minute later", 1, 1)
+	})
+}
+
+func TestAPauseWarnsOfADirectorThatIsTooOld(t *testing.T) {
+	withPausingDirectors(t, "0.10.0", func(lb1, _ *pausingDirector) {
+		const want = "lb2 runs LuaVS 0.10.0, and ignores this pause until you upgrade it to 0.11.0 or later"
+		if got := lb1.pause(engine.PauseRequest{For: "1h"}); got != want {
+			lb1.Errorf("got the warning %q, want %q", got, want)
+		}
+	})
+}
