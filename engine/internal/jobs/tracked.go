@@ -153,8 +153,9 @@ func (s *Set) WithProblems(ofConfig []model.Problem, activated, now time.Time) [
 		failure := j.record.Failure()
 		at := slices.IndexFunc(all, func(p model.Problem) bool { return p.Name == model.ProblemFunctionFailed && p.Part == j.Name })
 		hasFailed := failure.Result != ""
+		belongsToOther := at >= 0 && !hasFailed && s.hasFailedJob(j.Name)
 		switch {
-		case at >= 0 && (hasFailed || !s.hasFailedJob(j.Name)):
+		case at >= 0 && !belongsToOther:
 			all[at] = model.NewProblem(model.ProblemJobFailed, failureText(j.Tracking.Name, failure, all[at])).About(j.Tracking.ID)
 		case hasFailed && failure.Started.Before(activated):
 			all = append(all, model.NewProblem(model.ProblemJobFailed, failedBefore(j.Tracking.Name, failure)).About(j.Tracking.ID))

@@ -78,7 +78,8 @@ func (b *backend) algorithm() algorithm {
 
 // hashesSource reports whether a balance line hashes the address of the client.
 func (l *line) hashesSource() bool {
-	return algorithm(l.arg(0)) == sourceHash || l.arg(0) == "hash" && l.arg(1) == "src"
+	isHashOfSource := l.arg(0) == "hash" && l.arg(1) == "src"
+	return algorithm(l.arg(0)) == sourceHash || isHashOfSource
 }
 
 func (a algorithm) scheduler() (string, ipvs.SchedFlags) {

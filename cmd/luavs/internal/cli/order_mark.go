@@ -41,7 +41,9 @@ func tagFlag(tags *map[string]string) cli.Flag {
 	})
 }
 
-func (o *markOptions) ownerFlag(usage string) cli.Flag { return nameFlag("owner", &o.order.Owner, usage) }
+func (o *markOptions) ownerFlag(usage string) cli.Flag {
+	return nameFlag("owner", &o.order.Owner, usage)
+}
 
 func (o *markOptions) timeoutFlag() cli.Flag {
 	return durationFlag("timeout", &o.timeout, positiveDuration, "fail after waiting for this `DURATION`; implies --wait (default: no limit)")
