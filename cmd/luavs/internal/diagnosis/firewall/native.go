@@ -7,7 +7,7 @@ import (
 
 // An nftRule is one rule as nft lists it.
 type nftRule struct {
-	entries      []*Rule // of its verdict map
+	entries      []*Rule // of its verdict map, and its notrack
 	rule         *Rule
 	hasExtension bool // of iptables, which nft cannot list
 }

@@ -78,7 +78,7 @@ func (p nftParser) addChain(o *nftObject) *Chain {
 }
 
 var nftActions = map[string]Action{
-	"accept": accept, "return": leave, "drop": Drop, "reject": Drop, "notrack": untrack, "jump": jump, "goto": goTo,
+	"accept": accept, "return": leave, "drop": Drop, "reject": Drop, "jump": jump, "goto": goTo,
 	"dnat": DNAT, "redirect": DNAT, "snat": SNAT, "masquerade": SNAT,
 }
 
@@ -99,6 +99,8 @@ func (p nftParser) addRule(o *nftObject) {
 				r.conditions = append(r.conditions, p.match(o, body)...)
 			case "mangle":
 				r.marks = append(r.marks, parseMangle(body)...)
+			case "notrack": // a verdict may follow
+				listed.entries = append(listed.entries, &Rule{Text: r.Text, Action: untrack, conditions: r.conditions})
 			case "vmap":
 				listed.entries = append(listed.entries, p.expandMap(o, r, body)...)
 			case "xt":

@@ -108,6 +108,18 @@ func TestVerdictsOfNftables(t *testing.T) {
 	}
 }
 
+func TestANativeRuleCanUntrackBeforeItsVerdict(t *testing.T) {
+	dropTracked := dropIf(`{"ct": {"key": "state"}}`, "in", `"new"`)
+	for port, want := range map[int]Reach{80: passes, 81: All} {
+		untracking := fmt.Sprintf(`{"match": {"left": %s, "op": "==", "right": %d}}, {"notrack": null}, {"accept": null}`, nftPort, port)
+		rs := append(nativeRules(t, untracking), nativeRules(t, dropTracked)...)
+
+		if got := worst(rs).Reach; got != want {
+			t.Errorf("port %d is untracked: got reach %d, want %d", port, got, want)
+		}
+	}
+}
+
 func TestTheDestinationOfANativeDNATRule(t *testing.T) {
 	rs := nativeRules(t, `{"dnat": {"addr": "10.0.0.7", "port": 81}}`)
 	want := netip.MustParseAddrPort("10.0.0.7:81")
