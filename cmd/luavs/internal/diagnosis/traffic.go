@@ -214,7 +214,7 @@ func (t *Traffic) Judge(sample *Sample) {
 	services := map[ipvs.ServiceKey][]clientGroup{}
 	for _, s := range t.servers {
 		if len(sample.attempts[s.server.Addr()]) > 0 {
-			services[s.service] = append(services[s.service], s.groupsIn(sample)...)
+			services[s.service] = append(services[s.service], s.groupsIn(sample, t.attemptsOf(s, sample))...)
 		}
 		s.newClients = false
 	}
@@ -228,6 +228,19 @@ func (t *Traffic) Judge(sample *Sample) {
 		t.judgeService(key, groups, sample, hasWarning[key.String()])
 	}
 	slices.SortFunc(t.doubts, func(a, b model.Problem) int { return strings.Compare(a.Part, b.Part) })
+}
+
+// attemptsOf returns the connections to a server's address. If its virtual server has many ports, it omits those of a
+// virtual server for one port on the same host, whose clients would hide an outage.
+func (t *Traffic) attemptsOf(s *serverTraffic, sample *Sample) []attempt {
+	host := s.server.Addr()
+	if !s.hasManyPorts() {
+		return sample.attempts[host]
+	}
+	return slices.DeleteFunc(slices.Clone(sample.attempts[host]), func(a attempt) bool {
+		ofOnePort := serverKey{ipvs.AddrKey(ipvs.TCP, a.virtual), netip.AddrPortFrom(host, a.serverPort)}
+		return t.servers[ofOnePort] != nil
+	})
 }
 
 func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample *Sample, hasWarning bool) {

@@ -22,14 +22,14 @@ type clientGroup struct {
 	isUnanswered bool
 }
 
-// groupsIn returns those groups of the server's clients that have connections in a sample.
-func (s *serverTraffic) groupsIn(sample *Sample) (groups []clientGroup) {
+// groupsIn returns those groups of the server's clients that have some of the connections of a sample.
+func (s *serverTraffic) groupsIn(sample *Sample, attempts []attempt) (groups []clientGroup) {
 	var subnet netip.Prefix
 	isNAT := s.destination.Forward == ipvs.NAT
 	if isNAT {
 		subnet = sample.subnetOf(s.server.Addr()).Masked()
 	}
-	inside, outside := splitHandshakes(s.attemptsIn(sample), s.serverKey, subnet)
+	inside, outside := splitHandshakes(s.withRefusals(attempts), s.serverKey, subnet)
 	inside.dropBefore(s.explainedAt)
 	outside.dropBefore(s.explainedAt)
 
@@ -52,13 +52,13 @@ func (s *serverTraffic) groupsIn(sample *Sample) (groups []clientGroup) {
 	return groups
 }
 
-// attemptsIn returns the connections to the server's address. The table shows a refused one like any other that was
-// reset, so only the counters tell that its handshake is incomplete.
-func (s *serverTraffic) attemptsIn(sample *Sample) (all []attempt) {
+// withRefusals returns the connections with the refused ones as half-open. The table shows those like any other that was
+// reset, so only the counters tell that their handshake is incomplete.
+func (s *serverTraffic) withRefusals(attempts []attempt) (all []attempt) {
 	if !s.refuses {
-		return sample.attempts[s.server.Addr()]
+		return attempts
 	}
-	for _, a := range sample.attempts[s.server.Addr()] {
+	for _, a := range attempts {
 		wasRefused := a.closed && a.lastPacket.After(s.acceptedAt)
 		a.halfOpen = a.halfOpen || wasRefused
 		all = append(all, a)

@@ -168,6 +168,35 @@ func TestFindingsFromTraffic(t *testing.T) {
 	}
 }
 
+func TestAServiceWithManyPortsIsNotJudgedByTheClientsOfOnePort(t *testing.T) {
+	mail := netip.MustParseAddrPort("10.0.0.1:25")
+	allPorts := ipvs.AddrKey(ipvs.TCP, netip.AddrPortFrom(mail.Addr(), 0))
+	for _, key := range []ipvs.ServiceKey{ipvs.MarkKey(7, ipvs.INET), allPorts} {
+		f := newFlow(ipvs.Direct)
+		for _, from := range []netip.Addr{client, client.Next(), client} {
+			f.connect(from, true)
+		}
+		f.entry.ServiceKey = key
+		host := f.server.Addr.Addr()
+		f.sample.attempts[host] = append(f.sample.attempts[host], attempt{client: router, virtual: mail, serverPort: mail.Port(), lastPacket: f.now})
+		mailServer := ipvs.DestinationEntry{
+			Destination: ipvs.Destination{Addr: netip.AddrPortFrom(host, mail.Port()), Weight: 1, Forward: ipvs.Direct},
+			Stats:       ipvs.Stats{Connections: 1, InPackets: 3, InBytes: 1500},
+		}
+		mailEntry := ipvs.Entry{Service: ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.TCP, mail)}, Destinations: []ipvs.DestinationEntry{mailServer}}
+		never := func(netip.AddrPort) bool { return false }
+		f.sample.readAt = f.now
+
+		f.Count([]Reading{{Name: "web", Entry: &f.entry, At: f.now, Explained: never}, {Name: "mail", Entry: &mailEntry, At: f.now, Explained: never}}, f.now)
+		f.Judge(&f.sample)
+
+		want := []string{"problem handshakes-incomplete [web]"}
+		if got := summaries(f.Findings()); !slices.Equal(got, want) {
+			t.Errorf("%v: got %q, want %q", key, got, want)
+		}
+	}
+}
+
 // A connectionList is a [ConnectionTable] with the kernel's default settings.
 type connectionList struct {
 	*ipvs.Memory
