@@ -67,7 +67,7 @@ func (e *exam) namedClients(p path) {
 		switch {
 		case len(own.stalled) == 0:
 		case !isNAT && e.clientsWait(p) && own.lastServed.IsZero():
-			e.report(handshakesIncomplete(p.server, p.at.Addr, e.connections.tracked))
+			e.report(handshakesIncomplete(p.server, p.at.Addr, &e.connections))
 		case isNAT && subnet.Contains(client) && !e.translatesSource(p):
 			e.report(clientInServerSubnet(subnet))
 		case e.responsesMissing(p) && own.lastServed.IsZero():

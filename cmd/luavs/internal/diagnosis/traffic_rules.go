@@ -147,7 +147,7 @@ func (g clientGroup) explanation(sample *Sample) Finding {
 	case g.subnet.IsValid():
 		return clientInServerSubnet(g.subnet)
 	case s.destination.Forward != ipvs.NAT:
-		return handshakesIncomplete(s.destination, g.latestHalfOpen().virtual, sample.tracked)
+		return handshakesIncomplete(s.destination, g.latestHalfOpen().virtual, sample)
 	case g.isUnanswered, s.latest.lackReplies():
 		return natReturnPath(s.server.Addr())
 	}
@@ -205,7 +205,7 @@ func clientInServerSubnet(subnet netip.Prefix) Finding {
 	}
 }
 
-func handshakesIncomplete(d ipvs.Destination, vip netip.AddrPort, tracked bool) Finding {
+func handshakesIncomplete(d ipvs.Destination, vip netip.AddrPort, sample *Sample) Finding {
 	p := path{at: ipvs.ServiceKey{Addr: vip}, server: d}
 	f := Finding{
 		Name: HandshakesIncomplete, Severity: Problem,
@@ -214,7 +214,11 @@ func handshakesIncomplete(d ipvs.Destination, vip netip.AddrPort, tracked bool) 
 		FixOn:    p.host().String(), Fix: p.vipCommands(),
 		Advice: "If the server is already set up like this, check its application, its firewall and its route to the clients.",
 	}
-	if tracked {
+	switch {
+	case sample.isOwn(p.host()): // The setup of a real server may stop the director from answering for its VIPs.
+		f.FixOn, f.Fix = "", nil
+		f.Advice = "The server is this director. Check that its application listens on the VIP, and run luavs doctor."
+	case sample.tracked:
 		f.FixOn, f.Fix = "", nil
 		f.Advice = fmt.Sprintf("Run luavs doctor. Since %v is set, the cause may be a firewall that drops invalid packets.", vsConntrack)
 	}

@@ -181,6 +181,10 @@ func idleTime(c ipvs.Connection, timeouts ipvs.Timeouts) time.Duration {
 	return max(0, timeout-c.Expires)
 }
 
+func (s *Sample) isOwn(a netip.Addr) bool {
+	return slices.ContainsFunc(s.own, func(p netip.Prefix) bool { return p.Addr() == a })
+}
+
 // subnetOf returns the director's address on a server's subnet, or the zero prefix if it has none.
 func (s *Sample) subnetOf(server netip.Addr) (subnet netip.Prefix) {
 	for _, p := range s.own {

@@ -197,6 +197,21 @@ func TestAServiceWithManyPortsIsNotJudgedByTheClientsOfOnePort(t *testing.T) {
 	}
 }
 
+func TestTheDirectorIsNotToldToHideItsOwnVIP(t *testing.T) {
+	for server, wantFix := range map[string]bool{"192.168.0.1:80": true, "192.168.0.254:80": false} {
+		f := newFlow(ipvs.Direct)
+		f.server.Addr = netip.MustParseAddrPort(server)
+		f.connect(client, true)
+		f.connect(client.Next(), true)
+
+		f.read()
+
+		if got := f.Findings(); len(got) != 1 || slices.Contains(got[0].Fix, hideFromARP) != wantFix {
+			t.Errorf("%s: got %+v, want one finding, with the setup of a real server: %v", server, got, wantFix)
+		}
+	}
+}
+
 // A connectionList is a [ConnectionTable] with the kernel's default settings.
 type connectionList struct {
 	*ipvs.Memory
