@@ -20,6 +20,7 @@ func Examine(site Site, facts *Facts) []Finding {
 		all = append(all, s.shown(e.findings)...)
 		untracked = append(untracked, s.shown(e.untracked)...)
 	}
+	guardBackupOnly(all, exams)
 	return Merge(append(all, guardTracking(untracked, exams)...))
 }
 

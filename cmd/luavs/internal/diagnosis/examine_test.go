@@ -205,6 +205,22 @@ func TestFindingsAllowForALoopBetweenDirectors(t *testing.T) {
 	}
 }
 
+func TestNoFixStartsALoopInAnotherVirtualServer(t *testing.T) {
+	s := newScene()
+	other := *s.service
+	other.Name, other.Servers = "other", slices.Clone(other.Servers)
+	s.shareServers()
+	s.useBackupOnly()
+	s.site.Services = append(s.site.Services, other)
+
+	got := Examine(s.site, s.Facts)
+
+	endsProtection := func(f Finding) bool { return slices.Contains(f.Fix, vsBackupOnly.set(0)) }
+	if len(got) == 0 || slices.ContainsFunc(got, endsProtection) {
+		t.Errorf("got %+v, want findings that leave backup_only set", got)
+	}
+}
+
 func TestServersThatCannotBeProbedAreReported(t *testing.T) {
 	s := newScene()
 	s.service.Protocol, s.table, s.replies = ipvs.UDP, nil, map[probe.SYN]probe.Reply{}

@@ -57,16 +57,12 @@ func (e *exam) backupOnly() {
 	if !master && mayBeBackup {
 		return
 	}
-	f := Finding{
+	e.report(Finding{
 		Name: BackupOnly, Severity: e.problemIf(master),
 		Effect:   "Clients that reach this director are not forwarded, because IPVS takes it for a backup.",
 		Evidence: e.show(vsBackupOnly) + ", and a backup sync daemon is running",
-		Fix:      []string{vsBackupOnly.set(0)},
-	}
-	if e.ownServer().IsValid() { // the sysctl may be what prevents a loop
-		f.Fix, f.Advice = []string{"ipvsadm --stop-daemon backup"}, "Skip this if the director is a backup."
-	}
-	e.report(f)
+		Fix:      []string{vsBackupOnly.set(0)}, // but see guardBackupOnly
+	})
 }
 
 // stuckClients reports the sysctl that keeps clients on a server that has left the rotation.

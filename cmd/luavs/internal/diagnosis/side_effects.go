@@ -103,3 +103,18 @@ func (e *exam) sourceRulesUnderNAT() (all []firewall.Obstacle) {
 	}
 	return all
 }
+
+// guardBackupOnly replaces the fixes that clear backup_only, if that sysctl may be what prevents a loop in any virtual server.
+func guardBackupOnly(findings []Finding, exams []*exam) {
+	isBackupOnly := func(f Finding) bool { return f.Name == BackupOnly }
+	hasOwnServer := func(e *exam) bool { return e.ownServer().IsValid() }
+	if !slices.ContainsFunc(findings, isBackupOnly) || !slices.ContainsFunc(exams, hasOwnServer) {
+		return
+	}
+	for i, f := range findings {
+		if isBackupOnly(f) {
+			findings[i].Fix = []string{"ipvsadm --stop-daemon backup"}
+			findings[i].Advice = "Skip this if the director is a backup."
+		}
+	}
+}
