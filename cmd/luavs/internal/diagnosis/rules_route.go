@@ -92,10 +92,17 @@ func (e *exam) rejected(to netip.Addr, kind routeKind) Finding {
 			Advice:   "Find it with " + ip(to, "rule show") + ", and delete it.",
 		}
 	}
-	return Finding{
-		Evidence: fmt.Sprintf("the route %s %v matches %v", kind, best.to, to),
-		Fix:      []string{ip(to, "route del", kind, best.to, "table", best.table)},
+	f := Finding{Evidence: fmt.Sprintf("the route %s %v matches %v", kind, best.to, to)}
+	deletion := ip(to, "route del", kind, best.to, "table", best.table)
+
+	// Any other route may keep private traffic from the default route, and apply only because a narrower one is lost.
+	covers := func(subnet address) bool { return subnet.Contains(to) && subnet.Bits() <= best.to.Bits() }
+	if best.to.IsSingleIP() || slices.ContainsFunc(e.subnets, covers) {
+		f.Fix = []string{deletion}
+	} else {
+		f.Advice = "If a more specific route is missing, restore it. Otherwise, if that is not a ban, delete the route: " + deletion
 	}
+	return f
 }
 
 func (e *exam) nextHopAnswers(n neighbour, inUse, clientsFail bool) {

@@ -256,6 +256,7 @@ func TestRulesOfRoutes(t *testing.T) {
 			{blackhole, netip.MustParsePrefix("192.168.0.9/32"), 254}, {prohibit, netip.MustParsePrefix("192.168.0.1/32"), 254},
 		}
 	}
+	adjacent := func(s *scene) { s.assign(address{Prefix: netip.MustParsePrefix("192.168.0.254/24"), link: s.back}) }
 	noCarrier := toServer(func(r *route) { r.link.carrier = false })
 	pinned := func(mac probe.MAC) change {
 		return func(s *scene) { s.pinned = map[neighbour]probe.MAC{{s.back.index, s.server}: mac} }
@@ -288,7 +289,8 @@ func TestRulesOfRoutes(t *testing.T) {
 		{"but clients", changes{sentClients, kind(noRoute)}, "problem no-route-to-server"},
 		{"a lost route", changes{worked, kind(noRoute)}, "problem no-route-to-server: there is no route"},
 		{"no route to the only server, which is down", changes{worked, kind(noRoute), func(s *scene) { s.service.Servers[0].Weight = 0 }}, "problem no-route-to-server"},
-		{"a blackhole", changes{kind(blackhole), rejects}, "problem no-route-to-server: route del blackhole 192.168.0.0/24"},
+		{"a blackhole", changes{kind(blackhole), rejects, adjacent}, "problem no-route-to-server: route del blackhole 192.168.0.0/24"},
+		{"one that may cover a lost route", changes{kind(blackhole), rejects}, "problem no-route-to-server: advice route del blackhole 192.168.0.0/24"},
 		{"a routing rule", changes{kind(unreachable), rejects}, "problem no-route-to-server: routing rule"},
 		{"no carrier", changes{noCarrier}, "problem interface-down: eth1.7 has no carrier"},
 		{"no carrier to a spare", changes{noCarrier, spare}, "hint interface-down"},
