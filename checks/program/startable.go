@@ -3,9 +3,12 @@ package program
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"luavs/checks/regularfile"
@@ -25,8 +28,28 @@ func (c Command) CannotStart() error {
 		return startError(cmd.Path, syscall.EACCES)
 	case lacksInterpreter(cmd.Path):
 		return startError(cmd.Path, syscall.ENOEXEC)
+	case isMissing(cmd.Dir):
+		return fmt.Errorf("exec %s: its directory %s does not exist: create it, or correct dir", cmd.Path, cmd.Dir)
 	}
-	return nil
+	return missingInterpreter(cmd.Path)
+}
+
+// missingInterpreter returns an error if the #! line of a script names an absolute path that does not exist. As for the
+// kernel, a carriage return is a part of that path.
+func missingInterpreter(path string) error {
+	start, _ := regularfile.Read(path, maxLine) // what cannot be read is no script
+	line, _, _ := strings.Cut(string(start), "\n")
+	rest, isScript := strings.CutPrefix(line, "#!")
+	words := strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == '\t' })
+	if !isScript || len(words) == 0 || !filepath.IsAbs(words[0]) || !isMissing(words[0]) {
+		return nil
+	}
+	return fmt.Errorf("exec %s: its interpreter %q does not exist: install it, or correct the #! line", path, words[0])
+}
+
+func isMissing(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // CannotStart is [Command.CannotStart] for the program of the check.

@@ -2,6 +2,7 @@ package program
 
 import (
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -45,6 +46,32 @@ func TestWhichErrorsMeanThatAProgramIsAbsent(t *testing.T) {
 	for err, want := range tests {
 		if got := IsAbsent(err); got != want {
 			t.Errorf("%v: got %v, want %v", err, got, want)
+		}
+	}
+}
+
+func TestAProgramCannotStartWithoutItsInterpreterOrDirectory(t *testing.T) {
+	dir := t.TempDir()
+	tests := []struct {
+		text, dir string
+		want      bool
+	}{
+		{"#! /bin/sh -e\n", dir, true},
+		{"#!/bin/sh\r\n", "", false},
+		{"#!" + dir + "/python\n", "", false},
+		{"#!/bin/sh\n", dir + "/missing", false},
+	}
+	path := filepath.Join(dir, "check")
+	for _, tt := range tests {
+		if err := os.WriteFile(path, []byte(tt.text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+
+		err := Command{Args: []string{path}, Dir: tt.dir}.CannotStart()
+
+		// An optional check is left out only if the program itself is absent.
+		if canStart := err == nil; canStart != tt.want || IsAbsent(err) {
+			t.Errorf("%q in %q: got %v, want it to be present, and to start: %v", tt.text, tt.dir, err, tt.want)
 		}
 	}
 }
