@@ -71,6 +71,9 @@ func isInUse(path string) bool {
 		c.Close()
 		return true
 	}
+	if errors.Is(err, syscall.EAGAIN) { // The queue of a frozen daemon is full.
+		return true
+	}
 	return errors.Is(err, fs.ErrPermission) && isBound(path)
 }
 

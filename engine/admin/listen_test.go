@@ -59,6 +59,30 @@ func TestTheSocketOfAnotherUserIsReplacedOnlyIfItsDaemonIsGone(t *testing.T) {
 	}
 }
 
+func TestTheSocketOfAFrozenDaemonIsNotReplaced(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "s")
+	frozen, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Close(frozen)
+	const fullAfterOne = 0
+	if err := errors.Join(syscall.Bind(frozen, &syscall.SockaddrUnix{Name: path}), syscall.Listen(frozen, fullAfterOne)); err != nil {
+		t.Fatal(err)
+	}
+	waiting, err := net.Dial("unix", path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer waiting.Close()
+
+	_, err = Listen(path)
+
+	if !errors.Is(err, syscall.EADDRINUSE) {
+		t.Errorf("got %v, want EADDRINUSE", err)
+	}
+}
+
 func TestTheKernelListsASocketByEachPathToIt(t *testing.T) {
 	dir := t.TempDir()
 	listener, err := Listen(filepath.Join(dir, "a"))
