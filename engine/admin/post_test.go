@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os/user"
 	"path/filepath"
 	"strings"
@@ -112,5 +113,20 @@ func TestAConnectionThatClosesIsExplained(t *testing.T) {
 	_, err = NewClient(path).RunJob(t.Context(), engine.JobRequest{Name: "nightly"})
 	if err == nil || !strings.Contains(err.Error(), "closed the connection without a result") {
 		t.Errorf("got %v, want an explanation", err)
+	}
+}
+
+func TestARequestThatTheDaemonsStopCutsShortIsNoBadRequest(t *testing.T) {
+	daemon, stop := context.WithCancelCause(t.Context())
+	handler := postHandler("job", func(ctx context.Context, _ struct{}) (struct{}, error) {
+		stop(errors.New("terminated signal received"))
+		return struct{}{}, context.Cause(ctx)
+	})
+	response := httptest.NewRecorder()
+
+	handler(response, httptest.NewRequestWithContext(daemon, http.MethodPost, "/", strings.NewReader("{}")))
+
+	if response.Code != http.StatusServiceUnavailable {
+		t.Errorf("got the status %d, want 503", response.Code)
 	}
 }

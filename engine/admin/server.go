@@ -141,6 +141,8 @@ func postHandler[Request, Reply any](
 			http.Error(w, err.Error(), http.StatusLocked)
 		case errors.As(err, new(forbidden)):
 			http.Error(w, err.Error(), http.StatusForbidden)
+		case err != nil && r.Context().Err() != nil: // The daemon is stopping, unless the client is gone.
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		case err != nil:
 			http.Error(w, err.Error(), http.StatusBadRequest)
 		default:
