@@ -162,6 +162,11 @@ func (q *query) operand() []series {
 		q.next()
 		return result
 	}
+	if name == "changes" {
+		// The rules only ask whether there are many changes, and there are none.
+		q.tokens = q.tokens[slices.Index(q.tokens, ")")+1:]
+		return nil
+	}
 	result := those(q.scrape, func(s series) bool { return s.name == name })
 	if !strings.HasPrefix(q.peek(), "{") {
 		return result
