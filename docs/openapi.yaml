@@ -770,6 +770,7 @@ components:
         since: {type: string, format: date-time, description: "When it entered this state."}
         reason: {type: string, description: "Why it has this state."}
         health: {allOf: [{$ref: "#/components/schemas/State"}], description: "The state according to its checks alone, regardless of a drain or maintenance."}
+        why: {type: array, items: {$ref: "#/components/schemas/Reason"}, description: "The rules that apply to its state, its weight and its rotation, in this order. It is missing if the server is simply up and in rotation at its declared weight."}
         mark: {$ref: "#/components/schemas/Mark"}
         other_marks: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: "Drains and maintenance that other owners have set as well."}
         flaps: {type: integer, description: "How often it went down recently."}
@@ -843,6 +844,15 @@ components:
         why: {type: string, description: "The reason."}
         since: {type: string, format: date-time, description: "When it was given."}
         expires: {type: string, format: date-time, description: "When it ends by itself."}
+
+    Reason:
+      description: A rule that affects a server, or that has declined to act on it.
+      type: object
+      required: [rule, text, until]
+      properties:
+        rule: {type: string, description: "The rule's name, such as `hold-down` or `fail-open-verdict`. Later releases may add names."}
+        text: {type: string, description: "What the rule does to this server."}
+        until: {type: string, description: "What would end that."}
 
     Suspect:
       description: Why passive health checks give a server weight 0 until a check passes.

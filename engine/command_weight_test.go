@@ -90,7 +90,7 @@ func TestTheStatusNamesEverythingThatChangesAWeight(t *testing.T) {
 		must(t, config.Handle.SetWeight(t.Context(), tabletest.VIP(1), tabletest.RIP(1), 10))
 		advance(10 * time.Second)
 
-		const want = "busy; weight 10 instead of 1, set by the policy; weight 50 % from agent; weight 2 from the policy function"
+		const want = "weight 10 instead of 1, set by the policy; busy; weight 50 % from agent; weight 2 from the policy function"
 		if got := firstServiceStatus(t, e).Servers[0].StateReason(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

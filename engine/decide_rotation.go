@@ -41,6 +41,16 @@ func (s *service) facts() rotation.Service {
 	return facts
 }
 
+// notesOn returns what explains the rotation of a service, beyond its view.
+func (l *loop) notesOn(s *service) rotation.Notes {
+	return rotation.Notes{
+		NotKept:        s.notKept(),
+		NotSuspended:   l.observing.notSuspended[s],
+		LastResorts:    s.lastResorts(),
+		ReturnsClients: s.sysctls.ReturnsClients(s.decl.Spec),
+	}
+}
+
 // resolveDoubts decides whether the servers are up against which there is only weak evidence. That depends on the
 // other servers, so at the start it waits for their first results.
 func (l *loop) resolveDoubts(s *service) {
@@ -80,7 +90,7 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	s.cutOffUnusable(d.Members)
 	s.failingOpen = d.FailingOpen && !r.Waits()
 	s.recordReplaced(time.Now())
-	s.watchFailOpen(l, time.Now())
+	s.watchFailOpen(l, d.NotKept, time.Now())
 	if r.Waits() {
 		s.roster.Wait(r.StandIns)
 		l.beginReplacement(s)

@@ -1,9 +1,8 @@
 package engine
 
 import (
-	"net/netip"
-
 	"luavs/engine/health"
+	"luavs/engine/internal/why"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
@@ -28,20 +27,29 @@ const (
 	takeoverReady
 )
 
-// assessTakeover determines whether the other servers of a service can take over from its last resorts.
-func (s *service) assessTakeover() takeoverState {
-	lastResorts := map[netip.AddrPort]bool{}
+// lastResorts returns the servers that the sources of a service list as last resorts, or nil if there are none.
+func (s *service) lastResorts() (all why.ByServer) {
 	for _, src := range s.listed.Sources() {
 		for _, m := range src.Members() {
-			if m.LastResort {
-				lastResorts[m.Addr] = true
+			if !m.LastResort {
+				continue
 			}
+			if all == nil {
+				all = why.ByServer{}
+			}
+			all[m.Addr] = why.LastResort
 		}
 	}
+	return all
+}
+
+// assessTakeover determines whether the other servers of a service can take over from its last resorts.
+func (s *service) assessTakeover() takeoverState {
+	lastResorts := s.lastResorts()
 	hasUp := false
 	mayChange := s.awaitsPolicy()
 	for _, srv := range s.roster.Listed() {
-		if lastResorts[srv.Addr()] || srv.IsMarked() {
+		if lastResorts[srv.Addr()] != why.None || srv.IsMarked() {
 			continue
 		}
 		isUp := canTakeClients(srv)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"luavs/engine/internal/why"
 	"luavs/ipvs"
 )
 
@@ -43,6 +44,9 @@ type Decision struct {
 
 	// FailingOpen is true if Members has servers that are down, because of [Service.FailOpen]. The engine sets it.
 	FailingOpen bool
+
+	// NotKept says why [Service.FailOpen] has left out the failed servers that still respond. The engine sets it.
+	NotKept why.ByServer
 
 	// Floor is the capacity that passive health checks must leave in rotation. If Quorum is set, the weight of Floor
 	// is also used to predict whether a drain would lose the quorum.

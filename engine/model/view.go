@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine/health"
+	"luavs/engine/internal/why"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
@@ -113,6 +114,10 @@ type ServiceView struct {
 	// Override explains why the kernel differs from what a decision chose for an address, or returns "" if it does
 	// not. It is nil in a view that the engine has not made.
 	Override func(Choice) string
+
+	// Reasons lists why a server gets clients or not, as far as [ServerView.Reasons] does not say so. Only views
+	// that are made for the status have it.
+	Reasons func(*ServerView) why.List
 
 	// Problem says why the last decision failed, or why the kernel's table is not as it should be. It is empty if
 	// nothing is wrong.

@@ -29,7 +29,7 @@ func failingOpenEffect(s *status.ServiceStatus) string {
 	for i := range s.Servers {
 		if srv := &s.Servers[i]; IsDown(s, srv) {
 			down++
-			downFor[srv.Reason]++
+			downFor[reasonOfState(srv)]++
 		}
 	}
 	reason := commonestReasonInRotation(s)
@@ -52,9 +52,9 @@ func commonestReasonInRotation(s *status.ServiceStatus) (commonest string) {
 		if !srv.Serving || !IsDown(s, srv) {
 			continue
 		}
-		counts[srv.Reason]++
-		if counts[srv.Reason] > counts[commonest] {
-			commonest = srv.Reason
+		counts[reasonOfState(srv)]++
+		if counts[reasonOfState(srv)] > counts[commonest] {
+			commonest = reasonOfState(srv)
 		}
 	}
 	return commonest

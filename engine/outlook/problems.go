@@ -223,7 +223,7 @@ func IsDown(s *status.ServiceStatus, srv *status.ServerStatus) bool {
 
 func serverProblems(s *status.ServiceStatus, srv *status.ServerStatus) (all []model.Problem) {
 	if IsDown(s, srv) {
-		p := model.NewProblem(model.ProblemServerDown, srv.Reason)
+		p := model.NewProblem(model.ProblemServerDown, reasonOfState(srv))
 		p.Since = srv.Since
 		if s.Critical {
 			p.Severity = model.Critical

@@ -5,6 +5,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/why"
 	"luavs/engine/model"
 	"luavs/engine/monitor"
 )
@@ -66,7 +67,7 @@ func (srv *Server) failsOnlyAsBusy() bool {
 		return srv.combined.resultToSave().Busy
 	}
 	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
-		if why := m.Explanation(); why.Busy && !isRoleFailure(why) {
+		if failure := m.Explanation(); failure.Busy && !isRoleFailure(failure) {
 			return health.StateUp
 		}
 		return m.State()
@@ -80,11 +81,13 @@ func (srv *Server) applyDoubt(found rawHealth) rawHealth {
 		return found
 	}
 	reason := "in use because no other server can take over: " + found.result.Reason
+	rule := &why.Needed
 	if srv.doubt.health == health.StateUnknown {
 		reason = found.result.Reason
+		rule = &why.Undecided
 	}
 	result := checks.Result{Outcome: checks.Degraded, Cause: found.result.Cause, Reason: reason}
-	return rawHealth{state: srv.doubt.health, result: result}
+	return rawHealth{state: srv.doubt.health, result: result, overruledBy: rule}
 }
 
 // Doubt says why all evidence against the server is weak. It is empty if there is none, or if the server has failed.

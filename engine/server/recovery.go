@@ -174,5 +174,7 @@ func (r *recovery) isInSlowStart() bool { return r != nil && !r.slowStartSince.I
 // holdDownReason explains why the server is down although its checks are up, and when that ends.
 func (r *recovery) holdDownReason() string {
 	return fmt.Sprintf("held down %v, went down %d times; its checks pass again, so it returns at %s",
-		r.heldFor, r.flaps, r.heldUntil.Local().Format(time.TimeOnly+" MST"))
+		r.heldFor, r.flaps, r.endOfHoldDown())
 }
+
+func (r *recovery) endOfHoldDown() string { return r.heldUntil.Local().Format(time.TimeOnly + " MST") }

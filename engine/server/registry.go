@@ -5,6 +5,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/why"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
 )
@@ -157,7 +158,7 @@ func (srv *Server) applyRegistry(own rawHealth) rawHealth {
 		if srv.FailsInRegistry() {
 			reason = "starting; " + srv.Origin() + " has not found it healthy yet"
 		}
-		return rawHealth{state: health.StateUnknown, result: checks.Result{Reason: reason}}
+		return rawHealth{state: health.StateUnknown, result: checks.Result{Reason: reason}, overruledBy: &why.Starting}
 	}
 	if !srv.FailsInRegistry() {
 		return own
@@ -172,7 +173,11 @@ func (srv *Server) applyRegistry(own rawHealth) rawHealth {
 	}
 
 	failure := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: srv.registryReason()}
-	return rawHealth{state: health.StateDown, result: failure}
+	rule := &why.Registry
+	if srv.doubt != nil {
+		rule = &why.NotNeeded
+	}
+	return rawHealth{state: health.StateDown, result: failure, overruledBy: rule}
 }
 
 func (srv *Server) registryReason() string {

@@ -1,12 +1,10 @@
 package status
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -70,34 +68,24 @@ func (s ServerStatus) isKeptOut() bool {
 	return s.State == health.StateDraining || s.State == health.StateMaintenance
 }
 
-// StateReason returns the reason for [ServerStatus.StateText], and for a weight that is not the declared one.
+// StateReason returns the texts of Why in one line. Without any, it returns Reason and WeightReason.
 func (s ServerStatus) StateReason() string {
-	reason := s.reasonOfState()
+	var texts []string
 	if s.Removed {
-		return strings.TrimSuffix("being removed; "+reason, "; ")
+		texts = append(texts, "being removed")
 	}
-	if reason == "" || s.WeightReason == "" {
-		return reason + s.WeightReason
+	for _, r := range s.Why {
+		texts = append(texts, r.Text)
 	}
-	return reason + "; " + s.WeightReason
-}
-
-// reasonOfState leaves out the weight. A server stays up until a check has failed often
-// enough, so a failure is marked as such where it would otherwise read as the reason for being up.
-func (s ServerStatus) reasonOfState() string {
-	if s.Suspect != nil {
-		return s.Suspect.Reason
+	switch {
+	case len(s.Why) > 0:
+	case s.Suspect != nil: // The daemon is too old to send Why.
+		texts = append(texts, s.Suspect.Reason)
+	default:
+		texts = append(texts, s.Reason, s.WeightReason)
 	}
-	isFailing := func(c CheckStatus) bool {
-		return c.State == health.StateUp && c.Outcome == checks.Fail.String() && c.Reason == s.Reason
-	}
-	if s.State == health.StateUp && slices.ContainsFunc(s.Checks, isFailing) {
-		return "failing, but not down yet: " + s.Reason
-	}
-	if s.State == health.StateUp {
-		return s.notableReason()
-	}
-	return s.Reason
+	isEmpty := func(text string) bool { return text == "" }
+	return strings.Join(slices.DeleteFunc(texts, isEmpty), "; ")
 }
 
 // IsWeightless reports whether the server is up, but a check or a command has taken all of its weight.
@@ -113,16 +101,3 @@ func (s ServerStatus) IsWeightless() bool {
 }
 
 func (c CheckStatus) hasAdvice() bool { return c.Advice != "" }
-
-// notableReason returns the results of the checks that impair a server or change its weight, if there are any. The
-// Reason of a server that is up is only that of the check which ran last.
-func (s ServerStatus) notableReason() string {
-	var reasons []string
-	for _, c := range s.Checks {
-		changesWeight := c.hasAdvice() && s.Serves != s.Weight
-		if changesWeight || c.Outcome == checks.Degraded.String() {
-			reasons = append(reasons, c.Reason)
-		}
-	}
-	return cmp.Or(strings.Join(reasons, "; "), s.Reason)
-}

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
 )
@@ -48,20 +47,16 @@ func TestTheTimeOfAState(t *testing.T) {
 }
 
 func TestTheReasonOfAState(t *testing.T) {
-	result := func(outcome checks.Outcome, reason string) []CheckStatus {
-		return []CheckStatus{{State: up, Outcome: outcome.String(), Reason: reason}}
-	}
-	advice := []CheckStatus{{Advice: "weight 50 %", Reason: "loaded"}}
+	reasons := []Reason{{Text: "slow"}, {Text: "in slow start"}}
 	tests := map[string]ServerStatus{
-		"in slow start":                  {WeightReason: "in slow start"},
-		"ok; in slow start":              {Reason: "ok", WeightReason: "in slow start"},
-		"resets":                         {Reason: "ok", Suspect: &SuspectStatus{Reason: "resets"}},
-		"failing, but not down yet: 503": {State: up, Reason: "503", Checks: result(checks.Fail, "503")},
-		"503":                            {State: down, Reason: "503", Checks: result(checks.Fail, "503")},
-		"200":                            {State: up, Reason: "200", Checks: result(checks.Pass, "200")},
-		"slow":                           {State: up, Reason: "ok", Checks: result(checks.Degraded, "slow")},
-		"loaded":                         {State: up, Reason: "ok", Weight: 2, Serves: 1, Checks: advice},
-		"ok":                             {State: up, Reason: "ok", Weight: 1, Serves: 1, Checks: advice},
+		"ok":                  {Reason: "ok"},
+		"slow; in slow start": {Reason: "ok", WeightReason: "in slow start", Why: reasons},
+		"being removed; ok":   {Reason: "ok", Removed: true},
+
+		// An older daemon sends no list of reasons.
+		"resets":            {Reason: "ok", Suspect: &SuspectStatus{Reason: "resets"}},
+		"in slow start":     {WeightReason: "in slow start"},
+		"ok; in slow start": {Reason: "ok", WeightReason: "in slow start"},
 	}
 	for want, srv := range tests {
 		expect(t, "the reason", srv.StateReason(), want)

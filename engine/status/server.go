@@ -26,6 +26,10 @@ type ServerStatus struct {
 	Health health.State `json:"health"`
 	Mark   *model.Mark  `json:"mark,omitempty"`
 
+	// Why lists the rules that apply to the server: first to its state, then to its weight, then to its rotation. It is
+	// empty if the server is simply up and in rotation at its declared weight. Daemons up to 0.10.0 do not send it.
+	Why []Reason `json:"why,omitempty"`
+
 	// Flaps counts how often the server went down recently, and Held is the end of its last hold-down.
 	Flaps int       `json:"flaps,omitempty"`
 	Held  time.Time `json:"held_until,omitzero"`
@@ -136,6 +140,7 @@ func serverStatus(v *model.ServerView, declaredTags model.Tags) ServerStatus {
 		NoChecks:    len(v.Checks) == 0,
 		InSlowStart: v.InSlowStart,
 	}
+	s.addReasons(v.Reasons...)
 	if v.Declared != v.Configured {
 		s.DeclaredWeight = &v.Declared
 	}

@@ -9,6 +9,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/why"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 )
@@ -29,15 +30,20 @@ func (s *ServiceStatus) showWeights(v *model.ServiceView) {
 		overrides[r.Server] = &WeightOverride{Owner: r.Owner, By: r.By, Why: r.Why, Since: r.Since, Expires: r.Expires()}
 	}
 	for i, srv := range v.Servers {
-		var reasons []string
-		override := overrides[srv.Destination.Addr]
-		if override != nil {
-			reasons = append(reasons, fmt.Sprintf("weight %d instead of %d, %s", srv.Configured, srv.Declared, override.text()))
+		shown := &s.Servers[i]
+		shown.WeightOverride = overrides[srv.Destination.Addr]
+		var texts []string
+		for _, a := range adjustments(v, srv, shown.WeightOverride) {
+			texts = append(texts, a.Text)
+			if a.result != "" {
+				a.Text = a.result + "; " + a.Text
+			}
+			shown.addReasons(a.Reason)
 		}
-		if srv.State == health.StateUp {
-			reasons = append(reasons, adjustments(v, srv)...)
+		shown.WeightReason = strings.Join(texts, "; ")
+		if srv.Configured == 0 && srv.Declared == 0 {
+			shown.addReasons(why.ZeroWeight)
 		}
-		s.Servers[i].WeightOverride, s.Servers[i].WeightReason = override, strings.Join(reasons, "; ")
 	}
 }
 
@@ -56,25 +62,46 @@ func (o *WeightOverride) text() string {
 	return text
 }
 
-// adjustments describes what else changes the weight of a server, in the order in which it applies.
-func adjustments(v *model.ServiceView, srv *model.ServerView) (all []string) {
-	addAdvice := func(advice checks.Advice, from string) {
-		if advice.Kind != checks.NoAdvice && srv.Destination.Weight != srv.Configured {
-			all = append(all, fmt.Sprintf("%v from %s", advice, from))
+// An adjustment is a rule that changes a weight.
+type adjustment struct {
+	why.Reason
+
+	// result is what a check has reported with its advice, unless another reason of the server says that.
+	result string
+}
+
+// adjustments lists what changes the weight of a server, in the order in which it applies. The override may be nil.
+func adjustments(v *model.ServiceView, srv *model.ServerView, override *WeightOverride) (all []adjustment) {
+	add := func(r why.Reason) { all = append(all, adjustment{Reason: r}) }
+	if override != nil {
+		add(why.SetWeight.With(fmt.Sprintf("weight %d instead of %d, %s", srv.Configured, srv.Declared, override.text())))
+	}
+	if srv.State != health.StateUp {
+		return all
+	}
+
+	addAdvice := func(advice checks.Advice, from string, last checks.Result) {
+		if advice.Kind == checks.NoAdvice || srv.Destination.Weight == srv.Configured {
+			return
 		}
+		a := adjustment{Reason: why.CheckWeight.With(fmt.Sprintf("%v from %s", advice, from))}
+		if last.Outcome == checks.Pass {
+			a.result = last.Reason
+		}
+		all = append(all, a)
 	}
 	for _, c := range srv.Checks {
-		addAdvice(c.Advice, c.Label)
+		addAdvice(c.Advice, c.Label, c.Last)
 	}
 	if srv.Combined != nil {
-		addAdvice(srv.Combined.Advice, "the combine function")
+		addAdvice(srv.Combined.Advice, "the combine function", *srv.Combined)
 	}
 	if srv.InSlowStart {
-		all = append(all, "in slow start")
+		add(why.SlowStart)
 	}
 	choice := v.Basis.LastGood.Choice(srv.Destination.Addr)
 	if choice.Selected && choice.ReturnedWeight() != choice.Weight {
-		all = append(all, fmt.Sprintf("weight %d from the policy function", choice.ReturnedWeight()))
+		add(why.PolicyWeight.With(fmt.Sprintf("weight %d from the policy function", choice.ReturnedWeight())))
 	}
 	return all
 }

@@ -7,11 +7,14 @@ const STATE_SHAPES = {
   unknown: "unknown", "no checks": "unknown", standby: "unknown", up: "up",
 };
 
+const MAX_GUESTS = 5; // how many destinations that are no listed servers are named
+
 const checkTime = (s) => Math.max(0, ...s.checks.map((c) => c.took_ms));
 const hasOlderMark = (s) => s.mark && new Date(s.mark.since) < new Date(s.since); // A mark outlasts a restart.
 const stateSince = (s) => (s.suspect ?? (hasOlderMark(s) ? s.mark : s)).since;
 
 const stateReason = (s) => s.mark?.by ? `by ${s.mark.by}: ${s.reason}` : s.reason;
+const weightInRotation = (s) => s.serving ? s.effective_weight : 0;
 const isHealthy = (s) => ["up", "standby", "no checks"].includes(s.shown);
 const stateRank = (s) => Object.keys(STATE_SHAPES).indexOf(s.shown);
 
@@ -21,9 +24,13 @@ const COLUMNS = {
   Server: { class: "server", value: (s) => s.name, cell: (s) => discloser(s.addr, named(s.shortName)) },
   Address: { class: "address laptop", value: (s) => s.addr, cell: (s) => s.addr !== s.name && s.addr },
   State: { class: "state", value: stateRank, cell: (s) => [icon(STATE_SHAPES[s.shown]), " ", s.shown] },
+  Clients: {
+    class: "clients", title: "Whether it gets new clients", value: (s) => s.clients,
+    cell: (s) => el("span", { "data-clients": s.clients }, s.clients),
+  },
   For: { class: "tablet", isNumber: true, value: (s) => -Date.parse(stateSince(s)), cell: (s, now) => age(stateSince(s), now) },
   Reason: { class: "reason tablet", value: stateReason, cell: stateReason },
-  Weight: { class: "tablet", isNumber: true, value: (s) => s.effective_weight, cell: (s) => figure(s.effective_weight) },
+  Weight: { class: "tablet", isNumber: true, value: weightInRotation, cell: (s) => figure(weightInRotation(s)) },
   Active: {
     class: "tablet", title: "Active connections", isNumber: true, value: (s) => s.active_connections, cell: (s) => figure(s.active_connections),
   },
@@ -62,13 +69,16 @@ function sorted(servers) {
 function serverTable({ service, details, now, outlook }, shown) {
   const servers = service.servers.map((s) => {
     const { state, reason, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
-    return { ...s, reason, shortName: withoutDomain(s.name, outlook), shown: state === "up" && s.no_checks ? "no checks" : state, labels, outages, downtime_seconds };
+    const clients = service.monitor ? "–" : s.serving ? "yes" : "no";
+    return { ...s, reason, clients, shortName: withoutDomain(s.name, outlook), shown: state === "up" && s.no_checks ? "no checks" : state, labels, outages, downtime_seconds };
   });
   const heading = ([name, column]) => el("th",
     { scope: "col", class: classOf(column), "aria-sort": name === sorting.column && (isDescending() ? "descending" : "ascending") },
     el("button", { type: "button", "data-action": "sort", "data-column": name, title: column.title }, name));
   const headings = el("tr", "", el("td", "", checkbox("Select all servers", "selectAll")), Object.entries(COLUMNS).map(heading), el("td", "tablet"));
+  const guests = service.members.filter((m) => m.guest && m.weight > 0).map((m) => m.sorry_page ? "the sorry page" : m.addr);
   return el("div", { "data-key": service.service },
+    el("p", { id: "guests", hidden: !guests.length }, `New clients go to ${shortList(guests.slice(0, MAX_GUESTS), guests.length)}, outside this table.`),
     el("table", { id: "servers" }, el("thead", "", headings), sorted(servers).slice(0, shown).map((s) => serverRows(s, now))),
     servers.length > shown && button("plain", "servers", `Show more (${figure(servers.length - shown)} hidden)`));
 }
@@ -88,7 +98,8 @@ function serverDetails(s, now) {
   return [
     el("p", "", s.name !== s.addr && `${s.name} at `, `${s.addr} · ${s.shown} for ${age(stateSince(s), now)} · ${stateReason(s)}`,
       m?.until && `; remaining connections are closed at ${clock(m.until)}`),
-    el("p", "soft", `Weight ${s.effective_weight} · ${plural(s.active_connections, "active connection")} · ${plural(s.outages, "outage")} in the last 7 days`,
+    s.why?.map((r) => el("p", "soft", `Rule ${r.rule} applies until ${r.until}.`)),
+    el("p", "soft", `Weight ${weightInRotation(s)} · ${plural(s.active_connections, "active connection")} · ${plural(s.outages, "outage")} in the last 7 days`,
       s.outages && `, down for ${age(0, s.downtime_seconds * 1000)} in total`),
     m?.sessions && s.sessions && el("p", "soft", `The drain waits for ${plural(s.sessions, "sticky client")}.`),
     s.cluster_drain?.pending && el("p", "soft", `The drain is still in progress on ${s.cluster_drain.pending.join(", ")}.`),

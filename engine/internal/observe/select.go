@@ -3,6 +3,7 @@ package observe
 import (
 	"slices"
 
+	"luavs/engine/internal/why"
 	"luavs/engine/model"
 )
 
@@ -28,8 +29,9 @@ type Limits struct {
 }
 
 // Select returns the indexes of the candidates that get weight 0. They are the suspects with the oldest verdicts, as
-// far as the limits allow. A server that is down does not count towards those that remain.
-func Select(candidates []Candidate, limits Limits) []int {
+// far as the limits allow. A server that is down does not count towards those that remain. The second result has,
+// by index, the limit that spares each other suspect.
+func Select(candidates []Candidate, limits Limits) (chosen []int, spared map[int]why.Reason) {
 	var suspects []int
 	var servers, weight int
 	for i, c := range candidates {
@@ -47,15 +49,20 @@ func Select(candidates []Candidate, limits Limits) []int {
 	})
 
 	byPercent := int(float64(servers) * limits.Percent / 100)
-	allowed := min(byPercent, servers/2, servers-limits.Floor.Servers, limits.Room)
-
-	var chosen []int
+	spared = map[int]why.Reason{}
 	for _, i := range suspects {
 		remainingWeight := weight - candidates[i].Weight
-		if len(chosen) < allowed && remainingWeight >= limits.Floor.Weight {
+		switch {
+		case len(chosen) >= min(byPercent, servers/2):
+			spared[i] = why.ObserveMax
+		case len(chosen) >= servers-limits.Floor.Servers, remainingWeight < limits.Floor.Weight:
+			spared[i] = why.ObserveMinimum
+		case len(chosen) >= limits.Room:
+			spared[i] = why.ObserveMaxChange
+		default:
 			chosen = append(chosen, i)
 			weight = remainingWeight
 		}
 	}
-	return chosen
+	return chosen, spared
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/internal/why"
 	"luavs/engine/model"
 )
 
@@ -48,8 +49,24 @@ func TestTheOldestSuspectsAreSelectedWithinTheLimits(t *testing.T) {
 		"max_change leaves one":  {four, Limits{Percent: 50, Room: 1}, []int{2}},
 		"max_change leaves none": {four, Limits{Percent: 50}, nil},
 	} {
-		if got := Select(c.all, c.limits); !slices.Equal(got, c.want) {
+		if got, _ := Select(c.all, c.limits); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestASparedSuspectHasItsLimitAsTheReason(t *testing.T) {
+	suspect := Candidate{Weight: 1, IsUp: true, Verdict: model.Suspension{Reason: "refused"}}
+	all := []Candidate{suspect, {Weight: 1, IsUp: true}}
+	for limits, want := range map[Limits]why.Reason{
+		{Percent: 50, Room: 1}: why.None,
+		{Percent: 10, Room: 1}: why.ObserveMax,
+		{Percent: 50}:          why.ObserveMaxChange,
+		{Percent: 50, Room: 1, Floor: model.Floor{Servers: 2}}: why.ObserveMinimum,
+		{Percent: 50, Room: 1, Floor: model.Floor{Weight: 2}}:  why.ObserveMinimum,
+	} {
+		if _, spared := Select(all, limits); spared[0] != want {
+			t.Errorf("%+v: got %q, want %q", limits, spared[0].Rule, want.Rule)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"luavs/engine/drain"
 	"luavs/engine/health"
-	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
 	"luavs/ipvs"
@@ -62,16 +61,11 @@ func findDepartures(s Service, r Rotation) Rotation {
 }
 
 func explainDeparture(o outcome) string {
-	if o.Selected {
+	d := o.drain()
+	if o.Selected || d == nil {
 		return ""
 	}
-
-	compareAddr := func(d model.Drain, addr netip.AddrPort) int { return d.Destination.Addr.Compare(addr) }
-	i, isDraining := slices.BinarySearchFunc(o.View.Draining, o.Addr, compareAddr)
-	if !isDraining {
-		return ""
-	}
-	return "has weight 0 until its connections finish: " + o.View.Draining[i].Why
+	return "has weight 0 until its connections finish: " + d.Why
 }
 
 // subtract returns the destinations in all whose addresses are not in others. Both lists must be sorted by address.

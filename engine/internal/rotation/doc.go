@@ -3,7 +3,8 @@
 // The user's policy makes a decision: the list of destinations that it wants in the IPVS table. Before that list
 // reaches the kernel it passes a fixed sequence of rules, which may override it. The engine's loop runs each [Stage]
 // of rules when it is due, luavs plan runs all of them with [ApplyAll], and luavs why uses [Explainer] to show which
-// rule has overridden the policy. To add a rule, add a row to the table in rules.go.
+// rule has overridden the policy. [Notes.Reasons] passes that on to the status of each server. To add a rule, add a
+// row to the table in rules.go.
 //
 // A rule reads a [Service] and returns a modified copy of a [Rotation]. It has no side effects: the loop acts on the
 // result, and owns timers, drains, logging and the kernel.

@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"net/netip"
 	"slices"
 
 	"luavs/engine/model"
@@ -19,6 +20,16 @@ func (o outcome) isMember() bool { return plan.Has(o.View.Members, o.Addr) }
 
 // isDropped reports whether the policy gave the address a positive weight, and a rule has removed it.
 func (o outcome) isDropped() bool { return o.ReturnedWeight() > 0 && !o.isMember() }
+
+// drain returns the drain of the address, or nil if it is not draining.
+func (o outcome) drain() *model.Drain {
+	compareAddr := func(d model.Drain, addr netip.AddrPort) int { return d.Destination.Addr.Compare(addr) }
+	i, isDraining := slices.BinarySearchFunc(o.View.Draining, o.Addr, compareAddr)
+	if !isDraining {
+		return nil
+	}
+	return &o.View.Draining[i]
+}
 
 // Explainer returns a function that describes why an address is not treated as the policy chose. If several rules
 // have overridden the choice, it describes the last one. It returns "" if none has.

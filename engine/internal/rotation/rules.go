@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"luavs/engine/internal/why"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -34,25 +35,29 @@ type rule struct {
 	// explain describes what the rule has done to one address, or returns "" if the rule has left it alone. It is nil
 	// for a rule that never overrides the policy.
 	explain func(outcome) string
+
+	// reason gets the text of explain in the status of a server. It is zero if the rule concerns no server, or if the
+	// server's own state already says the same.
+	reason why.Reason
 }
 
 // rules lists all rules in the order in which they run. Each gets the result of the previous one, so a later rule
 // overrides an earlier one.
 var rules = []rule{
-	{name: "backup tiers", stage: Decide, apply: dropIdleBackups, explain: explainIdleBackup},
-	{name: "replacement", stage: Decide, apply: awaitReplacement, explain: explainReplacement},
-	{name: "weight zero", stage: Decide, apply: dropUnusableZeros, explain: explainUnusableZero},
+	{name: "backup tiers", stage: Decide, apply: dropIdleBackups, explain: explainIdleBackup, reason: why.IdleBackup},
+	{name: "replacement", stage: Decide, apply: awaitReplacement, explain: explainReplacement, reason: why.Replacement},
+	{name: "weight zero", stage: Decide, apply: dropUnusableZeros, explain: explainUnusableZero, reason: why.UnusableZero},
 	{name: "sorry page", stage: Decide, apply: addSorryPage, explain: explainSorryPage},
 
 	{name: "drains and maintenance", stage: Admit, apply: dropMarked, explain: explainMark},
-	{name: "deselection", stage: Admit, apply: findDepartures, explain: explainDeparture},
+	{name: "deselection", stage: Admit, apply: findDepartures, explain: explainDeparture, reason: why.Finishing},
 
 	{name: "suspects", stage: Place, apply: zeroSuspects, explain: explainSuspect},
 	{name: "table entry", stage: Place, apply: makeEntry},
-	{name: "max_change", stage: Place, apply: limitChange, explain: explainPostponed},
-	{name: "rejected steps", stage: Place, apply: guardRemovals, explain: explainRejected},
+	{name: "max_change", stage: Place, apply: limitChange, explain: explainPostponed, reason: why.Postponed},
+	{name: "rejected steps", stage: Place, apply: guardRemovals, explain: explainRejected, reason: why.Rejected},
 
-	{name: "VRRP pin", stage: Arrange, apply: pinLocalServer, explain: explainPin},
+	{name: "VRRP pin", stage: Arrange, apply: pinLocalServer, explain: explainPin, reason: why.Pinned},
 	{name: "hash order", stage: Arrange, apply: allowSorting},
 }
 

@@ -30,7 +30,9 @@ func withSuspect(since time.Time) status.ServiceStatus {
 	v.Servers[0].Suspect = model.Suspension{Since: since, Reason: "refused"}
 	overrides := map[netip.AddrPort]string{v.Suspects[0]: "suspect: refused"}
 	v.Override = func(c model.Choice) string { return overrides[c.Addr] }
-	return status.OfService(v)
+	s := status.OfService(v)
+	s.Servers[0].Why = []status.Reason{{Rule: "suspect", Text: "refused", Until: "it passes a check"}}
+	return s
 }
 
 func TestSuspectIsShown(t *testing.T) {
@@ -49,7 +51,7 @@ func TestSuspectIsShown(t *testing.T) {
 		"PROBLEM suspect for over a minute, but not down: refused (web1)",
 		"no new clients: 192.168.0.1:80 nat weight 0",
 		"web1 192.168.0.1:80 suspect 2m0s 0 (configured 5) 0 0 refused",
-		"suspect for 2m0s: refused (web1 192.168.0.1:80 in web) It has been up for 1h2m",
+		"suspect for 2m0s: refused (web1 192.168.0.1:80 in web) It is not in rotation. Rule suspect applies until it passes a check.",
 		"no suspect: refused",
 		`"effective_weight":0,"state":"up"`,
 		`"reason":"refused","weight":5,"lasting":true}`,

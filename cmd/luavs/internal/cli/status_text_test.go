@@ -75,9 +75,11 @@ func TestMaintenanceKeepsItsAgeAcrossARestart(t *testing.T) {
 }
 
 func TestAServerThatIsUpDespiteAFailureSaysSo(t *testing.T) {
-	for outcome, want := range map[string]string{"fail": "  failing, but not down yet: the result\n", "pass": "0         the result\n"} {
-		check := status.CheckStatus{State: health.StateUp, Outcome: outcome, Reason: "the result"}
-		srv := status.ServerStatus{State: health.StateUp, Reason: check.Reason, Checks: []status.CheckStatus{check}}
+	for want, reasons := range map[string][]status.Reason{
+		"  failing, but not down yet: the result\n": {{Text: "failing, but not down yet: the result"}},
+		"0         the result\n":                    nil,
+	} {
+		srv := status.ServerStatus{State: health.StateUp, Reason: "the result", Why: reasons}
 		var out strings.Builder
 
 		printServers(&page{out: &out}, status.ServiceStatus{Servers: []status.ServerStatus{srv}}, time.Now())

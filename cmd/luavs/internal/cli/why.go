@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/urfave/cli/v3"
@@ -28,6 +27,7 @@ type serverStory struct {
 	Override string              `json:"override,omitempty"` // why it does not have the weight that the policy gave it
 	Reason   string              `json:"policy_reason,omitempty"`
 	Problems []model.Problem     `json:"open_problems,omitempty"`
+	storyContext
 	journal.Found
 }
 
@@ -86,21 +86,34 @@ func (o *whyOptions) run(client *admin.Client, args []string, env Env) error {
 }
 
 func findServers(current status.Status, server, service string) (found []serverStory) {
-	for _, s := range servicesOf(current) {
-		for _, srv := range s.AllServers() {
-			it := journal.Subject{Service: s.Service, Name: s.Name, Server: srv.Name, Addr: srv.Addr}
-			isInService := service == "" || it.IsService(service)
-			if isInService && it.IsServer(server) {
-				serving := slices.ContainsFunc(s.Members, func(m status.MemberStatus) bool { return m.Addr == srv.Addr && m.Weight > 0 })
-				problems := slices.DeleteFunc(slices.Clone(s.Open), func(p model.Problem) bool { return p.Addr != srv.Addr })
-				found = append(found, serverStory{
-					Problems: problems, Service: s.Service, Name: s.Name, Serving: serving && !s.Monitor, Server: srv,
-					Override: overrideOf(s, srv.Addr), Reason: s.Reason,
-				})
+	for _, p := range current.Policies {
+		for _, s := range p.Services {
+			for _, srv := range s.AllServers() {
+				it := journal.Subject{Service: s.Service, Name: s.Name, Server: srv.Name, Addr: srv.Addr}
+				isInService := service == "" || it.IsService(service)
+				if isInService && it.IsServer(server) {
+					found = append(found, storyOfServer(&s, srv, contextOf(current, p.Name, &s)))
+				}
 			}
 		}
 	}
 	return found
+}
+
+func storyOfServer(s *status.ServiceStatus, srv status.ServerStatus, c storyContext) serverStory {
+	story := serverStory{
+		Service: s.Service, Name: s.Name, Serving: srv.Serving && !s.Monitor, Server: srv,
+		Override: overrideOf(s, srv.Addr), Reason: s.Reason, storyContext: c,
+	}
+	for _, p := range s.Open {
+		switch p.Addr {
+		case srv.Addr:
+			story.Problems = append(story.Problems, p)
+		case "":
+			story.Related = append(story.Related, p)
+		}
+	}
+	return story
 }
 
 // fullName adds the domain to a host name as the displays show it; see [journal.FullName]. The whole name of a server
@@ -127,7 +140,7 @@ func adviceOnUnknown(candidates []string) string {
 	return "run luavs status to list the servers, or luavs events --server for the history of a removed one; a sorry server is known only while it is in rotation"
 }
 
-func overrideOf(s status.ServiceStatus, addr string) string {
+func overrideOf(s *status.ServiceStatus, addr string) string {
 	if s.Decision == nil {
 		return ""
 	}
@@ -142,34 +155,18 @@ func overrideOf(s status.ServiceStatus, addr string) string {
 func (s serverStory) print(w *page, now time.Time) {
 	srv := s.Server
 	w.printParts("", stateWithAge(srv, now)+": "+srv.StateReason(), label(srv)+" in "+s.Name)
-	switch {
-	case s.Serving:
+	if s.Serving {
 		terminal.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(srv))
-	case srv.Suspect != nil:
-		terminal.Fprintf(w, "  It has been %v for %s, but a passive health check gives it weight 0 until it passes again.\n", srv.State, since(srv.Since, now))
-	case srv.State == health.StateUp && srv.Weight == 0 && srv.DeclaredWeight != nil:
-		terminal.Fprintf(w, "  It is not in rotation, because its weight was set to 0. Its declared weight is %d.\n", *srv.DeclaredWeight)
-	case srv.IsWeightless():
-		fmt.Fprintln(w, "  It is not in rotation, because a health check or agent asks for weight 0.")
-	case srv.State == health.StateUp && srv.Serves == 0 && !srv.Standby:
-		fmt.Fprintln(w, "  It is not in rotation, because its weight is 0.")
-	case srv.Standby && srv.State == health.StateDown:
-		fmt.Fprintln(w, "  It is not in rotation. It has another role, so its check fails here although the server is healthy.")
-	case srv.Standby && s.Override == "":
-		fmt.Fprintln(w, "  It is not in rotation. The policy does not select it.")
-	default:
+	} else {
 		fmt.Fprintln(w, "  It is not in rotation.")
 	}
+	for _, r := range srv.Why {
+		terminal.Fprintf(w, "  Rule %s applies until %s.\n", r.Rule, r.Until)
+	}
 	printPolicyReason(w, s.Reason)
-	if s.Override != "" && srv.Suspect == nil {
-		terminal.Fprintf(w, "  Override: %s\n", s.Override)
-	}
 	explainOwners(w, srv, now)
-	for _, g := range outlook.GroupProblems(s.Problems) {
-		if !g.IsShownByState() {
-			printProblem(w, "  ", g.Problem, g.Statement(), now)
-		}
-	}
+	printProblemGroups(w, s.Problems, outlook.ProblemGroup.Statement, now)
+	s.storyContext.print(w, s.Name, now)
 	terminal.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
 	for _, c := range srv.Checks {
 		terminal.Fprintf(w, "\n  %s\n", c.Label())

@@ -29,6 +29,7 @@ type serviceStory struct {
 	Differs  []string               `json:"differs,omitempty"`
 	Decision *status.DecisionStatus `json:"decision"`
 	Clients  status.Clients         `json:"clients,omitzero"`
+	storyContext
 
 	fallback string                         // the address that was asked about, if it is in rotation without being a real server
 	servers  map[string]status.ServerStatus // by address
@@ -48,9 +49,9 @@ func findServices(all status.Status, name string) (found []serviceStory) {
 			switch {
 			case s.Decision == nil:
 			case it.IsService(name):
-				found = append(found, storyOf(p.Name, &s))
+				found = append(found, storyOf(all, p.Name, &s))
 			case slices.ContainsFunc(s.Members, isGuest):
-				story := storyOf(p.Name, &s)
+				story := storyOf(all, p.Name, &s)
 				guest := s.Members[slices.IndexFunc(s.Members, isGuest)]
 				if !slices.Contains(s.Postponed, guest.Addr) {
 					story.fallback = name
@@ -62,11 +63,11 @@ func findServices(all status.Status, name string) (found []serviceStory) {
 	return found
 }
 
-func storyOf(policy string, s *status.ServiceStatus) serviceStory {
+func storyOf(all status.Status, policy string, s *status.ServiceStatus) serviceStory {
 	story := serviceStory{
 		Service: s.Service, Name: s.Name, Policy: policy, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs,
 		Decision: s.Decision, Open: outlook.RowOf(policy, s).Open, servers: map[string]status.ServerStatus{},
-		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed,
+		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed, storyContext: contextOf(all, policy, s),
 	}
 	for _, srv := range s.Servers {
 		story.servers[srv.Addr] = srv
@@ -102,14 +103,8 @@ func (s serviceStory) print(w *page, now time.Time) {
 	if s.Clients.Tried > 0 {
 		fmt.Fprintf(w, "  %v.\n", s.Clients)
 	}
-	if d.Error != "" {
-		terminal.Fprintf(w, "  PROBLEM the last call of the policy function failed: %s\n", d.Error)
-	}
-	for _, g := range outlook.GroupProblems(w.domain.TrimProblems(s.Open)) {
-		if !g.IsShownByState() && g.Evidence != d.Error {
-			printProblem(w, "  ", g.Problem, g.Line(), now)
-		}
-	}
+	printProblemGroups(w, w.domain.TrimProblems(s.Open), outlook.ProblemGroup.Line, now)
+	s.storyContext.print(w, s.Name, now)
 	for _, change := range s.Differs {
 		terminal.Fprintf(w, "  Not yet applied to the IPVS table: %s\n", change)
 	}
@@ -141,7 +136,7 @@ func decisionText(d *status.DecisionStatus, now time.Time) string {
 
 func (s serviceStory) printChoices(w *page) {
 	var table strings.Builder
-	var list groupedList
+	var list, reasons groupedList
 	t := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "  SERVER\tPOLICY INPUT\tPOLICY RESULT\tIN ROTATION\tOVERRIDE")
 	for _, c := range s.Decision.Servers {
@@ -162,12 +157,19 @@ func (s serviceStory) printChoices(w *page) {
 		name := label(status.ServerStatus{Name: w.domain.Trim(c.Name), Addr: c.Addr})
 		terminal.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\n", name, saw, returned, serving, cmp.Or(c.Override, "-"))
 		list.add(s.choiceText(c), name)
+		if srv := s.servers[c.Addr]; len(srv.Why) > 0 {
+			reasons.add(srv.StateText()+": "+srv.StateReason(), name)
+		}
 	}
 	t.Flush()
-	if w.fits(table.String()) {
-		fmt.Fprint(w, &table)
-	} else {
+	if !w.fits(table.String()) {
 		list.print(w)
+		return
+	}
+	fmt.Fprint(w, &table)
+	if len(reasons.headings) > 0 {
+		fmt.Fprintln(w)
+		reasons.print(w)
 	}
 }
 
@@ -177,15 +179,13 @@ func (s serviceStory) choiceText(c status.ChoiceStatus) string {
 	if c.Weight > 0 {
 		text = fmt.Sprintf("in rotation with weight %d: ", c.Weight)
 	}
-	switch {
-	case s.servers[c.Addr].Standby:
-		text += "healthy"
+	switch srv := s.servers[c.Addr]; {
+	case len(srv.Why) > 0:
+		return text + srv.StateText() + " (" + srv.StateReason() + ")"
 	case c.Saw == nil && slices.Contains(s.postponed, c.Addr):
 		text += "a removed server"
 	case c.Saw == nil:
 		text += "a sorry server or another addition"
-	case c.Saw.State == health.StateDown && s.servers[c.Addr].Failed:
-		text += "down (" + s.servers[c.Addr].Reason + ")"
 	default:
 		text += c.Saw.State.String()
 	}

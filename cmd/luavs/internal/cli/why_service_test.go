@@ -47,7 +47,7 @@ func TestWhySuggestsTheFullHostName(t *testing.T) {
 func TestWhySaysHowManyClientsHaveConnected(t *testing.T) {
 	shop := status.ServiceStatus{Name: "shop", Decision: &status.DecisionStatus{}, Clients: status.Clients{Tried: 41, Connected: 3}}
 	var out strings.Builder
-	storyOf("web", &shop).print(&page{out: &out}, time.Now())
+	storyOf(status.Status{}, "web", &shop).print(&page{out: &out}, time.Now())
 	if want := "3 of 41 clients connected in the last minute."; !strings.Contains(out.String(), want) {
 		t.Errorf("want %q in:\n%s", want, &out)
 	}
@@ -60,7 +60,7 @@ func TestWhyBeginsWithTheCauseOfFailingOpen(t *testing.T) {
 		Servers: []status.ServerStatus{broken, broken, broken},
 	}
 	var out strings.Builder
-	storyOf("web", &shop).print(&page{out: &out}, time.Now())
+	storyOf(status.Status{}, "web", &shop).print(&page{out: &out}, time.Now())
 	if want := "shop has all 3 servers down: status 500"; !strings.HasPrefix(out.String(), want) {
 		t.Errorf("want %q at the beginning of:\n%s", want, &out)
 	}

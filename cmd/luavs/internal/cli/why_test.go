@@ -5,29 +5,39 @@ import (
 	"testing"
 	"time"
 
+	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
-func TestWhySaysWhatKeepsAServerOutOfRotation(t *testing.T) {
-	const up, down = health.StateUp, health.StateDown
+func TestWhyShowsOnlyTheProblemsThatConcernAVirtualServer(t *testing.T) {
+	shop := status.ServiceStatus{Name: "shop", BackupOf: "vrrp web", Servers: []status.ServerStatus{{Name: "web1", Addr: "192.168.0.1:80"}}}
 	for _, tt := range []struct {
-		server         status.ServerStatus
-		override, want string
+		problem model.Problem
+		want    bool
 	}{
-		{status.ServerStatus{State: up, DeclaredWeight: new(5)}, "", "was set to 0. Its declared weight is 5"},
-		{status.ServerStatus{State: up}, "", "because its weight is 0"},
-		{status.ServerStatus{State: down, DeclaredWeight: new(5)}, "", "It is not in rotation.\n"},
-		{status.ServerStatus{State: down, Standby: true}, "", "another role"},
-		{status.ServerStatus{State: up, Standby: true}, "", "The policy does not select it"},
-		{status.ServerStatus{State: up, Standby: true}, "no quorum", "It is not in rotation.\n  Override: no quorum"},
+		{model.Problem{Name: model.ProblemChecksLate, Policy: "a/site.lua"}, true},
+		{model.Problem{Name: model.ProblemChecksLate, Policy: "b/site.lua"}, false},
+		{model.Problem{Name: model.ProblemChecksLate, Policy: "a/site.lua", Silenced: true}, false},
+		{model.Problem{Name: model.ProblemPolicyRejected, Part: "a/site.lua"}, true},
+		{model.Problem{Name: model.ProblemPolicyRejected, Part: "b/site.lua"}, false},
+		{model.Problem{Name: model.ProblemVIPUnfit, VIP: "vrrp web"}, true},
+		{model.Problem{Name: model.ProblemVIPUnfit, VIP: "vrrp mail"}, false},
+		{model.Problem{Name: model.ProblemName(diagnosis.NoServer), Services: []string{"shop"}}, true},
+		{model.Problem{Name: model.ProblemName(diagnosis.NoServer), Services: []string{"mail"}}, false},
+		{model.Problem{Name: model.ProblemStateLost}, false},
 	} {
+		tt.problem.Evidence = "the evidence"
+		policy := status.PolicyStatus{Name: "a/site.lua", Services: []status.ServiceStatus{shop}}
+		all := status.Status{Open: []model.Problem{tt.problem}, Policies: []status.PolicyStatus{policy}}
 		var out strings.Builder
 
-		serverStory{Server: tt.server, Override: tt.override}.print(&page{out: &out}, time.Time{})
+		findServers(all, "web1", "")[0].print(&page{out: &out}, time.Time{})
 
-		if !strings.Contains(out.String(), tt.want) {
-			t.Errorf("got\n%s\nwant %q in it", &out, tt.want)
+		text := out.String()
+		if strings.Contains(text, "the evidence") != tt.want || !strings.Contains(text, "not the master of vrrp web") {
+			t.Errorf("%+v: want it shown: %v, got\n%s", tt.problem, tt.want, text)
 		}
 	}
 }

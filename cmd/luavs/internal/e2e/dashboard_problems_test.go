@@ -66,8 +66,10 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 
 	b.enter(`a.service[data-key$=":7023"]`, "")
 	wantTexts("#servers tbody tr:first-child .state", "down degraded drained up")
+	wantTexts("#servers [data-clients]", "no yes no yes")
 	b.shows("side", "server-degraded")
 	b.enter("#servers .discloser", "")
+	b.shows("servers", "Rule check-failed applies until its checks pass.")
 	b.shows("servers", "ttl 14d")
 	for _, step := range [][2]string{
 		{"Server", "web1 web2 web9 web10"}, {"Server", "web10 web9 web2 web1"}, {"Outages", "web2 web1 web9 web10"}, {"State", "web2 web9 web1 web10"},

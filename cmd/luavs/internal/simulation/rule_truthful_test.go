@@ -222,8 +222,16 @@ func (w *world) judgeHealth(d *director, shown display) {
 	}
 }
 
-// judgeReasons requires that the status gives the reason of a command that alone keeps a server out of rotation.
+// judgeReasons requires that each server has a reason unless it is simply up at its declared weight, and that the status
+// gives the reason of a command that alone keeps a server out of rotation.
 func (w *world) judgeReasons(d *director, shown display) {
+	for _, s := range shown.pool.Servers {
+		hasDeclaredWeight := s.Serves == s.Weight && s.DeclaredWeight == nil
+		isSimplyUp := s.State == health.StateUp && s.Serving && !s.Degraded && hasDeclaredWeight
+		if !isSimplyUp && len(s.Why) == 0 {
+			w.violate(truthful, "the status of %v gives no reason for %s, which is %s at weight %d", d, s.Name, s.StateText(), s.Serves)
+		}
+	}
 	for _, n := range those(listedServers, d.lists) {
 		h, isHeld := w.commands.keepsOut(d, n)
 		if !isHeld || w.excuses(commandOnItsWay, w.commands[setting{n, h}].isRepeated && w.site.topology != single) {

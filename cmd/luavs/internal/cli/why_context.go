@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"slices"
+	"time"
+
+	"luavs/cmd/luavs/internal/terminal"
+	"luavs/engine/model"
+	"luavs/engine/outlook"
+	"luavs/engine/status"
+)
+
+// A storyContext is what else may explain a server or a virtual server, beyond its own rules and problems.
+type storyContext struct {
+	// Related has the problems of the policy, of the VIP and of the diagnosis. For a server, it also has those of its
+	// virtual server as a whole.
+	Related []model.Problem `json:"related_problems,omitempty"`
+
+	hint, backupOf string
+}
+
+// contextOf returns the context of a virtual server.
+func contextOf(all status.Status, policy string, s *status.ServiceStatus) storyContext {
+	c := storyContext{hint: s.Hint, backupOf: s.BackupOf}
+	for _, p := range outlook.DirectorProblems(all) {
+		isOfFile := p.Name == model.ProblemPolicyRejected && p.Part == policy
+		isOfPolicy := isOfFile || p.Policy == policy
+		isOfVIP := p.Name == s.VIPProblem || p.VIP != "" && p.VIP == s.BackupOf
+		if isOfPolicy || isOfVIP || slices.Contains(p.Services, s.Name) {
+			c.Related = append(c.Related, p)
+		}
+	}
+	return c
+}
+
+// print prints the context of the virtual server with a name.
+func (c storyContext) print(w *page, service string, now time.Time) {
+	if c.backupOf != "" {
+		terminal.Fprintf(w, "  This director is not the master of %s, so clients do not use it.\n", c.backupOf)
+	}
+	for _, p := range c.Related {
+		if p.Name == model.ProblemServiceAffected {
+			terminal.Fprintf(w, "  %s %s\n", service, p.Effect)
+		}
+	}
+	printProblemGroups(w, c.Related, outlook.ProblemGroup.Line, now)
+	if c.hint != "" {
+		terminal.Fprintf(w, "  HINT %s\n", c.hint)
+	}
+}
+
+// printProblemGroups prints the problems that are not silenced, and that the states of servers do not show already.
+func printProblemGroups(w *page, all []model.Problem, textOf func(outlook.ProblemGroup) string, now time.Time) {
+	for _, g := range outlook.GroupProblems(all) {
+		text := textOf(g)
+		if g.Name == model.ProblemDecisionFailed {
+			text = "the last call of the policy function failed: " + text
+		}
+		if !g.IsShownByState() {
+			printProblem(w, "  ", g.Problem, text, now)
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package rotation
+
+import (
+	"fmt"
+
+	"luavs/engine/health"
+	"luavs/engine/internal/why"
+	"luavs/engine/model"
+	"luavs/engine/plan"
+)
+
+// Notes are what the engine knows of a virtual server that its view does not show. They are never modified.
+type Notes struct {
+	// NotKept is [model.Decision.NotKept] of the decision that applies.
+	NotKept why.ByServer
+
+	// NotSuspended has the servers that passive health checks would suspend but for a limit.
+	NotSuspended why.ByServer
+
+	// LastResorts has the servers whose drain waits until another can take over.
+	LastResorts why.ByServer
+
+	// ReturnsClients is true if persistence sends known clients to a destination with weight 0.
+	ReturnsClients bool
+}
+
+// Reasons returns a function that lists why a server gets clients or not, as far as its own state does not say so.
+func (n Notes) Reasons(view *model.ServiceView) func(*model.ServerView) why.List {
+	return func(srv *model.ServerView) why.List {
+		addr := srv.Destination.Addr
+		o := outcome{Choice: view.Basis.LastGood.Choice(addr), View: view}
+		if !view.Basis.Function {
+			o.Choice = model.Choice{Weight: srv.Destination.Weight, Selected: srv.State == health.StateUp}
+		}
+		o.Addr = addr
+
+		all := o.overrides(srv)
+		if len(all) == 0 {
+			all.Add(o.choiceOfPolicy(srv))
+		}
+		if view.IntendedWeight(addr) > 0 {
+			all.Add(activeBackup(view, srv))
+			all.Add(n.LastResorts[addr])
+			all.Add(n.NotSuspended[addr])
+			all.Add(o.threshold(srv))
+			return all
+		}
+		if srv.State == health.StateDown {
+			all.Add(n.NotKept[addr])
+		}
+		if n.ReturnsClients && (o.isMember() || o.drain() != nil) {
+			all.Add(why.Sticky)
+		}
+		return all
+	}
+}
+
+// overrides lists the rules that have overridden the policy for a server.
+func (o outcome) overrides(srv *model.ServerView) (all why.List) {
+	add := func(reason why.Reason, text string) {
+		// The drain or maintenance of a server already says why its connections finish.
+		isRepeated := reason == why.Finishing && srv.Mark.Kind != ""
+		if text != "" && !isRepeated {
+			all.Add(reason.With(text))
+		}
+	}
+	add(why.FailOpen, explainFailOpen(o))
+	for _, rule := range rules {
+		if rule.reason != why.None {
+			add(rule.reason, rule.explain(o))
+		}
+	}
+	return all
+}
+
+// choiceOfPolicy explains a server that no rule has overridden, but that does not get clients exactly if it is up.
+func (o outcome) choiceOfPolicy(srv *model.ServerView) why.Reason {
+	v := o.View
+	member, _ := plan.Find(v.Members, o.Addr)
+	ownWeight := 0
+	if srv.State == health.StateUp {
+		ownWeight = srv.Destination.Weight
+	}
+	isNamedStandby := plan.HasAddr(v.Standby, o.Addr) && srv.State == health.StateDown && srv.WhyDown != model.OtherRole
+	isOutdated := o.State != srv.State || o.Weight != srv.Destination.Weight
+	isWithheld := member.Weight == 0 && o.ReturnedWeight() > 0
+
+	switch {
+	case member.Weight == ownWeight && !isNamedStandby:
+		return why.None
+	case v.Leaving:
+		return why.Leaving
+	case v.Foreign:
+		return why.Foreign
+	case v.Basis.Error != "":
+		return why.PolicyFails
+	case !v.Settled, v.Deciding && isOutdated, isWithheld:
+		return why.Undecided
+	case ownWeight == 0 && member.Weight > 0:
+		return why.Selected
+	case !o.Selected || isNamedStandby:
+		return why.NotSelected
+	}
+	// The function has only changed the weight, which the status reports with the other adjustments.
+	return why.None
+}
+
+// activeBackup explains a server that gets clients, if it is a backup.
+func activeBackup(view *model.ServiceView, srv *model.ServerView) why.Reason {
+	tier := srv.Tags.Tier()
+	if tier == 0 || !view.Settled {
+		return why.None
+	}
+	return why.ActiveBackup.With(fmt.Sprintf("backup of tier %d: in use, because no more preferred server is available", tier))
+}
+
+// threshold goes by the last reading of the counters, because the kernel does not report which servers it passes over.
+func (o outcome) threshold(srv *model.ServerView) why.Reason {
+	member, _ := plan.Find(o.View.Members, o.Addr)
+	if member.UpperThreshold == 0 || srv.Active+srv.Inactive < member.UpperThreshold {
+		return why.None
+	}
+	return why.AtThreshold
+}

@@ -1,0 +1,34 @@
+package status
+
+import (
+	"luavs/engine/internal/why"
+	"luavs/engine/model"
+)
+
+// A Reason is one rule that makes a server anything else than up and in rotation at its declared weight, or that has
+// declined to act on it.
+type Reason struct {
+	Rule  string `json:"rule"`  // a name for scripts, such as "hold-down"
+	Text  string `json:"text"`  // what the rule does to this server
+	Until string `json:"until"` // what would end that
+}
+
+// addReasons appends to Why. It drops a reason that repeats the previous one, as several checks may have one result.
+func (s *ServerStatus) addReasons(all ...why.Reason) {
+	for _, r := range all {
+		isRepeated := len(s.Why) > 0 && s.Why[len(s.Why)-1] == Reason(r)
+		if !isRepeated {
+			s.Why = append(s.Why, Reason(r))
+		}
+	}
+}
+
+// showRotation adds the reasons that come after the state and the weight of each server.
+func (s *ServiceStatus) showRotation(v *model.ServiceView) {
+	if v.Reasons == nil {
+		return
+	}
+	for i, srv := range v.Servers {
+		s.Servers[i].addReasons(v.Reasons(srv)...)
+	}
+}
