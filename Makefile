@@ -268,8 +268,9 @@ MUTATE := engine/internal/rotation engine/plan engine/server engine/model engine
 mutate: go-found ## the share of planted bugs that the central packages' own quick tests catch (MUTATE=engine/plan: of one)
 	@.ci/mutate $(GREMLINS) $(MUTATE)
 
-soak: ## the daemon with 10,000 checks a second for an hour (LUAVS_SOAK=5m: shorter)
-	go test -count=1 -tags soak -run Soak -v -timeout 24h $(E2E)
+soak: export LUAVS_SOAK ?= 1h
+soak: ## 10,000 checks a second, then a bad network (as root), for an hour each (LUAVS_SOAK=5m: shorter; ONLY=Network)
+	LUAVS_TEST_EXTENDED=1 go test -count=1 -tags soak -run 'Soak.*$(ONLY)' -v -timeout 24h $(E2E)
 
 chaos: export LUAVS_CHAOS_SEED ?= random
 chaos: SEEDS ?= 1000

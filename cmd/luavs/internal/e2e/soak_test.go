@@ -1,4 +1,4 @@
-//go:build soak
+//go:build soak && !race
 
 package e2e
 
@@ -36,10 +36,7 @@ const (
 // one each minute. In the second half, the daemon must not use more memory, threads, goroutines and
 // descriptors than in the first. In each part, all checks must run, and not start later than before.
 func TestSoak(t *testing.T) {
-	lasts, err := time.ParseDuration(os.Getenv("LUAVS_SOAK"))
-	if err != nil {
-		lasts = time.Hour
-	}
+	lasts := soakTime(t, time.Hour)
 	s := startSoak(t)
 	var parts []part
 	for n := range 10 {
@@ -87,7 +84,7 @@ func startSoak(t *testing.T) *soak {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	s.cmd = exec.Command(os.Args[0], "run", "--dataplane", "memory", "--state", filepath.Join(dir, "state"), "--log-level", "warn", "--listen", s.socket, policy)
+	s.cmd = exec.Command(soakProgram(), "run", "--dataplane", "memory", "--state", filepath.Join(dir, "state"), "--log-level", "warn", "--listen", s.socket, policy)
 	s.cmd.Env = append(os.Environ(), "LUAVS_TEST_MAIN=1")
 	s.cmd.Stderr = log
 	if err := s.cmd.Start(); err != nil {
@@ -185,8 +182,6 @@ func (s *soak) status() (now part, runs uint64, err error) {
 	}
 	return now, runs, nil
 }
-
-var goroutinesFigure = regexp.MustCompile(`(?m)^luavs_goroutines (\d+)$`)
 
 // goroutines returns the number of goroutines without those of running checks: the minimum of several
 // readings.
