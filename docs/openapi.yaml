@@ -134,7 +134,7 @@ paths:
   /v1/order:
     post:
       operationId: order
-      summary: Drain, resume, add or remove servers, start maintenance, set a weight, or yield a VIP
+      summary: Drain, force up, resume, add or remove servers, start maintenance, set a weight, or yield a VIP
       description: >-
         The response does not wait for connections to finish or for checks to pass; poll the status for that.
         If the daemon saves its state, the command is on disk when the response arrives.
@@ -421,7 +421,7 @@ components:
       type: object
       required: [do]
       properties:
-        do: {type: string, enum: [drain, maintenance, resume, weight, add, remove, yield, claim, unclaim], description: "What to do, as the command of the same name does it. With the last two, `luavs roll` keeps other rolls out."}
+        do: {type: string, enum: [drain, maintenance, resume, weight, force, add, remove, yield, claim, unclaim], description: "What to do, as the command of the same name does it. With the last two, `luavs roll` keeps other rolls out."}
         server: {type: string, description: "The server's name, or its address with or without the port. With `yield` and the `resume` that ends it, the name of a `vrrp` or `announce`."}
         service: {type: string, description: "The virtual server's name or address, such as `10.0.0.1:80` or `tcp 10.0.0.1:80`. By default, all that have the server."}
         why: {type: string, description: "The reason, for the status and the event history. Only its first line is kept."}
@@ -429,11 +429,11 @@ components:
         weight: {type: integer, description: "With `weight` and `add`, the weight, from 0 to 2147483647."}
         name: {type: string, description: "With `add`, the name of the new server."}
         all: {type: boolean, description: "With `weight` and `remove`, allows `server` to match several addresses."}
-        servers: {type: array, items: {type: string}, description: "With `drain`, `maintenance` and `resume`, several servers, which change together or not at all."}
+        servers: {type: array, items: {type: string}, description: "With `drain`, `maintenance`, `force` and `resume`, several servers, which change together or not at all."}
         tags: {type: object, additionalProperties: {type: string}, description: "With the same commands, only servers that have all of these tags. Without a name, all such servers."}
         keep: {type: string, description: "With `drain` and `maintenance`, how many healthy servers must stay in rotation in each affected virtual server, such as `2` or `50%`. The default is the virtual server's `keep`. A server that gets no clients can always be taken out."}
-        for: {type: string, description: "With `drain`, `maintenance` and `weight`, the duration after which it ends by itself, such as `2h`."}
-        owner: {type: string, description: "A name of up to 64 bytes for a drain or maintenance. A `resume` with this name ends only that one. With an empty name, it ends only the one without a name."}
+        for: {type: string, description: "With `drain`, `maintenance`, `weight` and `force`, the duration after which it ends by itself, such as `2h`. A `force` requires one of at most `24h`."}
+        owner: {type: string, description: "A name of up to 64 bytes for a drain or maintenance. A `resume` with this name ends only that one. With an empty name, it ends only the one without a name, or a force."}
         grace: {type: string, description: "With `drain` and `maintenance`, how long you will wait for the server after the resume, such as `5m`. Remedies leave it alone meanwhile."}
         sessions: {type: boolean, description: "With `drain` and `maintenance`, the server keeps the clients that persistence ties to it, until that or the deadline ends."}
         percent: {type: number, description: "With `weight`, a percentage of the declared weight, in place of the key `weight`."}
@@ -769,7 +769,7 @@ components:
         state: {$ref: "#/components/schemas/State"}
         since: {type: string, format: date-time, description: "When it entered this state."}
         reason: {type: string, description: "Why it has this state."}
-        health: {allOf: [{$ref: "#/components/schemas/State"}], description: "The state according to its checks alone, regardless of a drain or maintenance."}
+        health: {allOf: [{$ref: "#/components/schemas/State"}], description: "The state according to its checks alone, regardless of a drain, maintenance or force."}
         why: {type: array, items: {$ref: "#/components/schemas/Reason"}, description: "The rules that apply to its state, its weight and its rotation, in this order. It is missing if the server is simply up and in rotation at its declared weight."}
         mark: {$ref: "#/components/schemas/Mark"}
         other_marks: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: "Drains and maintenance that other owners have set as well."}
@@ -781,6 +781,7 @@ components:
         checks: {type: array, items: {$ref: "#/components/schemas/Check"}, description: "Its health checks."}
         tags: {type: object, additionalProperties: true, description: "The tags with which it was added or listed."}
         declared_weight: {type: integer, description: "The weight that was declared or listed, if another one was set."}
+        force: {$ref: "#/components/schemas/Force"}
         weight_override: {$ref: "#/components/schemas/WeightOverride"}
         weight_reason: {type: string, description: "Why its weight differs from the declared one: a command, a check, slow start or the policy function."}
         sessions: {type: integer, description: "The clients that persistence ties to it."}
@@ -834,6 +835,16 @@ components:
         sessions: {type: boolean, description: "The server also waits for the clients that persistence ties to it."}
         roll_stopped: {type: string, description: "What has interrupted a `roll` job while it updated the server. It is absent otherwise."}
         out: {type: string, format: date-time, description: "When the server left the kernel's table. It is absent while the server is still there."}
+
+    Force:
+      description: The command that makes a server count as up. Such a server is `failed` only if its checks cannot connect to it.
+      type: object
+      required: [since, expires]
+      properties:
+        by: {type: string, description: "Who has given it."}
+        why: {type: string, description: "The reason."}
+        since: {type: string, format: date-time, description: "When it was given."}
+        expires: {type: string, format: date-time, description: "When it ends by itself."}
 
     WeightOverride:
       description: The command that has replaced the declared weight of a server. It is empty if a version before 0.6.0 has saved it.

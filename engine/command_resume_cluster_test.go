@@ -126,3 +126,32 @@ func TestOldVotesDoNotBringUpAResumedServer(t *testing.T) {
 		})
 	}
 }
+
+func TestAllDirectorsObeyAForceUntilOneResumesTheServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		etcd := sharetest.NewMemory()
+		first, second := newClusterMember(t, "d0", etcd, 2), newClusterMember(t, "d1", etcd, 2)
+		expectServing := func(when string, want bool) {
+			t.Helper()
+			advance(30 * time.Second)
+			for i, m := range []*clusterMember{first, second} {
+				if srv := firstServiceStatus(t, m.engine).Servers[0]; srv.Serving != want {
+					t.Errorf("%s: director %d: serving is %v, want %v: %s", when, i, srv.Serving, want, srv.Reason)
+				}
+			}
+		}
+		first.response.Store(&refuses)
+		second.response.Store(&refuses)
+		expectServing("at first", false)
+		mustOrder(t, first.engine, Order{Do: DoDrain, Server: "a"})
+		expectServing("in a drain", false)
+
+		// The other director gets these two commands together.
+		mustOrder(t, first.engine, Order{Do: DoResume, Server: "a"})
+		mustOrder(t, first.engine, Order{Do: DoForce, Server: "a", For: "1h"})
+		expectServing("after the force", true)
+
+		mustOrder(t, second.engine, Order{Do: DoResume, Server: "a"})
+		expectServing("after the resume", false)
+	})
+}

@@ -24,6 +24,8 @@ type commandTarget struct {
 	marks marks.Set
 	tags  model.Tags
 	state health.State
+	// isForced is true for a server that an operator makes count as up.
+	isForced bool
 	// undeclared is true for an address that the policy function selected although it is no server of the service.
 	undeclared bool
 	// removed is true for a server that is no longer listed, but has yet to leave.
@@ -58,6 +60,7 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 				marks:     kept,
 				tags:      cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[addr]),
 				state:     srv.State(),
+				isForced:  srv.IsForced(),
 				removed:   srv.Removed(),
 			})
 		}
@@ -245,7 +248,7 @@ func (o Order) preferListed(matches []commandTarget) []commandTarget {
 	})
 }
 
-// narrow returns the targets that have the order's tags and, for a resume, a mark that it can end. Errors refer to the
+// narrow returns the targets that have the order's tags and, for a resume, something that it can end. Errors refer to the
 // targets as subject.
 func (o Order) narrow(targets []commandTarget, subject string) ([]commandTarget, error) {
 	tagged := filter(targets, o.matchesTags)
@@ -258,8 +261,18 @@ func (o Order) narrow(targets []commandTarget, subject string) ([]commandTarget,
 	return o.resumable(tagged, subject)
 }
 
-// resumable returns the targets that have a mark which the order can end. Errors refer to the targets as subject.
+// resumable returns the targets that have a force or a mark which the order can end. Errors refer to them as subject.
 func (o Order) resumable(targets []commandTarget, subject string) ([]commandTarget, error) {
+	forced := filter(targets, o.endsForce)
+	others := filter(targets, func(t commandTarget) bool { return !o.endsForce(t) })
+	marked, err := o.withResumableMarks(others, subject)
+	if err != nil && len(forced) == 0 {
+		return nil, err
+	}
+	return append(marked, forced...), nil
+}
+
+func (o Order) withResumableMarks(targets []commandTarget, subject string) ([]commandTarget, error) {
 	marked := filter(targets, func(t commandTarget) bool { return t.mark.Kind != "" })
 	owned := filter(marked, func(t commandTarget) bool { return t.marks.Of(o.owner()).Kind != "" })
 	lacksOwnMark := o.endsOwnOnly() && len(owned) == 0

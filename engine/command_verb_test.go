@@ -58,7 +58,7 @@ func stringConstants(t *testing.T, path string) (values []string) {
 }
 
 // loadFarmWithDrainedServer activates a farm, adds a server to it and drains that server. It returns the server's
-// address. Every verb applies to this server: only an added one can be removed, and only a drained one resumed.
+// address. Every verb but force applies to it: only an added one can be removed, and only a drained one resumed.
 func loadFarmWithDrainedServer(t *testing.T, e *Engine) string {
 	t.Helper()
 	config := farm(passes)
@@ -86,6 +86,10 @@ func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
 				command := Order{Do: name, Server: server, By: operator}
 				if verbOf(name).fields.has(needsWeight) {
 					command.Weight = new(7)
+				}
+				if name == DoForce {
+					mustOrder(t, e, Order{Do: DoResume, Server: server})
+					command.For = "1h"
 				}
 
 				mustOrder(t, e, command)

@@ -36,7 +36,10 @@ func (s *service) decideWith(v *model.ServiceView, policy func(*model.ServiceVie
 func (s *service) recordReplaced(now time.Time) {
 	hasHealthy := s.facts().HasHealthyMember()
 	for _, srv := range s.roster.Listed() {
-		if srv.Failed() {
+		// A force does not mend a fault of the server's own.
+		if srv.IsUpByForce() {
+			srv.SetReplaced(hasHealthy, now)
+		} else if srv.Failed() {
 			srv.SetReplaced(hasHealthy && !s.getsClients(srv), now)
 		}
 	}

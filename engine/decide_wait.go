@@ -92,7 +92,7 @@ func (l *loop) watchPending(s *service) {
 func (s *service) liveMembers() []ipvs.Destination {
 	return slices.DeleteFunc(slices.Clone(s.members), func(d ipvs.Destination) bool {
 		srv := s.roster.Find(d.Addr)
-		isDown := srv != nil && srv.Failed() && !srv.StillResponds()
+		isDown := srv != nil && srv.Failed() && !srv.StillResponds() && !srv.IsForced()
 		// Choice accepts a nil record, and then returns the zero value.
 		return d.Weight > 0 && isDown && !s.lastGood.Choice(d.Addr).IsGuarded()
 	})

@@ -69,7 +69,7 @@ func (s *service) assessTakeover() takeoverState {
 }
 
 func canTakeClients(srv *server.Server) bool {
-	return srv.State() == health.StateUp && srv.Destination().Weight > 0
+	return srv.State() == health.StateUp && !srv.IsUpByForce() && srv.Destination().Weight > 0
 }
 
 // getsClients reports whether the last decision has given a server a weight.

@@ -66,6 +66,7 @@ var scenarioCommands = map[string]func(s *scenario, args []string) error{
 	"quorum":         (*scenario).expectQuorum,
 	"source":         (*scenario).expectSource,
 	"problem":        (*scenario).expectProblem,
+	"open":           (*scenario).expectOpen,
 	"affected":       (*scenario).expectAffected,
 	"policy-problem": (*scenario).expectPolicyProblem,
 

@@ -79,6 +79,8 @@ func (s *scenario) parseService(args []string) model.Service {
 //	protocol udp|sctp [one-packet]    replaces TCP.
 //	persistence                       makes the service persistent.
 //	sorry-page                        serves a page while no server is left.
+//	fail-open                         keeps servers that fail with a late or wrong response.
+//	selects-one                       declares that the policy function selects at most one server.
 //	early                             lets the policy function run before all checks have results.
 //	adds SERVER=WEIGHT                names a further server that the policy function may select.
 //	existing refuse                   leaves the service alone if the kernel has it already.
@@ -109,6 +111,10 @@ func (s *scenario) parseServiceLine(svc *model.Service, keyword string, args []s
 		svc.Spec.Persistence = 300 * time.Second
 	case "sorry-page":
 		svc.SorryPage = &sorrypage.Page{}
+	case "fail-open":
+		svc.FailOpen = true
+	case "selects-one":
+		svc.DeciderTraits.SelectsOne = true
 	case "early":
 		svc.DecidesEarly = true
 	case "adds":

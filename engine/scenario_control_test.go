@@ -90,10 +90,11 @@ func (s *scenario) report(args []string) error {
 	})
 }
 
-// operate implements "luavs VERB SERVER", which is an operator's command.
+// operate implements "luavs VERB SERVER [FOR]", which is an operator's command.
 func (s *scenario) operate(args []string) error {
 	return wantOutcome(args, func(args []string) error {
-		_, err := s.engine.Order(s.t.Context(), Order{Do: args[0], Server: tabletest.RIP(s.number(args[1])).String()})
+		server := tabletest.RIP(s.number(args[1])).String()
+		_, err := s.engine.Order(s.t.Context(), Order{Do: args[0], Server: server, For: optionalArg(args, 2)})
 		return err
 	})
 }

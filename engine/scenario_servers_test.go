@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/tabletest"
 	"luavs/ipvs"
@@ -42,6 +43,8 @@ func (s *scenario) serverNamed(name string) *scenarioServer {
 //	pass                             is the default.
 //	fail|degraded|unknown [REASON]   has that outcome.
 //	wrong [REASON]                   fails with a wrong response, whereas fail is a refused connection.
+//	late                             fails like a server that has accepted the connection, but not responded in time.
+//	standby                          fails, because the server has another role.
 //	set|add|scale N                  passes, and advises a weight, an addition to it or a percentage of it.
 //	silent                           passes without a reply, and so says nothing about the network.
 //	hang                             runs into the timeout.
@@ -93,6 +96,10 @@ func simulateCheck(ctx context.Context, result string) checks.Result {
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: argument}
 	case "wrong":
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: argument}
+	case "late":
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted, Reason: "late"}
+	case "standby":
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true, Reason: "a standby"}
 	case "degraded":
 		return checks.Result{Outcome: checks.Degraded, Reason: argument}
 	case "unknown":

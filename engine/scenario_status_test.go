@@ -165,6 +165,16 @@ func (s *scenario) expectProblem(args []string) error {
 	return wantText(s.serviceStatus(args[0]).Problem, args[1:])
 }
 
+// expectOpen implements "open SERVICE [NAME...]", which expects the names of all its problems, sorted.
+func (s *scenario) expectOpen(args []string) error {
+	var got []string
+	for _, p := range s.serviceStatus(args[0]).Open {
+		got = append(got, string(p.Name))
+	}
+	slices.Sort(got)
+	return wantWords(got, args[1:])
+}
+
 // expectAffected implements "affected SERVICE [TEXT]", which says how the problem service-affected hurts clients.
 func (s *scenario) expectAffected(args []string) error {
 	var effect string

@@ -38,6 +38,20 @@ func TestAJumpOfConnectionsSuspendsASilentServerUntilItPasses(t *testing.T) {
 	})
 }
 
+func TestAForcedServerIsNotSuspect(t *testing.T) {
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.healthPort, silent, 2)
+		r.setActive(2, 3)
+		r.expectWeights(200*time.Millisecond, "1 0 1 1")
+
+		mustOrder(r.T, r.engine, Order{Do: DoForce, Server: "2", For: "1h"})
+		r.expectWeights(200*time.Millisecond, "1 1 1 1")
+
+		r.setActive(2, 30)
+		r.expectWeights(time.Minute, "1 1 1 1")
+	})
+}
+
 // A slowKernel takes a while to read its table.
 type slowKernel struct {
 	*ipvs.Memory

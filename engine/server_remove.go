@@ -38,7 +38,8 @@ func (l *loop) removeServers(s *service, removed server.List, now time.Time) {
 			}
 		}
 
-		hadRegistryFailure := srv.FailsInRegistry()
+		// Neither its registry nor a force applies to a removed server.
+		mayChangeState := srv.FailsInRegistry() || srv.IsForced()
 		srv.Remove()
 		switch {
 		case phase == roster.Gone:
@@ -49,7 +50,7 @@ func (l *loop) removeServers(s *service, removed server.List, now time.Time) {
 			s.commands.EndAtRemoval(srv.Addr(), now)
 			delete(s.marks, srv.Addr())
 			l.updateServer(srv, s, now)
-		case hadRegistryFailure:
+		case mayChangeState:
 			l.updateServer(srv, s, now)
 		}
 	}
@@ -101,7 +102,8 @@ func (l *loop) retireServer(s *service, srv *server.Server, now time.Time) {
 	if s.hasDrain(addr) {
 		s.ensureDeadline(addr, srv, now)
 	}
-	if srv.IsMarked() || s.commands.Get(commands.Key{Server: addr, Setting: commands.Weight}) != nil {
+	hasWeight := s.commands.Get(commands.Key{Server: addr, Setting: commands.Weight}) != nil
+	if srv.IsMarked() || hasWeight || s.commands.Force(addr) != nil {
 		l.changes.add(s, rotationChanged)
 	}
 }

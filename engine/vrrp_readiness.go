@@ -70,6 +70,9 @@ func (s *service) bestServerReadiness() readiness {
 
 func (s *service) readinessOf(srv *server.Server) readiness {
 	switch {
+	case srv.IsForced() && srv.Failed():
+		// It is dead as far as this director can tell, and another one may still reach it.
+		return lacksHealthyServer
 	case srv.Health() == health.StateUp, srv.FailsOnlyInRegistry(), s.servesWhileDown(srv):
 		return ready
 	case srv.Health() == health.StateDown:

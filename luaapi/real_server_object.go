@@ -261,6 +261,9 @@ func realServerFields() map[string]serverField {
 		"suspect": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LBool(!sv.Suspect.Since.IsZero())
 		}),
+		"forced": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LBool(sv.Force != nil)
+		}),
 		"was_standby": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LBool(sv.WasStandby)
 		}),

@@ -93,6 +93,21 @@ func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
 	}
 }
 
+func TestAForceReturnsItsWarning(t *testing.T) {
+	const warning = "lb2 ignores this force"
+	b := newTestbed()
+	b.Order = func(context.Context, engine.Order) ([]engine.Ordered, error) {
+		return []engine.Ordered{{Warning: warning}}, nil
+	}
+	const force = `{"do": "force", "for": "1h", "server": "web1", "service": "s", "why": "health page", "seen": "now"}`
+
+	w := b.send("POST", "/v1/order", force, b.key("maria", false))
+
+	if w.Code != http.StatusOK || w.Body.String() != warning {
+		t.Errorf("got %d %q, want 200 %q", w.Code, w.Body, warning)
+	}
+}
+
 func TestStreamsShareTheirViewsAndEndWithTheirKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newTestbed()

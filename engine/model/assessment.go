@@ -23,7 +23,7 @@ type Assessment struct {
 
 	// Failed is true if a health check or the server's registry has found it broken. It is false for a healthy
 	// standby, for a replica that has only lost its primary, for a full server, and for one that has not passed its
-	// first check yet.
+	// first check yet. A forced server has failed only if it does not accept connections.
 	Failed bool
 
 	// Standby is true if the server is healthy, and gets no clients only because the policy does not need it or
@@ -165,7 +165,7 @@ func (v *ServerView) awaitsResults(isStandby bool) bool {
 	// A standby may have been restarted while it was out of rotation, so results from before then prove nothing.
 	isUnconfirmedStandby := isStandby && v.Unconfirmed
 	isUnproven := v.WhyDown == NotYetUp || isUnconfirmedStandby
-	return v.Health == health.StateDown && isUnproven
+	return v.Health == health.StateDown && isUnproven && v.Force == nil
 }
 
 // hasOutcome reports whether the last run of any of the server's checks, or of its [Combiner], ended with outcome.

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A CommandVerb says what a [Command] does: "drain", "maintenance", "weight" or "add". It is empty for the end of a
-// command.
+// A CommandVerb says what a [Command] does: "drain", "maintenance", "weight", "add" or "force". It is empty for the end
+// of a command.
 type CommandVerb string
 
 // A Command is what an operator or a policy has set for a server. Its JSON form is both saved and sent to other

@@ -115,7 +115,7 @@ func postponedFailuresText(s *status.ServiceStatus) string {
 func passingText(s *status.ServiceStatus) string {
 	t := Totals{Servers: len(s.Servers)}
 	for _, srv := range s.Servers {
-		if srv.State == health.StateUp {
+		if isUp(&srv) {
 			t.Up++
 		}
 	}
@@ -129,7 +129,7 @@ func isPlanned(s *status.ServiceStatus) bool {
 		switch {
 		case srv.Mark != nil && isPlannedWork(srv.Mark.Owner):
 			planned = true
-		case srv.State != health.StateUp && !srv.Standby:
+		case !isUp(&srv) && !srv.Standby:
 			return false
 		}
 	}

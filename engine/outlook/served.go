@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/status"
@@ -197,7 +196,7 @@ func (r *Row) outage(s *status.ServiceStatus) string {
 
 // isKnownToServe reports whether a server gets clients, and its checks say that it works.
 func isKnownToServe(srv status.ServerStatus) bool {
-	return srv.Serving && srv.State == health.StateUp && !srv.Unchecked
+	return srv.Serving && isUp(&srv) && !srv.Unchecked
 }
 
 // isFormerServer reports whether a member is a removed server that still serves, until its replacement is up or

@@ -21,7 +21,8 @@ func (srv *Server) IsDead() bool {
 }
 
 func (srv *Server) showsDeath(r checks.Result) bool {
-	isTolerated := srv.service.FailOpen && r.IsLateOrWrong()
+	mayServeAnyway := srv.service.FailOpen || srv.IsForced()
+	isTolerated := mayServeAnyway && r.IsLateOrWrong()
 	if r.Outcome != checks.Fail || isTolerated {
 		return false
 	}

@@ -25,6 +25,9 @@ type history struct {
 	wasStandby bool
 	promoted   time.Time
 
+	// force is here because few servers have one, and a field of its own would make every Server larger.
+	force force
+
 	// overload is documented at [Server.overload].
 	overload *overload
 
@@ -142,6 +145,10 @@ func (srv *Server) restoreHistory(saved *model.KeptServer) {
 		promoted:    saved.Promoted,
 
 		failsAloneSince: saved.FailsAloneSince,
+	}
+	if srv.history != nil {
+		// It comes from the store of commands.
+		restored.force = srv.history.force
 	}
 	srv.history = nil
 	if restored != (history{}) {

@@ -18,6 +18,8 @@ func (srv *Server) reasons(now time.Time) (all why.List) {
 	switch {
 	case srv.IsMarked():
 		return why.List{ruleOfMark(srv.Mark()).With(srv.reason)}
+	case srv.IsForced():
+		return why.List{why.Forced.With(srv.reason)}
 	case srv.IsResuming(), srv.mustPass && raw.state == health.StateUp:
 		all.Add(why.Starting.With(srv.reason))
 	case srv.health == health.StateDown && raw.state == health.StateUp:

@@ -57,8 +57,9 @@ func (srv *Server) startRecovery(before snapshot, now time.Time) {
 
 	if before.state == health.StateUp && srv.state == health.StateDown {
 		holdDown := srv.decl.HoldDown
-		if srv.doubt != nil {
-			// The server has to return as soon as it is needed.
+		wasUpByForce := before.health != health.StateUp
+		if srv.doubt != nil || wasUpByForce {
+			// A doubted server has to return as soon as it is needed, and the end of a force is no new failure.
 			holdDown = health.HoldDown{}
 		}
 		// A saved time lies in the future if the clock was set back.

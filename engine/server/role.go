@@ -156,15 +156,27 @@ func (srv *Server) WasPromoted() bool {
 	return isPassing && hasNewRole && srv.history.isSameRun
 }
 
+// CompetesForWrites reports whether the server's checks tell a primary from a standby in order to find the primary.
+// Checks that declare no role show that only by their results.
+func (srv *Server) CompetesForWrites() bool {
+	for _, c := range srv.decl.Checks {
+		if c.Role != model.NoRole {
+			return c.Role == model.RolePrimary
+		}
+	}
+	hasNewRole := srv.history != nil && !srv.history.promoted.IsZero()
+	return hasNewRole || srv.WasStandby() || isRoleFailure(srv.Result())
+}
+
 // HasOtherRole reports whether the server is down only because it is a standby.
 func (srv *Server) HasOtherRole() bool { return srv.roleReason == model.OtherRole }
 
 // downReason returns the value of [model.ServerView.WhyDown].
 func (srv *Server) downReason() model.DownReason {
-	if srv.roleReason != noRoleReason {
+	if srv.roleReason != noRoleReason && !srv.IsForced() {
 		return srv.roleReason
 	}
-	if srv.failed {
+	if srv.Failed() {
 		return model.CheckFailed
 	}
 	return model.NotYetUp

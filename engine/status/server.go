@@ -25,6 +25,7 @@ type ServerStatus struct {
 	Reason string       `json:"reason"`
 	Health health.State `json:"health"`
 	Mark   *model.Mark  `json:"mark,omitempty"`
+	Force  *Force       `json:"force,omitempty"`
 
 	// Why lists the rules that apply to the server: first to its state, then to its weight, then to its rotation. It is
 	// empty if the server is simply up and in rotation at its declared weight. Daemons up to 0.10.0 do not send it.
@@ -79,6 +80,14 @@ type ServerStatus struct {
 
 	// Suspect is set while passive health checks give the server weight 0, which State does not show.
 	Suspect *SuspectStatus `json:"suspect,omitempty"`
+}
+
+// A Force describes the command that makes a server count as up.
+type Force struct {
+	By      string    `json:"by,omitempty"`
+	Why     string    `json:"why,omitempty"`
+	Since   time.Time `json:"since"`
+	Expires time.Time `json:"expires"`
 }
 
 // CheckStatus is the state of one check on a server.
@@ -146,6 +155,9 @@ func serverStatus(v *model.ServerView, declaredTags model.Tags) ServerStatus {
 	}
 	if v.Drain != nil {
 		s.DrainSeconds = new(v.Drain.Seconds())
+	}
+	if c := v.Force; c != nil {
+		s.Force = &Force{By: c.By, Why: c.Why, Since: c.Since, Expires: c.Expires()}
 	}
 	if v.Mark.Kind != "" {
 		s.Mark = &v.Mark

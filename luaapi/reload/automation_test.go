@@ -184,13 +184,13 @@ func TestOrdersSelectByTagsAndOwners(t *testing.T) {
 func TestInvalidFieldsOfAnOrderChangeNothing(t *testing.T) {
 	onSite(t, 1, taggedWeb(""), func(s *site) {
 		for want, o := range map[string]engine.Order{
-			`keep "-1"`:        {Do: engine.DoDrain, Keep: "-1"},
-			`keep "101%"`:      {Do: engine.DoDrain, Keep: "101%"},
-			`for "0s"`:         {Do: engine.DoDrain, For: "0s"},
-			"owner: want":      {Do: engine.DoDrain, Owner: "a\nb"},
-			"servers: want":    {Do: engine.DoDrain, Servers: &[]string{}},
-			`take "keep"`:      {Do: engine.DoResume, Keep: "1"},
-			"tags or an owner": {Do: engine.DoRemove, Owner: "a"},
+			`keep "-1"`:     {Do: engine.DoDrain, Keep: "-1"},
+			`keep "101%"`:   {Do: engine.DoDrain, Keep: "101%"},
+			`for "0s"`:      {Do: engine.DoDrain, For: "0s"},
+			"owner: want":   {Do: engine.DoDrain, Owner: "a\nb"},
+			"servers: want": {Do: engine.DoDrain, Servers: &[]string{}},
+			`take "keep"`:   {Do: engine.DoResume, Keep: "1"},
+			"take an owner": {Do: engine.DoRemove, Owner: "a"},
 		} {
 			o.Server = "10.1.0.1"
 			s.lb[0].expectRefusal(o, want)

@@ -5,23 +5,25 @@ const quote = (text) => /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("
 
 const MAX_NAMES = 5;
 
-// ask opens the dialog for servers as a view has them. before is the last order, if the view has outdated it.
-function ask({ view, key }, addrs, before) {
-  const v = view.service, wanted = new Set(addrs), found = v?.servers.filter((s) => wanted.has(s.addr)) ?? [];
+// ask opens the dialog for servers as a view has them. It offers the wanted verb if their state allows that.
+// before is the last order, if the view has outdated it.
+function ask({ view, key }, addrs, wanted, before) {
+  const v = view.service, asked = new Set(addrs), found = v?.servers.filter((s) => asked.has(s.addr)) ?? [];
   if (!found.length) return $("order").close();
-  const resumes = before?.do === "resume" ? found.some((s) => s.mark) : found.every((s) => s.mark);
-  const servers = found.filter((s) => Boolean(s.mark) === resumes);
-  const form = orderForm(v, servers, key, before), { why, deadline, sure, go } = form.elements;
+  const resumes = wanted === "resume" ? found.some(canResume) : found.every((s) => s.mark), forces = !resumes && wanted === "force";
+  const servers = found.filter(resumes ? canResume : isUnmarked);
+  const form = orderForm(v, servers, { resumes, forces }, key, before), { why, deadline, lasts, sure, go } = form.elements;
   const order = () => ({
-    do: resumes ? "resume" : form.elements.do.value, servers: servers.map((s) => s.addr), service: v.service,
-    why: why.value, deadline: deadline?.value, seen: view.seen,
+    do: resumes ? "resume" : forces ? "force" : form.elements.do.value, servers: servers.map((s) => s.addr), service: v.service,
+    why: why.value, deadline: deadline?.value, for: lasts?.value, seen: view.seen,
   });
   let sending = false;
   form.oninput = () => {
-    const o = order(), words = ["luavs", o.do, ...o.servers, "--service", o.service, "--why", o.why, ...o.deadline ? ["--deadline", o.deadline] : []];
+    const o = order(), words = ["luavs", o.do, ...o.servers, "--service", o.service, "--why", o.why,
+      ...o.deadline ? ["--deadline", o.deadline] : [], ...o.for ? ["--for", o.for] : []];
     form.querySelector("pre").textContent = words.map(quote).join(" ");
-    go.textContent = `${{ drain: "Drain", maintenance: "Start maintenance of", resume: "Resume" }[o.do]} ${servers.length > 1 ? plural(servers.length, "server") : servers[0].name}`;
-    go.disabled = sending || key.see_only || !o.why.trim() || sure && sure.value !== v.name;
+    go.textContent = `${{ drain: "Drain", maintenance: "Start maintenance of", force: "Force up", resume: "Resume" }[o.do]} ${servers.length > 1 ? plural(servers.length, "server") : servers[0].name}`;
+    go.disabled = sending || key.see_only || !o.why.trim() || forces && !o.for || sure && sure.value !== v.name;
   };
   form.onsubmit = async (event) => {
     event.preventDefault();
@@ -37,26 +39,25 @@ function ask({ view, key }, addrs, before) {
   why.focus();
 }
 
-// send sends an order, and returns why it failed.
+// send sends an order, and returns why it failed, or a warning.
 async function send(order) {
   const response = await request("v1/order", { method: "POST", body: JSON.stringify(order) });
-  if (response.ok) {
-    $("order").close();
-    select(order.servers, false);
-  }
+  const text = await response.text();
+  if (response.ok) select(order.servers, false);
+  if (response.ok && !text) $("order").close();
   if (response.status === 409) { // the servers have changed, or too few would stay in rotation
     const now = await (await request("v1/outlook?" + new URLSearchParams({ service: order.service }))).json();
-    if (now.view.seen !== order.seen) ask(now, order.servers, order);
+    if (now.view.seen !== order.seen) ask(now, order.servers, order.do, order);
   }
   reconnect();
-  return response.text();
+  return response.ok && text ? `The command was applied, but ${text}.` : text;
 }
 
-// orderForm returns the form for servers that are either all taken out already, or none of them.
-function orderForm(v, servers, key, before) {
-  const addrs = new Set(servers.map((s) => s.addr)), resumes = Boolean(servers[0].mark), several = servers.length > 1;
+// orderForm returns the form that resumes servers, forces them up, or else takes them out.
+function orderForm(v, servers, { resumes, forces }, key, before) {
+  const addrs = new Set(servers.map((s) => s.addr)), takesOut = !resumes && !forces, several = servers.length > 1;
   const serving = v.members.filter((m) => m.weight > 0 && !m.guest), left = serving.filter((m) => !addrs.has(m.addr)).length;
-  const serves = !v.monitor && left < serving.length;
+  const serves = !forces && !v.monitor && left < serving.length;
   const listed = servers.slice(0, MAX_NAMES);
   const names = named(shortList(listed.map((s) => s.name), servers.length));
   const active = servers.reduce((sum, s) => sum + s.active_connections, 0);
@@ -65,10 +66,14 @@ function orderForm(v, servers, key, before) {
     " ", el("b", "", text), " ", el("span", "soft", more));
   const states = Object.entries(Object.groupBy(v.servers, (s) => s.state)).map(([state, list]) => `${list.length} ${state}`).join(", ");
   return el("form", "",
-    el("h2", "", resumes ? ["Resume ", names, " in "] : ["Take ", names, " out of "], named(v.name)),
+    el("h2", "", resumes ? ["Resume ", names, " in "] : forces ? ["Force ", names, " up in "] : ["Take ", names, " out of "], named(v.name)),
     resumes ? [
-      listed.map((s) => el("p", "", `${s.mark.by ?? "The policy"} took ${several ? s.name : "it"} out at ${clock(s.mark.since)}: ${s.reason}.`)),
-      el("p", "", `${several ? "Each" : "It"} returns to rotation once its checks pass.`),
+      listed.map((s) => el("p", "", s.force ? `${several ? s.name : "It"} is ${s.reason}.`
+        : `${s.mark.by ?? "The policy"} took ${several ? s.name : "it"} out at ${clock(s.mark.since)}: ${s.reason}.`)),
+      el("p", "", `${several ? "Each" : "It"} ${servers.some((s) => s.force) ? "is in rotation only while" : "returns to rotation once"} its checks pass.`),
+    ] : forces ? [
+      el("p", "warn", icon("warn"), ` ${several ? "Each" : "It"} counts as up whatever its checks say, and gets clients even if it dies.`),
+      el("label", "", "Follow the checks again after (at most 24h)", input("lasts", { value: before?.for ?? "1h" })),
     ] : [
       choice("drain", "Drain", `Stop new connections, and let existing ones finish (${figure(active)} active).`),
       choice("maintenance", "Maintenance", "Remove from rotation now, or after the drain time if the policy sets one."),
@@ -76,7 +81,7 @@ function orderForm(v, servers, key, before) {
         : el("p", "", icon("up"), ` ${several ? "They are" : "It is"} not in rotation, so new connections are not affected.`),
     ],
     el("label", "", `Reason (recorded under the name “${key.name}”)`, input("why", { value: resumes === (before?.do === "resume") && before?.why })),
-    !resumes && el("label", "", "Close remaining connections after (optional)", input("deadline", { placeholder: "for example, 10m", value: before?.deadline })),
+    takesOut && el("label", "", "Close remaining connections after (optional)", input("deadline", { placeholder: "for example, 10m", value: before?.deadline })),
     serves && !left && el("label", "warn", `${several ? "No other server is" : "It is the last server"} in rotation. To confirm, type `,
       named(v.name), input("sure")),
     el("div", "", el("small", "", key.see_only ? "Your key is read-only. Run this on the director instead:" : "Equivalent command"), el("pre", "")),

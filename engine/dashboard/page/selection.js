@@ -3,15 +3,18 @@
 
 const selection = new Set(); // addresses
 
-// selected returns the addresses of the selected servers that are drained or in maintenance, or of the others.
-const selected = (v, isOut) => v.servers.filter((s) => selection.has(s.addr) && Boolean(s.mark) === isOut).map((s) => s.addr);
+const isUnmarked = (s) => !s.mark, canResume = (s) => Boolean(s.mark || s.force);
+
+// selected returns the addresses of the selected servers that meet a condition.
+const selected = (v, meets) => v.servers.filter((s) => selection.has(s.addr) && meets(s)).map((s) => s.addr);
 
 const checkbox = (label, action, addr) => el("input", { type: "checkbox", "aria-label": label, "data-action": action, "data-select": addr });
 
 function selectionButtons(v) {
   const action = (name, text, n) => el("button", { class: "act", type: "button", "data-action": name, disabled: !n }, n ? `${text} ${n}…` : `${text}…`);
   return el("div", { id: "selection", "data-key": "selection" },
-    action("takeOutSelected", "Take out", selected(v, false).length), action("resumeSelected", "Resume", selected(v, true).length));
+    action("takeOutSelected", "Take out", selected(v, isUnmarked).length), action("resumeSelected", "Resume", selected(v, canResume).length),
+    action("forceSelected", "Force up", selected(v, isUnmarked).length));
 }
 
 // drawSelection ticks the boxes. An attribute cannot do that once the user has clicked one.

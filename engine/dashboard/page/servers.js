@@ -88,7 +88,7 @@ function serverRows(s, now) {
   const columns = Object.values(COLUMNS);
   return el("tbody", { "data-key": s.addr, "data-shape": STATE_SHAPES[s.shown] },
     el("tr", "", el("td", "", checkbox(`Select ${s.name}`, "select", s.addr)), columns.map((c) => el("td", classOf(c), c.cell(s, now))),
-      el("td", "number tablet", button("plain", "ask", s.mark ? "Resume…" : "Take out…", s.addr))),
+      el("td", "number tablet", button("plain", "ask", canResume(s) ? "Resume…" : "Take out…", s.addr))),
     expanded.has(s.addr) && el("tr", "", el("td", ""), el("td", { class: "details", colspan: columns.length + 1 }, serverDetails(s, now))));
 }
 

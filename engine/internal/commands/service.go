@@ -132,6 +132,16 @@ func (sc *ServiceCommands) Weight(server netip.AddrPort, declared int) *Record {
 	return r
 }
 
+// Force returns the command that makes a server count as up, or nil. It leaves out one that has expired while the daemon
+// was stopped, so that a failed server is not up until the first update.
+func (sc *ServiceCommands) Force(server netip.AddrPort) *Record {
+	r := sc.Get(Key{Server: server, Setting: Force})
+	if r == nil || hasExpired(r, time.Now()) {
+		return nil
+	}
+	return r
+}
+
 // Weights returns all commands that set a weight. The receiver may be nil.
 func (sc *ServiceCommands) Weights() (all []*Record) {
 	if sc == nil {

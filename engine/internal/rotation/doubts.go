@@ -99,7 +99,7 @@ func isCandidate(srv *server.Server) bool {
 }
 
 func isUsable(srv *server.Server) bool {
-	return srv.State() == health.StateUp && srv.Destination().Weight > 0
+	return srv.State() == health.StateUp && !srv.IsUpByForce() && srv.Destination().Weight > 0
 }
 
 func roleOf(srv *server.Server) model.Role { return srv.View(nil).Role() }

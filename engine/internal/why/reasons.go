@@ -19,6 +19,7 @@ var (
 	NotNeeded    = Reason{"weak-evidence", "", "the failure ends, or no other server can take its clients"}
 	Needed       = Reason{"weak-evidence-needed", "", "the failure ends, or another server can take its clients"}
 	HeldDown     = Reason{"hold-down", "", "its hold-down is over"}
+	Forced       = Reason{"force", "", "the force expires, or the server is resumed"}
 	Drain        = Reason{"drain", "", "it is resumed"}
 	Maintenance  = Reason{"maintenance", "", "it is resumed"}
 	Window       = Reason{"window", "", "the window ends"}

@@ -48,9 +48,10 @@ local STILL_APPLIES = {
 }
 
 ---Reports whether the alarm still applies. For an event that reports no state, it applies until it is handled, and
----afterwards for as long as the server keeps the state that it had in the event.
+---afterwards for as long as the server keeps the state that it had in the event. No alarm applies to a forced server.
 ---@param now table?
 function Alarm:still_applies(now)
+  if now and now.forced then return false end
   local applies = STILL_APPLIES[self.ev.kind]
   if applies then return applies(self, now) end
   if not self.is_handled then return true end

@@ -47,9 +47,10 @@ func (o *orderOptions) forFlag(usage string) cli.Flag {
 	return durationFlag("for", &o.lasts, positiveDuration, usage)
 }
 
-// expiryText says when a command that is given now expires. It is empty without --for.
+// expiryText says when a command that is given now expires. It is empty without --for, and for a force, whose
+// end is a part of the server's reason.
 func (o *orderOptions) expiryText(now time.Time) string {
-	if o.lasts == 0 {
+	if o.lasts == 0 || o.order.Do == engine.DoForce {
 		return ""
 	}
 	return "; this " + o.order.Do + " lasts until " + now.Add(o.lasts).Format(time.DateTime)

@@ -60,6 +60,7 @@ type serverSettings struct {
 	weight        int
 	weightWhy     string
 	weightExpires time.Time
+	forceExpires  time.Time
 	marks         []model.Mark
 }
 
@@ -82,6 +83,9 @@ func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
 		if set := srv.WeightOverride; set != nil {
 			settings.weightWhy, settings.weightExpires = set.Why, set.Expires
 		}
+		if srv.Force != nil {
+			settings.forceExpires = srv.Force.Expires
+		}
 		if srv.Mark != nil {
 			settings.marks = append(srv.OtherMarks, *srv.Mark)
 		}
@@ -97,7 +101,7 @@ func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
 
 func (s serverSettings) equal(other serverSettings) bool {
 	hasSameWeight := s.weight == other.weight && s.weightWhy == other.weightWhy && s.weightExpires.Equal(other.weightExpires)
-	return s.name == other.name && s.origin == other.origin && hasSameWeight &&
+	return s.name == other.name && s.origin == other.origin && hasSameWeight && s.forceExpires.Equal(other.forceExpires) &&
 		slices.Equal(requested(s.marks), requested(other.marks))
 }
 

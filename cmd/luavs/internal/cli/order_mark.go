@@ -11,7 +11,7 @@ import (
 	"luavs/engine"
 )
 
-// markOptions are the options of drain, maintenance and resume.
+// markOptions are the options of drain, maintenance, force and resume.
 type markOptions struct {
 	*orderOptions
 	tags    map[string]string

@@ -17,7 +17,7 @@ func resumeCommand() command {
 	return command{
 		name:     "resume",
 		operands: someServers,
-		summary:  "End the drain or maintenance of a server, or end a yield or a pause",
+		summary:  "End the drain, maintenance or force of a server, or end a yield or a pause",
 		example:  "luavs resume web1 --wait --timeout 2m",
 		flags: o.flags(
 			o.allFlag(),

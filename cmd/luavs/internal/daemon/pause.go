@@ -11,7 +11,7 @@ import (
 // pause sets or ends pauses, and waits until they are saved and the other directors have them. The reply warns if not.
 func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.PauseReply, error) {
 	verb := "pause"
-	tooOld := olderDirectorsWarning(p.group.Status(), verb, release{0, 11})
+	tooOld := olderDirectorsWarning(p.group.Status(), verb, firstWithOverrides)
 	if r.Resume {
 		verb = engine.DoResume
 		tooOld = ""

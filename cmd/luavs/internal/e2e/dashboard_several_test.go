@@ -74,6 +74,16 @@ func TestDashboardShowsRatesAndChangesSeveralServers(t *testing.T) {
 	b.shows("order", "Resume api1, api3 in api")
 	b.enter("[name=why]", "done")
 	wantStates("up up up")
+
+	b.enter("[data-action=forceSelected]", "") // api2 is still selected
+	b.shows("order", "luavs force 127.77.1.2:80 --service")
+	b.enter("[name=why]", "health page")
+	b.shows("side", "forced up by maria")
+	b.toggle(`[data-select="127.77.1.2:80"]`)
+	b.enter("[data-action=resumeSelected]", "")
+	b.shows("order", "It is forced up by maria")
+	b.enter("[name=why]", "repaired")
+	b.until(`!frame.view.service.servers.some((s) => s.force)`)
 	if len(b.console) > 0 {
 		t.Error(b.console)
 	}

@@ -45,6 +45,10 @@ func (w *world) giveCommand(s step, d *director) {
 		give(s.server, weight, engine.Order{Do: engine.DoWeight, Percent: new(50.0)})
 	case resetWeight:
 		give(s.server, weight, engine.Order{Do: engine.DoWeight, Weight: new(defaultWeight)})
+	case forceUp:
+		give(s.server, force, engine.Order{Do: engine.DoForce, For: "24h"})
+	case endForce:
+		give(s.server, force, engine.Order{Do: engine.DoResume})
 	case addSpare:
 		give(spare, absence, engine.Order{Do: engine.DoAdd, Name: fmt.Sprint(spare)})
 	case removeSpare:
@@ -102,7 +106,7 @@ func (w *world) order(d *director, s setting, o engine.Order, options ...option)
 	var steady []server
 	w.locked(func() {
 		steady = those(d.serving(), func(n server) bool { return !w.isTouched[n] })
-		w.isOrdering = true
+		w.isOrdering, w.isForcing = true, o.Do == engine.DoForce
 		for _, n := range targets {
 			w.isTouched[n] = true
 		}
@@ -112,7 +116,7 @@ func (w *world) order(d *director, s setting, o engine.Order, options ...option)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.isOrdering = false
+	w.isOrdering, w.isForcing = false, false
 	if errors.Is(err, model.ErrKeep) && len(steady)-len(common(steady, targets)) >= w.site.reserveFor(o) {
 		w.violate(obeyed, "%v refuses a command that leaves enough servers: %v", d, err)
 	}

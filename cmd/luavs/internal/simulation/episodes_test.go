@@ -78,6 +78,11 @@ const (
 var (
 	linger = then(clientsLinger, time.Second)
 	outage = always(then(serverRefuses, settleTime), underWay, then(serverRecovers, riseTakes), underWay, then(nothing, settleTime))
+
+	forcedOutage = always(
+		then(serverRefuses, noticeTime), then(forceUp, noticeTime), underWay, then(nothing, settleTime),
+		then(endForce, settleTime), then(serverRecovers, settleTime),
+	)
 )
 
 var episodes = []episode{
@@ -121,6 +126,8 @@ var episodes = []episode{
 		then(maintain, moment).with(withExpiry), underWay, then(drainNeighbour, settleTime),
 	)},
 	{"weight", using(), always(then(halveWeight, moment), underWay, then(halveWeight, settleTime), then(resetWeight, settleTime).with(withReset))},
+	{"force", using().from(fromPolicy), forcedOutage},
+	{"force in a pair", using().from(fromPolicy).on(pair), forcedOutage},
 	{"keep", using(keepTwo).from(fromPolicy), always(
 		then(drain, moment).on(1).with(withNeighbour), then(drain, moment).on(canary).with(byTag), underWay,
 		then(maintain, moment).on(2), then(drain, settleTime).on(1).with(withNeighbour, withoutReserve),

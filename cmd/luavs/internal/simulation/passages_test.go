@@ -327,7 +327,8 @@ func (w *world) judgeEntry(d *director, n server) {
 	if isHeld && !w.isOrdering {
 		w.violate(obeyed, "%v puts %v in rotation in spite of %s", d, n, h)
 	}
-	if w.site.mayKeepFailed() || !w.canFollow(d, n) || !w.is(n, refuses, hangs, dead) {
+	mayBeForced := w.commands.mayForce(n) || w.isForcing
+	if w.site.mayKeepFailed() || mayBeForced || !w.canFollow(d, n) || !w.is(n, refuses, hangs, dead) {
 		return
 	}
 	_, failedAt := w.conditionOf(n)

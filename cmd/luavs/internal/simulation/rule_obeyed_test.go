@@ -21,9 +21,10 @@ const (
 	deployTool holder = "a deploy tool"
 	weight     holder = "a weight of 0"
 	absence    holder = "its removal" // It keeps the spare server out until that is added.
+	force      holder = "a force"     // It keeps a server in rotation instead.
 )
 
-var holders = []holder{operator, deployTool, weight, absence}
+var holders = []holder{operator, deployTool, weight, absence, force}
 
 type setting struct {
 	server server
@@ -169,6 +170,14 @@ func (l ledger) keepsOut(d *director, n server) (holder, bool) {
 	return "", false
 }
 
+// forces reports whether a director must count a server as up.
+func (l ledger) forces(d *director, n server) bool {
+	return l.mayForce(n) && l[setting{n, force}].knownBy[d]
+}
+
+// mayForce reports whether any director may count a server as up, whatever its checks say.
+func (l ledger) mayForce(n server) bool { return l[setting{n, force}].Do == engine.DoForce }
+
 // leavesIn reports whether certainly no command keeps a server out of rotation on a director.
 func (l ledger) leavesIn(d *director, n server) bool {
 	return !slices.ContainsFunc(holders, func(h holder) bool {
@@ -190,6 +199,9 @@ func (w *world) judgeObeyed(d *director, shown display) {
 		}
 		if rotation[n] > 0 && w.registry.isCalledCritical(n) && w.site.policy.keepsDead == nil {
 			w.violate(obeyed, "%v has %v in rotation, which the registry calls critical", d, n)
+		}
+		if w.commands.forces(d, n) && rotation[n] == 0 {
+			w.violate(obeyed, "%v keeps %v out of rotation in spite of a force: %s", d, n, shown.servers[n].Reason)
 		}
 		isDue := w.isWanted(d, n, shown) && w.is(n, healthy) && w.canServe(n) && !w.hasStaleVerdict(d, n)
 		isBack := rotation[n] > 0
@@ -215,7 +227,7 @@ func (w *world) judgeChoice(d *director, shown display) {
 	if w.site.example != nil || !slices.Equal(wanted, listedServers) || len(shown.servers) != len(wanted) || w.registry.isAway {
 		return
 	}
-	up := those(wanted, w.canServe)
+	up := those(wanted, func(n server) bool { return w.canServe(n) || w.commands.mayForce(n) })
 	if w.site.hasSorry() && d.isOnSorry() != (len(got) == 0) {
 		w.violate(obeyed, "%v has %v in rotation, and its sorry server at weight %d", d, got, d.destinations()[otherServer].Weight)
 	}
@@ -319,6 +331,7 @@ func (w *world) endCommands() {
 			for _, h := range []holder{operator, deployTool} {
 				w.endIfGiven(d, setting{n, h}, engine.Order{Do: engine.DoResume})
 			}
+			w.endIfGiven(d, setting{n, force}, engine.Order{Do: engine.DoResume})
 			w.endIfGiven(d, setting{n, weight}, engine.Order{Do: engine.DoWeight, Weight: new(defaultWeight)})
 		}
 	}
@@ -336,7 +349,7 @@ func (w *world) endIfGiven(d *director, s setting, o engine.Order) {
 		return
 	}
 	w.locked(func() {
-		mayHold = w.commands[s].takesOut() || w.commands[s].Percent != nil || !w.commands[s].knownBy[d]
+		mayHold = w.commands[s].takesOut() || w.commands[s].Percent != nil || w.commands[s].Do == engine.DoForce || !w.commands[s].knownBy[d]
 	})
 	if mayHold {
 		w.order(d, s, o)

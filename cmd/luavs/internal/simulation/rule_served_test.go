@@ -38,6 +38,7 @@ func (w *world) judgeServed(d *director, shown display) {
 			w.violate(served, "%v has %v in rotation, although %v accept connections", d, rotation, wanted)
 		}
 	}
+	tolerated += len(those(rotation, func(n server) bool { return w.commands.mayForce(n) && !w.canServe(n) }))
 	if len(rotation)-len(serving) > tolerated {
 		w.violate(served, "%v has %v in rotation, of which only %v can serve", d, rotation, serving)
 	}

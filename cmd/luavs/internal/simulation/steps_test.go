@@ -51,6 +51,8 @@ const (
 	zeroWeight  action = "On DIRECTOR, an operator sets the weight of SERVER to 0."
 	halveWeight action = "On DIRECTOR, an operator sets the weight of SERVER to 50%."
 	resetWeight action = "On DIRECTOR, an operator restores the weight of SERVER."
+	forceUp     action = "On DIRECTOR, an operator forces SERVER up."
+	endForce    action = "On DIRECTOR, an operator ends the force of SERVER."
 	addSpare    action = "On DIRECTOR, an operator adds s4."
 	removeSpare action = "On DIRECTOR, an operator removes s4."
 	runRoll     action = "On DIRECTOR, an operator starts luavs roll."

@@ -72,6 +72,7 @@ type world struct {
 	sinceCalm     []action // These steps were taken since the site was last calm.
 	mishap        *mishap
 	isOrdering    bool // A command may have taken effect that is not in the ledger yet.
+	isForcing     bool // That command is a force.
 	mustServe     bool // No table may be empty, even for an instant.
 	responseTakes time.Duration
 	clientsUntil  time.Time // The last connection or session ends then.

@@ -432,3 +432,29 @@ web = virtual_server "10.0.0.1:80" {
 		})
 	}
 }
+
+func TestAForcedServerGetsNoRemedyEvenIfItIsDead(t *testing.T) {
+	const policy = `
+repairs = {}
+on("down", remedy { backoff = "10s", function(ev) repairs[#repairs + 1] = ev.attempt end })
+web = virtual_server "10.0.0.1:80" {
+  real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80",
+  check = check.lua { every = "1s", fall = 1, function(rs) return not (dead and rs.name == "web1"), "dead", "refused" end },
+}`
+	const describe = `local rs = web:find "web1" return tostring(rs.forced) .. " " .. rs.state .. " " .. rs.health`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+		l.RunLua(`dead = true`)
+		l.Advance(5 * time.Second)
+		expectRepairs(l, "before the force", "1")
+
+		l.Order(engine.Order{Do: engine.DoForce, Server: "web1", For: "3m"})
+		l.Advance(2 * time.Minute)
+		l.ExpectLua("during the force", describe, "true up down")
+		expectRepairs(l, "during the force", "1")
+
+		l.Advance(65 * time.Second)
+		l.ExpectLua("after the force", describe, "false down down")
+		l.ExpectLua("repairs after the force", `return #repairs`, "2")
+	})
+}
