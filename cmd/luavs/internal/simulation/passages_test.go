@@ -243,7 +243,7 @@ func (w *world) judgeSlowStart(d *director, n server) {
 
 // judgeDetection applies the rule Served to the time that a dead server stays in rotation, unless the policy delays that.
 func (w *world) judgeDetection(d *director, n server) {
-	if w.site.mayKeepFailed() || w.site.has(maxChange) || !w.hasBeen(n, refuses, hangs, dead) {
+	if w.site.mayKeepFailed() || w.site.has(maxChange) || w.commands.mayForce(n) || !w.hasBeen(n, refuses, hangs, dead) {
 		return
 	}
 	// A cluster may have to wait for the lease of a voter, so only its calm moments are judged.

@@ -172,11 +172,16 @@ func (l ledger) keepsOut(d *director, n server) (holder, bool) {
 
 // forces reports whether a director must count a server as up.
 func (l ledger) forces(d *director, n server) bool {
-	return l.mayForce(n) && l[setting{n, force}].knownBy[d]
+	c := l[setting{n, force}]
+	return c.Do == engine.DoForce && c.knownBy[d]
 }
 
-// mayForce reports whether any director may count a server as up, whatever its checks say.
-func (l ledger) mayForce(n server) bool { return l[setting{n, force}].Do == engine.DoForce }
+// mayForce reports whether any director may count a server as up, whatever its checks say. The end of a force takes a
+// moment to reach them all.
+func (l ledger) mayForce(n server) bool {
+	c := l[setting{n, force}]
+	return c.Do == engine.DoForce || time.Since(c.given) < slack
+}
 
 // leavesIn reports whether certainly no command keeps a server out of rotation on a director.
 func (l ledger) leavesIn(d *director, n server) bool {

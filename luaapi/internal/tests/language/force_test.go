@@ -12,8 +12,8 @@ func TestAForceOverrulesARegistryAndEvictsNoDoubtedServer(t *testing.T) {
 	const policy = `
 web = virtual_server "10.0.0.1:80" { servers_from = source.lua { every = "2s", function()
   return {
-    { "192.168.0.1:80", name = "web1", failing = true },
-    { "192.168.0.2:80", name = "web2", failing = true, doubt = "agent" },
+    { "192.168.0.1:80", name = "web1", state = "drain", failing = true },
+    { "192.168.0.2:80", name = "web2", state = "drain", failing = true, doubt = "agent" },
   }
 end } }`
 	const serving = `return tostring(web:find("web1").serving) .. " " .. tostring(web:find("web2").serving)`

@@ -435,7 +435,7 @@ web = virtual_server "10.0.0.1:80" {
 
 func TestAForcedServerGetsNoRemedyEvenIfItIsDead(t *testing.T) {
 	const policy = `
-repairs = {}
+dead, repairs = false, {}
 on("down", remedy { backoff = "10s", function(ev) repairs[#repairs + 1] = ev.attempt end })
 web = virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80",
