@@ -96,7 +96,9 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	member, _ := plan.Find(v.Members, addr)
 	isSelected := member.Weight > 0
 	isUnused := !a.Serving && !isSelected && !a.KeptOut
-	a.Dependable = a.Serving && isSelected && srv.State == health.StateUp && srv.Configured > 0
+	// A forced server is up even if it is dead.
+	works := srv.State == health.StateUp && srv.WhyDown != CheckFailed
+	a.Dependable = a.Serving && isSelected && works && srv.Configured > 0
 	if isUnused {
 		a.Standby = srv.WhyDown == OtherRole || v.couldSelect(srv)
 	}

@@ -42,7 +42,7 @@ func (s server) String() string {
 }
 
 // isInRotation reports whether the server is healthy and gets clients.
-func (s server) isInRotation() bool { return s.Serving && s.State == health.StateUp }
+func (s server) isInRotation() bool { return s.Serving && s.State == health.StateUp && !s.Failed }
 
 // marks returns the drains and maintenance of all owners.
 func (s server) marks() []model.Mark {
