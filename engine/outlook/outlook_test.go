@@ -120,6 +120,20 @@ func TestAServerThatMaxChangeKeepsIsNoSorryServer(t *testing.T) {
 	}
 }
 
+// A policy can keep its quorum and still give no server any clients, as policy.weighted does with weights of 0.
+func TestTheSorryPageIsAnOutageEvenWithAQuorum(t *testing.T) {
+	s := service("a", "S")
+	s.Quorum = model.QuorumGained
+	s.Members[0].SorryPage = true
+	s.Servers = []status.ServerStatus{{Name: "a1", Addr: "1", State: health.StateUp, Standby: true}}
+
+	got := RowOf("p.lua", &s)
+
+	if got.Condition != Bad || got.Summary != "is on its sorry page" {
+		t.Errorf("got the condition %s and the summary %q", got.Condition, got.Summary)
+	}
+}
+
 func TestRemovedServersCountByTheirChecks(t *testing.T) {
 	for _, tt := range []struct{ listed, removed, effect, command string }{
 		{listed: "x", removed: "."},

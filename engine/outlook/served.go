@@ -157,7 +157,7 @@ func awaitsDecision(s *status.ServiceStatus, srv *status.ServerStatus) bool {
 // outage says how a virtual server lacks servers, or "".
 func (r *Row) outage(s *status.ServiceStatus) string {
 	serving, guests, sorry := 0, 0, "server"
-	hasFormerServers := false
+	hasFormerServers, servesPage := false, false
 	for _, m := range s.Members {
 		serving += min(1, m.Weight)
 		if isFormerServer(s, m) {
@@ -167,6 +167,7 @@ func (r *Row) outage(s *status.ServiceStatus) string {
 		}
 		if m.SorryPage {
 			sorry = "page"
+			servesPage = m.Weight > 0
 		}
 	}
 	removedWorks := slices.ContainsFunc(s.Removed, isKnownToServe)
@@ -190,6 +191,10 @@ func (r *Row) outage(s *status.ServiceStatus) string {
 			return "has no server that is known to be up"
 		}
 		return sendsToFailed
+	}
+	// Other guests may be what the policy intends, but the page is an error even while the policy reports a quorum.
+	if servesPage && pool.HasOnlyGuests {
+		return "is on its sorry page"
 	}
 	return ""
 }
