@@ -34,7 +34,8 @@ func NewExec(c Command, convention Convention, weight WeightSource) (*Exec, erro
 // with some conventions in its arguments.
 func (c *Exec) Check(ctx context.Context, t check.Target) check.Result {
 	r := check.Start(ctx)
-	out, err := c.convention.apply(c.command, t).run(ctx, 0) // waiting for children would add to the response time
+	// Children get no time to detach, because that would add to the response time.
+	out, err := c.convention.apply(c.command, t).run(ctx, graces{term: termGrace})
 	switch {
 	case errors.Is(err, ErrStopped):
 		r.AddStep("program stopped%s", firstOutputLine(out))

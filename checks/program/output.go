@@ -3,12 +3,51 @@ package program
 import (
 	"io"
 	"os"
+	"os/exec"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"luavs/checks/check"
 )
+
+// outputPipes are the stdout and the stderr of a program.
+type outputPipes struct{ stdout, stderr *outputPipe }
+
+// launchWithOutput starts a program, and reads up to limit bytes of each of its outputs. After a success, the caller
+// must close the pipes.
+func launchWithOutput(cmd *exec.Cmd, limit int) (outputPipes, error) {
+	stdout, err := openOutput(limit)
+	if err != nil {
+		return outputPipes{}, startError(cmd.Path, err)
+	}
+	stderr, err := openOutput(limit)
+	if err != nil {
+		stdout.close()
+		return outputPipes{}, startError(cmd.Path, err)
+	}
+	pipes := outputPipes{stdout, stderr}
+
+	cmd.Stdout, cmd.Stderr = stdout.writer, stderr.writer
+	err = launch(cmd)
+	if err != nil {
+		pipes.close()
+		return outputPipes{}, err
+	}
+	stdout.start()
+	stderr.start()
+	return pipes, nil
+}
+
+// finish returns the result of a program that has ended.
+func (p outputPipes) finish(cmd *exec.Cmd) Output {
+	return output(cmd, p.stdout.finish(), p.stderr.finish())
+}
+
+func (p outputPipes) close() {
+	p.stdout.close()
+	p.stderr.close()
+}
 
 // An outputPipe reads the stdout or stderr of a program. It discards what exceeds the
 // limit, so the program never has to wait. Everything that the program wrote before it

@@ -106,16 +106,23 @@ func TestTimeBetweenTermAndKill(t *testing.T) {
 }
 
 // The outer shell exits at SIGTERM. Its child begins to clean up only when the shell has been reaped.
-func TestChildrenOfAStoppedProgramMayCleanUp(t *testing.T) {
-	c := script(t, `(trap 'while kill -0 $$; do :; done; echo clean; exit' TERM; : >"$1"; while :; do :; done) & wait`)
+func TestChildrenOfAStoppedProgramMayCleanUpAfterItsResult(t *testing.T) {
+	const cleanUp = `until [ -e "$1.returned" ]; do :; done; echo clean && : >"$1.clean"; exit`
+	c := script(t, `(trap '`+cleanUp+`' TERM; : >"$1"; while :; do :; done) & wait`)
 	path := filepath.Join(t.TempDir(), "ready")
 	c.Args = append(c.Args, path)
-	began := time.Now()
-	out, err := c.Run(untilFileExists(t, path))
-	hadItsTime := string(out.Stdout) == "clean\n" || time.Since(began) >= termGrace // a busy machine may need longer
-	if !errors.Is(err, ErrStopped) || !hadItsTime {
-		t.Errorf("got the output %q, and %v", out.Stdout, err)
+	const longGrace = time.Hour // The child exits by itself, but a busy machine may delay it.
+
+	_, err := c.run(untilFileExists(t, path), graces{term: longGrace})
+
+	if !errors.Is(err, ErrStopped) {
+		t.Errorf("got %v, want ErrStopped", err)
 	}
+	checktest.Write(t, path+".returned", nil)
+	servertest.Await(t, func() error {
+		_, err := os.Stat(path + ".clean")
+		return err
+	})
 }
 
 // A subreaper inherits orphans, as process 1 of a container does.
@@ -219,7 +226,7 @@ func TestDetachedProcessMayHoldTheOutput(t *testing.T) {
 // happens to a daemon that the scheduler runs late.
 func TestADaemonMayDetachAfterItsParentHasEnded(t *testing.T) {
 	c := script(t, `(while kill -0 $$; do :; done; exec setsid sleep 1000) >/dev/null 2>&1 & echo $!`)
-	out, err := c.run(t.Context(), checktest.Long)
+	out, err := c.run(t.Context(), graces{detach: checktest.Long})
 	if err != nil {
 		t.Fatal(err)
 	}
