@@ -132,3 +132,37 @@ func TestFrequentReloadsDoNotHideAFrozenServer(t *testing.T) {
 		}
 	})
 }
+
+func TestANewTimeoutReplacesTheRunInProgress(t *testing.T) {
+	for name, tt := range map[string]struct {
+		before, after time.Duration
+		want          health.State
+	}{
+		"lowered": {time.Minute, 2 * time.Second, health.StateDown},
+		"raised":  {6 * time.Second, 20 * time.Second, health.StateUp},
+	} {
+		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+			var isSlow atomic.Bool
+			check := farmCheck(checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+				if isSlow.Load() {
+					<-ctx.Done()
+					return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
+				}
+				return checks.Result{Outcome: checks.Pass}
+			}))
+			check.BuiltIn, check.Timeout = true, tt.before
+			mustLoad(t, e, sharingFarm(1, 1, check))
+			advance(10 * time.Second)
+			isSlow.Store(true)
+			advance(3 * time.Second)
+
+			check.Timeout = tt.after
+			mustLoad(t, e, sharingFarm(1, 1, check))
+			advance(10 * time.Second)
+
+			if got := firstServiceStatus(t, e).Servers[0].State; got != tt.want {
+				t.Errorf("%s: the server is %v, want %v", name, got, tt.want)
+			}
+		})
+	}
+}

@@ -91,7 +91,7 @@ func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state 
 		return shared
 	}
 
-	if old != nil && !s.isDeclared(old) {
+	if old != nil && !s.isDeclared(old) && !old.runsWithOtherTimeout(check) {
 		s.reuseMonitor(old, server, check, now)
 		s.shareable.add(old, old.addr())
 		return old
@@ -103,11 +103,18 @@ func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state 
 	return m
 }
 
+// runsWithOtherTimeout reports whether a run would outlast the reload, although the check has a new timeout. A new
+// monitor then takes over the history, so that the run ends with this one.
+func (m *Monitor) runsWithOtherTimeout(check *model.Check) bool {
+	return m.hasLastingRun && m.check.Timeout != check.Timeout
+}
+
 // mayNotRunSoon reports whether the next run may be days away, because the check has had its first result and then
 // follows the time of day, or is left to other directors.
 func (m *Monitor) mayNotRunSoon() bool {
 	isSpared := m.voting != nil && m.voting.isSpared
-	return m.hasResult && (m.isCron() || isSpared)
+	runsRarely := m.isCron() || isSpared
+	return m.hasResult && runsRarely
 }
 
 // assumesOpposite reports whether m has started as up for another server while this one needs it to start as down, or
@@ -222,6 +229,8 @@ func (s *Set) inherit(m, old *Monitor, state health.State, now time.Time) {
 
 func (m *Monitor) copyHistory(old *Monitor) {
 	m.health = old.health
+	m.worsening = old.worsening
+	m.recent = old.recent
 	m.advice = old.advice
 	m.last = old.last
 	m.failures = old.failures.clone()
