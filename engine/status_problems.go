@@ -10,10 +10,12 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/server"
 	"luavs/engine/sorrypage"
+	"luavs/ipvs"
 )
 
 // This file finds the problems that only a loop knows of. Package outlook adds those that follow from the status.
@@ -80,7 +82,8 @@ func (l *loop) recordIgnored(s *service, rejected []error) {
 
 // isTroubled reports whether a service may have a problem. It is much cheaper than building the service's status.
 func (l policyLoop) isTroubled(s *service) bool {
-	serves := s.isSettled() && s.quorum != model.QuorumLost && slices.ContainsFunc(s.members, hasWeight)
+	isServer := func(d ipvs.Destination) bool { return hasWeight(d) && !rotation.IsSorryPage(s.decl, d.Addr) }
+	serves := s.isSettled() && s.quorum != model.QuorumLost && slices.ContainsFunc(s.members, isServer)
 	if !serves || len(l.serviceProblems(s)) > 0 {
 		return true
 	}

@@ -2,17 +2,21 @@ package engine
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"os"
 	"reflect"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"luavs/checks"
 	"luavs/checks/servertest"
 	"luavs/engine/internal/problems"
+	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/sorrypage"
 	"luavs/ipvs"
 )
 
@@ -122,4 +126,30 @@ func BenchmarkSurvey(b *testing.B) {
 			}
 		})
 	}
+}
+
+// selectsNobody is a policy function that gives no server any clients, and still reports a quorum.
+type selectsNobody struct{}
+
+func (selectsNobody) Decide(context.Context, *model.ServiceView) (model.Decision, error) {
+	return model.Decision{Quorum: model.QuorumGained}, nil
+}
+
+func TestASurveyExaminesAServiceOnItsSorryPageAlthoughAllChecksPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := New(ipvs.NewMemory(), discardLog)
+		e.Rehearse()
+		startEngine(t, e)
+		config := farm(passes)
+		config.Services[0].Decider = selectsNobody{}
+		config.Services[0].SorryPage = &sorrypage.Page{}
+
+		mustLoad(t, e, config)
+		advance(time.Minute)
+
+		isOutage := func(entry journal.Entry) bool { return entry.Kind == journal.Problem }
+		if entries := e.Journal().Find(journal.Query{}).Entries; !slices.ContainsFunc(entries, isOutage) {
+			t.Errorf("got the history %+v, want the outage in it", entries)
+		}
+	})
 }
