@@ -55,7 +55,8 @@ func (l *listener) close() {
 func (l *listener) covers(addr netip.AddrPort) bool {
 	own := l.addr.Addr()
 	coversLoopback := own.IsUnspecified() && own.Is4() == addr.Addr().Is4() && l.addr.Port() == addr.Port()
-	return addr == l.addr || coversLoopback && addr.Addr().IsLoopback()
+	isCoveredLoopback := coversLoopback && addr.Addr().IsLoopback()
+	return addr == l.addr || isCoveredLoopback
 }
 
 // listen listens for a service at its address, or at the IP at if that is valid.
