@@ -75,8 +75,11 @@ func (s source) equal(other source) bool {
 }
 
 func (s source) hasFilesOf(other source) bool {
-	return maps.EqualFunc(s.files, other.files, bytes.Equal)
+	return maps.EqualFunc(s.files, other.files, isSameContent)
 }
+
+// isSameContent tells an empty file from a missing one, which is nil.
+func isSameContent(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
 // isOnDisk reports whether a saved version has the current text, and the files that it has read are unchanged.
 func (s source) isOnDisk(current source) bool {
@@ -84,7 +87,7 @@ func (s source) isOnDisk(current source) bool {
 	for name, saved := range s.files {
 		// A file that cannot be read has no text, here as in the saved version.
 		text, _ := folder.Read(name)
-		if !bytes.Equal(text, saved) {
+		if !isSameContent(text, saved) {
 			return false
 		}
 	}

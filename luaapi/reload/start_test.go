@@ -228,3 +228,19 @@ func TestPoliciesThatAreTooLargeAreNotSaved(t *testing.T) {
 		b.awaitTable("1=1")
 	})
 }
+
+func TestTheLastGoodVersionTellsAnEmptyFileFromAMissingOne(t *testing.T) {
+	s := oneFile.with(files{"web.lua": serviceWithWeight(1, `pcall(data.load, "flag.txt") and 2 or 1`)})
+	s.savesState = true
+	s.simulate(t, func(t *testing.T, b *testbed) {
+		b.awaitTable("1=1")
+		b.write("flag.txt", "")
+		b.awaitTable("1=2")
+		b.stop()
+		b.write("web.lua", syntaxError)
+
+		b.reboot()
+
+		b.expectTableAfter(pollInterval, "1=2")
+	})
+}
