@@ -3,6 +3,8 @@ package reload
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -93,4 +95,33 @@ func (s *Set) awaitingData() (files []string) {
 		}
 	}
 	return files
+}
+
+// movedValues returns the values that a new version lacks, and that another file stops following in the same reload.
+// Without them, the virtual servers of a data.follow that has moved would be removed until its next value arrives.
+func (s *Set) movedValues(d *draft, p *Policy) follow.Values {
+	moved := follow.Values{}
+	if !p.src.followed.Pending() {
+		return moved
+	}
+	for _, file := range slices.Sorted(maps.Keys(s.lastGood)) {
+		for name, value := range s.lastGood[file].followed {
+			own, isFollowed := p.src.followed[name]
+			isLacking := isFollowed && own.JSON == nil
+			if isLacking && value.JSON != nil && d.stopsFollowing(file, name) {
+				moved[name] = value
+			}
+		}
+	}
+	return moved
+}
+
+// stopsFollowing reports whether a file is deleted, or has a new version without the data.follow of a name.
+func (d *draft) stopsFollowing(file, name string) bool {
+	next := d.loaded[file]
+	if next == nil {
+		return !d.mayHave(file)
+	}
+	_, isFollowed := next.src.followed[name]
+	return !isFollowed
 }

@@ -192,6 +192,56 @@ func TestFollowedDataSurvivesARenameWithoutItsOrigin(t *testing.T) {
 	}
 }
 
+func TestFollowedDataMovesToAnotherFile(t *testing.T) {
+	inv := newInventory("")
+	for name, move := range map[string]func(*testbed){
+		"to a file of its own": func(b *testbed) {
+			b.writeAll(files{"web.lua": service(8, 1), "new.lua": inv.policy("")})
+		},
+		"to a file that exists": func(b *testbed) {
+			b.writeAll(files{"web.lua": service(8, 1), "other.lua": service(9, 1) + inv.policy("")})
+		},
+		"from a file that is deleted": func(b *testbed) {
+			b.remove("web.lua")
+			b.writeAll(files{"other.lua": service(8, 1) + service(9, 1), "new.lua": inv.policy("")})
+		},
+		"while the daemon is stopped": func(b *testbed) {
+			b.stop()
+			b.writeAll(files{"web.lua": service(8, 1), "new.lua": inv.policy("")})
+			b.reboot()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inv.set(`{"a": [1, 1], "b": [2, 1]}`)
+			s := inv.followedBy(service(8, 1) + inv.policy("")).with(files{"other.lua": service(9, 1)})
+			s.savesState = true
+			s.simulate(t, func(t *testing.T, b *testbed) {
+				b.awaitTable("1=1 2=1 8=1 9=1")
+				inv.set(unavailable)
+
+				move(b)
+
+				b.expectTableAfter(time.Minute, "1=1 2=1 8=1 9=1")
+				inv.set(`{"a": [1, 3], "b": [2, 1]}`)
+				b.awaitTable("1=3 2=1 8=1 9=1")
+			})
+		})
+	}
+}
+
+func TestTwoFilesFollowDifferentDataUnderOneName(t *testing.T) {
+	inv := newInventory(`{"a": [1, 1]}`)
+	inv.followedBy(inv.policy("")).simulate(t, func(t *testing.T, b *testbed) {
+		b.awaitTable("1=1")
+		inv.set(unavailable)
+
+		b.write("new.lua", inv.policy(""))
+		b.reload()
+
+		expect(t, "whether the new file awaits its data", b.active("new.lua").src.followed.Pending(), true)
+	})
+}
+
 func TestFollowedDataAwaitsARenamedFileThatLoadsSlowly(t *testing.T) {
 	inv := newInventory(`{"a": [3, 1]}`)
 	s := withSlowLoads.with(files{"web.lua": takes(2*time.Second) + inv.policy("")})

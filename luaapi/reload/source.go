@@ -40,7 +40,7 @@ type source struct {
 	// isProven is true if this version has been active before, in this run or an earlier one.
 	isProven bool
 
-	// hasInherited is true if the file has the stored values of its former name while it loads.
+	// hasInherited is true if the file has the values of the files that it continues while it loads.
 	hasInherited bool
 }
 
