@@ -24,13 +24,16 @@ func (s *Set) fingerprintOf(found scan) fingerprint {
 	return byPath
 }
 
-// dependencies returns the files that active and rejected policies have read.
+// dependencies returns the files that policies have read, including those that could not become active.
 func (s *Set) dependencies() (files []beside.File) {
 	for _, p := range s.active {
 		files = append(files, p.Files()...)
 	}
 	for _, rejected := range s.rejected {
 		files = append(files, rejected.files...)
+	}
+	for _, failed := range s.failed {
+		files = append(files, failed.files...)
 	}
 	return files
 }

@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -75,5 +76,19 @@ func TestARejectionIsLoggedImmediatelyAndOnce(t *testing.T) {
 
 			b.expectLogged("policy not applied", 1)
 		}
+	})
+}
+
+func TestAFileWithAConflictIsLoadedAgainWhenItsDataChanges(t *testing.T) {
+	const policy = `virtual_server(data.load("lists/vip.txt")[1]) { real_server "192.168.0.1:80" }`
+	twoFiles.with(files{"lists/vip.txt": "10.0.0.1:80"}).simulate(t, func(t *testing.T, b *testbed) {
+		b.write("c.lua", policy)
+		b.awaitProblems("is already declared by policy")
+		pass(2 * pollInterval)
+
+		// No event reports this change, as on a network file system.
+		must(t, os.WriteFile(b.path("lists/vip.txt"), []byte("10.0.0.3:80"), 0o600))
+
+		b.expectTableAfter(2*pollInterval, "1=1 2=1 3=1")
 	})
 }

@@ -20,6 +20,9 @@ type failure struct {
 
 	// isSlow is true if the file is only still loading.
 	isSlow bool
+
+	// files are those that the content has read, if it has loaded. A change of one may end a conflict.
+	files []beside.File
 }
 
 // hasFailed reports whether the last reload could not apply a path.
@@ -52,6 +55,9 @@ func (s *Set) reportFailure(d *draft, path string) failure {
 	cause := d.failed[path]
 	d.failed[path] = s.withActiveVersion(path, cause)
 	current := failure{text: d.failed[path].Error(), sum: d.sources[path].sum, isSlow: isSlow(cause)}
+	if p := d.loaded[path]; p != nil {
+		current.files = p.Files()
+	}
 
 	previous, hadFailed := s.failed[path]
 	isRetry := hadFailed && previous.sum == current.sum
