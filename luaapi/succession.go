@@ -46,8 +46,8 @@ func (d *dispatcher) notifier(key string) *notify.Notifier {
 const skippedStartFix = `write on({ "start", "reload" }, f), or restart LuaVS`
 
 // TakeOver is called by the engine when this version of the policy replaces the one with the given observer. It carries
-// over the errors of unchanged handlers and the gather periods of notifiers, and returns a hint for each handler of
-// start that has never run. It runs no Lua code.
+// over the errors of unchanged handlers, the gather periods of notifiers and the states of watched files, and returns a
+// hint for each handler of start that has never run. It runs no Lua code.
 func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	previous, isPolicy := observer.(*dispatcher)
 	if !isPolicy {
@@ -58,6 +58,7 @@ func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 			n.TakeOver(old)
 		}
 	}
+	d.rt.jobs.ContinueWatches(previous.rt.jobs)
 	if previous.rt.Errors.HasErrors() {
 		d.rt.Errors.Inherit(&previous.rt.Errors, previous.inheritableHandlers(), d.inheritableHandlers())
 	}

@@ -2,6 +2,8 @@ package reload
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -363,5 +365,32 @@ func TestTheStatusSaysWhatAStopWaitsFor(t *testing.T) {
 		verdict := new(outlook.Tally).Outlook(p.status())
 		expect(p.t, "verdict", verdict.String(), "LuaVS is stopping. Waiting for job nightly")
 		expect(p.t, "condition", verdict.Condition, outlook.Well)
+	})
+}
+
+func TestAReloadHidesNoChangeFromFileWatch(t *testing.T) {
+	dir := t.TempDir()
+	flag := filepath.Join(dir, "flag")
+	watch := fmt.Sprintf(`job = file.watch(%q, function() print "changed" end)`, flag)
+	s := oneFile.with(files{"web.lua": service(1, 1) + watch})
+	s.allow.Folders = []string{dir}
+	s.configure = pollWatchedFiles
+	s.simulate(t, func(t *testing.T, b *testbed) {
+		pass(time.Minute)
+		b.reload()
+		pass(time.Minute)
+		b.expectLogged("msg=changed", 0)
+
+		must(t, os.WriteFile(flag, nil, 0o600))
+		b.reload()
+		b.reload()
+		pass(time.Minute)
+		b.expectLogged("msg=changed", 1)
+
+		b.eval("web.lua", "job:cancel()")
+		must(t, os.Remove(flag))
+		b.reload()
+		pass(time.Minute)
+		b.expectLogged("msg=changed", 1)
 	})
 }

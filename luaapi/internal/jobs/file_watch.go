@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
@@ -42,7 +44,11 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 	if s.env.Loading.Load() {
 		s.env.DeclareHandler(script.Handler{Name: j.name, Trigger: what + " " + path, Func: f})
 	}
-	w := &fileWatcher{AllowedFile: p}
+	w := &fileWatcher{AllowedFile: p, job: j}
+	if s.env.Loading.Load() {
+		undo.Save(s.env.VM.Undo(), &s.watchers)
+		s.watchers = append(s.watchers, w)
+	}
 	call := L.NewClosure(func(L *lua.LState) int {
 		L.Push(f)
 		L.Push(lua.LString(path))
@@ -51,14 +57,14 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 	}, f) // as an upvalue, so that f counts towards the policy's memory
 	run := s.runner(j, call)
 	s.add(L, what, j, call, func(ctx context.Context) {
-		if w.last == "" {
+		if w.lastState() == "" {
 			w.continueFrom(s.env.Work.OldKeys(work.FileKey), path)
 		}
 		if !w.changed() {
 			return
 		}
 		j.begins.Origin.NeedsWarning = s.env.IsSetUp == nil || !s.env.IsSetUp(f)
-		j.begins.Key.FileState = w.last
+		j.begins.Key.FileState = w.lastState()
 		waitErr := s.env.Work.AwaitOld(ctx, key)
 		if waitErr == nil {
 			run(ctx)
@@ -71,23 +77,48 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 // A fileWatcher remembers the last state of a file. Runs of its job never overlap.
 type fileWatcher struct {
 	host.AllowedFile
-	last string // empty before the first look
+	job *Job
+
+	// last is atomic, because the next version of the policy reads it.
+	last atomic.Pointer[string]
+}
+
+// lastState is empty before the first look.
+func (w *fileWatcher) lastState() string {
+	if state := w.last.Load(); state != nil {
+		return *state
+	}
+	return ""
+}
+
+// ContinueWatches lets each declared file.watch start from what its predecessor has last seen, so that a reload hides no
+// change. It needs no VM lock.
+func (s *Scheduler) ContinueWatches(previous *Scheduler) {
+	seen := map[string]*string{}
+	for _, w := range previous.watchers {
+		if !w.job.canceled.Load() {
+			seen[w.job.file] = w.last.Load()
+		}
+	}
+	for _, w := range s.watchers {
+		w.last.CompareAndSwap(nil, seen[w.job.file])
+	}
 }
 
 // continueFrom starts from the state that an old version is still handling, so that a change since then is not lost.
 func (w *fileWatcher) continueFrom(old []work.Key, path string) {
 	for _, key := range old {
 		if key.Of == path {
-			w.last = key.FileState
+			w.last.Store(&key.FileState)
 		}
 	}
 }
 
 // changed reports whether the file has changed since the last look; false for the first.
 func (w *fileWatcher) changed() bool {
-	before := w.last
-	w.last = w.state()
-	return before != "" && before != w.last
+	now := w.state()
+	before := w.last.Swap(&now)
+	return before != nil && *before != now
 }
 
 // state returns a string that differs whenever the file has changed.

@@ -35,6 +35,9 @@ type Scheduler struct {
 
 	// unnamed has the jobs of every and cron that the file declares without a name.
 	unnamed []*Job
+
+	// watchers has the calls of file.watch that the file declares. It does not change after the load.
+	watchers []*fileWatcher
 }
 
 // NewScheduler returns a scheduler without jobs.
