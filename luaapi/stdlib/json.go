@@ -32,6 +32,12 @@ type jsonNull struct{}
 // LuaName is what [args.Show] prints.
 func (jsonNull) LuaName() string { return "json.null" }
 
+// IsJSONNull reports whether a value is json.null.
+func IsJSONNull(v lua.LValue) bool {
+	object, isObject := v.(*lua.LUserData)
+	return isObject && object.Value == jsonNull{}
+}
+
 // codecOf returns the codec of a VM, which it creates at the first call.
 func codecOf(L *lua.LState) *jsonCodec {
 	const registryKey = "luavs.json"

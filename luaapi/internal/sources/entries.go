@@ -15,6 +15,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/script"
 	"luavs/luaapi/settings"
+	"luavs/luaapi/stdlib"
 )
 
 // readNames reads the fields of a source that say how the host names in its list are resolved.
@@ -79,7 +80,7 @@ func readEntry(item lua.LValue) (source.Entry, error) {
 	if !ok {
 		return readEntryAddr(item)
 	}
-	f := args.Table(nil, t, "source.lua")
+	f := args.Table(nil, withoutEmptyFields(t), "source.lua")
 	addr := f.Value("addr")
 	if addr == lua.LNil {
 		addr = append(f.List(), lua.LNil)[0]
@@ -109,6 +110,28 @@ func readEntry(item lua.LValue) (source.Entry, error) {
 	}
 	e.SetPort(uint16(port))
 	return e, nil
+}
+
+// withoutEmptyFields returns an entry without the fields that are json.null or "", which the list format treats as absent.
+// It copies only an entry that has such a field.
+func withoutEmptyFields(entry *lua.LTable) *lua.LTable {
+	isEmptyField := func(key, value lua.LValue) bool {
+		isEmpty := value == lua.LString("") || stdlib.IsJSONNull(value)
+		return isEmpty && key.Type() == lua.LTString
+	}
+	hasEmptyField := false
+	entry.ForEach(func(key, value lua.LValue) { hasEmptyField = hasEmptyField || isEmptyField(key, value) })
+	if !hasEmptyField {
+		return entry
+	}
+
+	kept := &lua.LTable{Metatable: lua.LNil}
+	entry.ForEach(func(key, value lua.LValue) {
+		if !isEmptyField(key, value) {
+			kept.RawSet(key, value)
+		}
+	})
+	return kept
 }
 
 func readEntryAddr(v lua.LValue) (source.Entry, error) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"luavs/luaapi/stdlib"
 )
 
 func TestAListForATestMustBeValidAndHaveAddresses(t *testing.T) {
@@ -35,5 +37,22 @@ func TestAHoleInAListIsSkipped(t *testing.T) {
 
 	if err != nil || len(entries.List) != 2 {
 		t.Errorf("got %v and the error %v, want 2 servers", entries.List, err)
+	}
+}
+
+func TestAnEmptyFieldOfDecodedJSONIsAbsent(t *testing.T) {
+	p := load(t, "")
+	L := p.VM.State()
+	L.SetGlobal("json", stdlib.Modules(p.Env.Host, L, nil)["json"]())
+	for _, empty := range []string{"null", `""`} {
+		for _, field := range []string{"name", "port", "weight", "state", "tags"} {
+			p.Must(t, fmt.Sprintf(`list = json.decode '[{"addr": "192.168.0.1:80", %q: %s}]'`, field, empty))
+
+			members, err := ReadMembers(L, L.GetGlobal("list"))
+
+			if err != nil || len(members) != 1 || members[0].Weight != 1 {
+				t.Errorf("%s is %s: got %v and the error %v, want one server of weight 1", field, empty, members, err)
+			}
+		}
 	}
 }
