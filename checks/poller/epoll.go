@@ -104,9 +104,12 @@ func (e *epoll) interrupt() {
 	e.setDeadline(longAgo)
 }
 
-// wait returns new events, which are valid until the next call. It returns none once the deadline has passed.
+// wait returns new events, which are valid until the next call. It does not wait beyond the deadline.
 func (e *epoll) wait() []epollEvent {
-	if err := e.raw.Read(e.pollFunc); err != nil {
+	err := e.raw.Read(e.pollFunc)
+	// Read does not poll once the deadline has passed, which on a starved machine it always has.
+	hasEvents := err == nil || e.poll(uintptr(e.fd))
+	if !hasEvents {
 		return nil
 	}
 	return e.events[:e.eventCount]

@@ -51,3 +51,19 @@ func TestAnEventOfAnEndedRunDoesNotReachTheNextRunInItsSlot(t *testing.T) {
 		p.close()
 	}
 }
+
+// On a starved machine, some deadline has always passed. Responses would otherwise wait until their own runs time out.
+func TestAWaitWhoseDeadlineHasPassedStillReturnsEvents(t *testing.T) {
+	p := NewPoller()
+	defer p.close()
+	r, peer := addConnectedRun(t, p, p.Asker(t.Context()))
+	p.watch(r, receiveEvents)
+	unix.Close(peer)
+	p.epoll.interrupt()
+
+	events := p.epoll.wait()
+
+	if len(events) != 1 {
+		t.Errorf("got the events %v, want one", events)
+	}
+}
