@@ -202,13 +202,14 @@ func (f *badFarm) policies(bulkServers int) map[string]string {
 	return all
 }
 
-// checksPolicy has a virtual server for each check, and a source and a notifier for each machine.
+// checksPolicy has a virtual server for each check, and a source and a notifier for each machine. The intervals
+// are long, so that a busy machine keeps up.
 func (f *badFarm) checksPolicy() string {
 	var text strings.Builder
 	for _, ip := range directorIPs {
 		for i, c := range f.checks() {
 			fmt.Fprintf(&text, "virtual_server '%v' {\n", netip.AddrPortFrom(ip, firstCheckedPort+uint16(i)))
-			fmt.Fprintf(&text, "  check = check.%s { every = '2s', timeout = '%v', %s },\n", c.kind, soakCheckTimeout, c.fields)
+			fmt.Fprintf(&text, "  check = check.%s { every = '6s', fastinter = '1s', timeout = '%v', %s },\n", c.kind, soakCheckTimeout, c.fields)
 			for _, m := range f.machinesFor(ip) {
 				fmt.Fprintf(&text, "  real_server '%v' { name = '%s-%s' },\n", m.at(c.server), c.name, m.name)
 			}
@@ -218,7 +219,7 @@ func (f *badFarm) checksPolicy() string {
 	for i, m := range f.machines {
 		fmt.Fprintf(&text, `virtual_server "%v" {
 			name = %q,
-			servers_from = source.http { url = "https://%[3]v/list", verify = false, every = "2s", timeout = "%[4]v" },
+			servers_from = source.http { url = "https://%[3]v/list", verify = false, every = "6s", timeout = "%[4]v" },
 		}
 		notify.webhook { url = "https://%[3]v/hook", verify = false, gather = "1s", pause = "5s" }
 		`, netip.AddrPortFrom(directorIPv4, firstSourcePort+uint16(i)), m.sourceName(), m.at(f.https), soakCheckTimeout)
