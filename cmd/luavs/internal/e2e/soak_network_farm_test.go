@@ -195,9 +195,16 @@ var soakPolicyNames = []string{"checks", "proxy", "bulk0", "bulk1", "bulk2"}
 // policies returns the text of each file by name. All of them differ with the size of the bulk policies.
 func (f *badFarm) policies(bulkServers int) map[string]string {
 	edit := fmt.Sprintf("-- %d\n", bulkServers)
-	all := map[string]string{"checks": edit + f.checksPolicy(), "proxy": edit + f.proxyPolicy()}
+	all := bulkPolicies(bulkServers)
+	all["checks"] = edit + f.checksPolicy()
+	all["proxy"] = edit + f.proxyPolicy()
+	return all
+}
+
+func bulkPolicies(servers int) map[string]string {
+	all := map[string]string{}
 	for n := range soakBulkStarts {
-		all[fmt.Sprint("bulk", n)] = bulkPolicy(n, bulkServers)
+		all[fmt.Sprint("bulk", n)] = bulkPolicy(n, servers)
 	}
 	return all
 }

@@ -14,6 +14,9 @@ import (
 )
 
 const (
+	soakOpeningRushes   = 8
+	soakOpeningRushTime = 4 * time.Second
+
 	// A round begins with a rush of checks, which may be more than the machine can do. It is judged in the calm that
 	// follows, and lasts until all servers have the right state.
 	soakRushTime = 15 * time.Second
@@ -42,6 +45,13 @@ func TestExtendedSoakOnABadNetwork(t *testing.T) {
 	farm := startBadFarm(t)
 	director := startSoakDirector(t)
 	idle := director.lowestUsage(time.Second)
+
+	// The races between the poller and its askers are likeliest while policies start, and nothing else fills the link.
+	for range soakOpeningRushes {
+		director.load(bulkPolicies(rushServers))
+		time.Sleep(soakOpeningRushTime)
+		director.load(bulkPolicies(calmServers))
+	}
 
 	director.load(farm.policies(calmServers))
 	stopClients := startSoakClients(t, director)
