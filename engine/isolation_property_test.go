@@ -194,8 +194,8 @@ func TestDeadServersLeaveWhileOthersRespond(t *testing.T) {
 		last := alive[len(alive)-1]
 		s.silence(func(machine netip.Addr) bool { return last.Less(machine) })
 
-		// False alarms can last until a round after the first failures would have counted, which then count from zero.
-		time.Sleep(2*s.untilDown() + s.round())
+		// False alarms can last until two rounds after the first failures would have counted, which then count from zero.
+		time.Sleep(2*s.untilDown() + 2*s.round())
 
 		for range 5 {
 			s.expectInRotation(t, alive)

@@ -172,15 +172,19 @@ func TestTheProblemCountsTheSilenceFromTheLastReply(t *testing.T) {
 	}
 }
 
-func TestOnlyAFalseAlarmKeepsTheSameSilentServersFromBeginningAnotherHold(t *testing.T) {
+func TestSilentServersBeginAnotherHoldUntilAnotherHasRespondedTwiceInARow(t *testing.T) {
+	type results = []checks.Result
 	tests := []struct {
-		name                     string
-		wasSilent, becomesSilent bool // the fifth server, whose reply ends the first hold
-		wantHold                 bool
+		name string
+
+		// The fifth server has these results before and after the second timeouts of the other four.
+		before, after results
+		wantHold      bool
 	}{
-		{name: "the fifth server always responds"},
-		{name: "it was silent too", wasSilent: true, wantHold: true},
-		{name: "it becomes silent", becomesSilent: true, wantHold: true},
+		{name: "it keeps responding", before: results{passed, passed}},
+		{name: "it responds once, while the link is up for a moment", before: results{passed}, wantHold: true},
+		{name: "it was silent too", before: results{timedOut, passed}, wantHold: true},
+		{name: "it becomes silent", before: results{passed, passed}, after: results{timedOut}, wantHold: true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -194,17 +198,16 @@ func TestOnlyAFalseAlarmKeepsTheSameSilentServersFromBeginningAnotherHold(t *tes
 			}
 			four, fifth := loop.set.all[:4], loop.set.all[4]
 			report(timedOut, four...)
-			if tt.wasSilent {
-				report(timedOut, fifth)
+			for _, result := range tt.before {
+				report(result, fifth)
 			}
-			report(passed, fifth)
 			for _, m := range four {
 				m.RevertFailures(noon)
 			}
 
 			report(timedOut, four...)
-			if tt.becomesSilent {
-				report(timedOut, fifth)
+			for _, result := range tt.after {
+				report(result, fifth)
 			}
 
 			if got := loop.set.IsIsolated(now); got != tt.wantHold {
@@ -225,6 +228,7 @@ func TestARareCheckDoesNotKeepAnIgnoredFailureUntilItsNextRun(t *testing.T) {
 			m.scheduledAt = time.Now()
 		}
 		loop.set.isolation.lastReply = time.Now()
+		loop.set.isolation.steadySince = time.Time{}
 		time.Sleep(time.Second)
 
 		for _, m := range all {
