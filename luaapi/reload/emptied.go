@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -12,7 +13,7 @@ import (
 	"luavs/luaapi"
 )
 
-// refuseEmptying returns an error if a text file has lost all its bytes since the last good version, and so leaves a
+// refuseEmptying returns an error if a text file has lost all its text since the last good version, and so leaves a
 // virtual server without servers. That is usually the work of a failed export. An empty file of any other format is an
 // error anyway. The active version may be nil.
 func refuseEmptying(lastGood source, active, next *Policy) error {
@@ -29,13 +30,16 @@ func refuseEmptying(lastGood source, active, next *Policy) error {
 func truncatedText(before, after source) (name string, isFound bool) {
 	for _, name := range slices.Sorted(maps.Keys(after.files)) {
 		isText := strings.EqualFold(filepath.Ext(name), ".txt")
-		isEmpty := after.files[name] != nil && len(after.files[name]) == 0 // A missing file is nil.
-		if isText && isEmpty && len(before.files[name]) > 0 {
+		isEmpty := after.files[name] != nil && isBlank(after.files[name]) // A missing file is nil.
+		if isText && isEmpty && !isBlank(before.files[name]) {
 			return name, true
 		}
 	}
 	return "", false
 }
+
+// isBlank ignores white space, because echo "$(export)" writes a line end even if the export fails.
+func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }
 
 // losesAllServers reports whether a virtual server does. A file may also list the virtual servers themselves, so one
 // that disappears counts only if all of them do.

@@ -36,6 +36,7 @@ func TestATruncatedListDoesNotTakeTheLastServer(t *testing.T) {
 		isRefused bool
 	}{
 		"an empty list":             {listedFarm, emptied, true},
+		"only a line end":           {listedFarm, files{"web.txt": "\n"}, true},
 		"with an unrelated edit":    {listedFarm, files{"web.txt": "", "web.lua": listedFarm + "-- edit"}, true},
 		"no virtual server is left": {unlessEmpty, emptied, true},
 
