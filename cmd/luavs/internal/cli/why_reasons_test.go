@@ -182,6 +182,37 @@ var situations = []situation{
 	{name: "silenced failure", policy: failingFunction + `, silence = "decision-failed" }`, about: "web", want: "the policy function fails | !PROBLEM"},
 	{name: "refused reload", policy: `web {}`, act: (*stagedDirector).breakPolicy, want: "NOT APPLIED | policy-rejected"},
 
+	{name: "forced", policy: `web { check = broken(20, "1") }`, act: forcing("web1"), want: "up for 1m | otherwise down: status 500 | It is in rotation | Rule force | !Rule check-failed"},
+	{name: "forced in a hold-down", policy: `web { hold_down = "5m", check = ` + failsOften + `999 end }`, act: forcing("web1"), want: "otherwise up | Rule force | !hold-down"},
+	{name: "forced, listed as failing", policy: `web { servers_from = listing { state = "drain", failing = true } }`, act: forcing("web1"), want: "lists it as failing | Rule force"},
+	{name: "forced idle tier", policy: `web { ` + asBackup + ` }`, act: forcing("web1"), want: "standby for | Rule force | Rule backup-idle"},
+	{
+		name:   "forced beside fail_open",
+		policy: `web { fail_open = true, check = broken(20, "123") }`,
+		act:    forcing("web1"), want: "It is in rotation | Rule force | !Rule fail-open",
+	},
+	{
+		name:   "fail_open beside a force",
+		policy: `web { fail_open = true, check = broken(20, "123") }`,
+		act:    forcing("web2"), want: "It is in rotation | Rule fail-open applies | !does not keep | !Rule force",
+	},
+	{
+		name:   "fail_open beside a dead forced server",
+		policy: `web { fail_open = true, check = { check.tcp {}, check.lua { broken(20, "12"), every = "2s" } } }`,
+		act:    forcing("web3"), want: "It is in rotation | Rule fail-open applies | !does not keep",
+	},
+	{
+		name:   "last resort of fail_open beside a force",
+		policy: `web { fail_open = true, check = either(broken(0, "12"), from(70, "3", false, "no")) }`,
+		act:    forcing("web2"), want: "It is not in rotation | Rule fail-open-own-fault | !Rule fail-open-room",
+	},
+	{
+		name:   "backup of fail_open beside a force",
+		policy: `web { fail_open = true, ` + asBackup + `, check = either(broken(20, "1"), from(20, "2", false, "no")) }`,
+		act:    forcing("192.168.0.2"), want: "It is not in rotation | Rule fail-open-not-selected",
+	},
+	{name: "force has expired", policy: `web { check = broken(20, "1") }`, act: ordering(engine.Order{Do: engine.DoForce, For: "10s"}), want: "Rule check-failed | !Rule force"},
+
 	{name: "rr ignores the weight", policy: `web { scheduler = "rr", web1 = { weight = 50 } }`, want: "HINT | rr"},
 	{name: "upper_threshold", policy: `web { web1 = { upper_threshold = 5 } }`, act: connecting(1), want: "Rule upper-threshold"},
 	{name: "below upper_threshold", policy: `web { web1 = { upper_threshold = 6 } }`, act: connecting(1), want: "!Rule"},
@@ -304,6 +335,14 @@ func ordering(orders ...engine.Order) func(*stagedDirector) error {
 			}
 		}
 		return nil
+	}
+}
+
+// forcing returns an act that forces a server up for the rest of the test.
+func forcing(server string) func(*stagedDirector) error {
+	return func(d *stagedDirector) error {
+		_, err := d.server.Order(d.ctx, engine.Order{Do: engine.DoForce, Server: server, For: "1h"})
+		return err
 	}
 }
 
