@@ -13,13 +13,20 @@ import (
 // The reasons are worked out for each view and never stored, so they cost a server no memory and a check no time.
 
 // reasons returns the rules that have given the server its state. It returns none for a server that is simply up.
-func (srv *Server) reasons(now time.Time) (all why.List) {
-	raw := srv.currentRawHealth()
+func (srv *Server) reasons(now time.Time) why.List {
 	switch {
 	case srv.IsMarked():
 		return why.List{ruleOfMark(srv.Mark()).With(srv.reason)}
 	case srv.IsForced():
 		return why.List{why.Forced.With(srv.reason)}
+	}
+	return srv.reasonsOfHealth(now)
+}
+
+// reasonsOfHealth returns the rules that apply unless a mark or a force overrules them.
+func (srv *Server) reasonsOfHealth(now time.Time) (all why.List) {
+	raw := srv.currentRawHealth()
+	switch {
 	case srv.IsResuming(), srv.mustPass && raw.state == health.StateUp:
 		all.Add(why.Starting.With(srv.reason))
 	case srv.health == health.StateDown && raw.state == health.StateUp:

@@ -212,6 +212,17 @@ var situations = []situation{
 		act:    forcing("192.168.0.2"), want: "It is not in rotation | Rule fail-open-not-selected",
 	},
 	{name: "force has expired", policy: `web { check = broken(20, "1") }`, act: ordering(engine.Order{Do: engine.DoForce, For: "10s"}), want: "Rule check-failed | !Rule force"},
+	{
+		name:   "forced, waits for rise",
+		policy: `web { check = check.lua { function() return age() > 100, "the page" end, every = "2s", rise = 50 } }`,
+		act:    forcing("web1"), want: "otherwise down: passing, but not up yet: the page",
+	},
+	{
+		name:   "forced, waits for fall",
+		policy: `web { check = check.lua { broken(110, "1"), every = "2s", fall = 20 } }`,
+		act:    forcing("web1"), want: "otherwise up: failing, but not down yet: status 500",
+	},
+	{name: "forced, never run", policy: `web { check = check.ttl { name = "beat", ttl = "1h" } }`, act: forcing("web1"), want: "otherwise unknown: not checked yet"},
 
 	{name: "rr ignores the weight", policy: `web { scheduler = "rr", web1 = { weight = 50 } }`, want: "HINT | rr"},
 	{name: "upper_threshold", policy: `web { web1 = { upper_threshold = 5 } }`, act: connecting(1), want: "Rule upper-threshold"},
