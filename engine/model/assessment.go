@@ -96,9 +96,7 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	member, _ := plan.Find(v.Members, addr)
 	isSelected := member.Weight > 0
 	isUnused := !a.Serving && !isSelected && !a.KeptOut
-	// A forced server is up even if it is dead.
-	works := srv.State == health.StateUp && srv.WhyDown != CheckFailed
-	a.Dependable = a.Serving && isSelected && works && srv.Configured > 0
+	a.Dependable = a.Serving && isSelected && srv.works() && srv.Configured > 0
 	if isUnused {
 		a.Standby = srv.WhyDown == OtherRole || v.couldSelect(srv)
 	}
@@ -130,7 +128,7 @@ func (v *ServiceView) couldSelect(srv *ServerView) bool {
 	if !v.Settled || v.Spec.IsMonitor() {
 		return false
 	}
-	isAvailable := srv.State == health.StateUp && srv.Destination.Weight > 0
+	isAvailable := srv.works() && srv.Destination.Weight > 0
 	return isAvailable || plan.HasAddr(v.Standby, srv.Destination.Addr)
 }
 
@@ -158,6 +156,9 @@ func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
 	member, _ := plan.Find(v.Members, addr)
 	return member.Weight
 }
+
+// works reports whether the server is up, and not merely because it is forced although it is dead.
+func (v *ServerView) works() bool { return v.State == health.StateUp && v.WhyDown != CheckFailed }
 
 // awaitsResults reports whether the checks have yet to show the server's condition since it was added or resumed.
 func (v *ServerView) awaitsResults(isStandby bool) bool {

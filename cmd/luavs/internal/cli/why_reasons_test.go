@@ -223,6 +223,11 @@ var situations = []situation{
 		act:    forcing("web1"), want: "otherwise up: failing, but not down yet: status 500",
 	},
 	{name: "forced, never run", policy: `web { check = check.ttl { name = "beat", ttl = "1h" } }`, act: forcing("web1"), want: "otherwise unknown: not checked yet"},
+	{
+		name:   "forced but dead backup",
+		policy: `web { check = check.tcp {}, policy = policy.standard { backups = { "192.168.0.3:80" } } }`,
+		act:    forcing("web3"), about: "web3", want: "!standby | Rule force | Rule not-selected",
+	},
 
 	{name: "rr ignores the weight", policy: `web { scheduler = "rr", web1 = { weight = 50 } }`, want: "HINT | rr"},
 	{name: "upper_threshold", policy: `web { web1 = { upper_threshold = 5 } }`, act: connecting(1), want: "Rule upper-threshold"},
