@@ -218,17 +218,14 @@ func isStuckStandby(s *status.ServiceStatus, srv *status.ServerStatus) bool {
 // IsDown reports whether a server of s has the problem [model.ProblemServerDown], even if that is silenced. A server
 // that is draining or in maintenance never has it, because it may be stopped on purpose.
 func IsDown(s *status.ServiceStatus, srv *status.ServerStatus) bool {
-	if isForcedButDead(srv) {
+	if srv.IsForcedButDead() {
 		return true
 	}
 	return srv.State == health.StateDown && !srv.Standby && !srv.Starting && !isStuckStandby(s, srv)
 }
 
-// isForcedButDead reports whether a server counts as up, but does not accept connections. It is reported as down.
-func isForcedButDead(srv *status.ServerStatus) bool { return srv.Force != nil && srv.Failed }
-
 // isUp reports whether a server is reported as up.
-func isUp(srv *status.ServerStatus) bool { return srv.State == health.StateUp && !isForcedButDead(srv) }
+func isUp(srv *status.ServerStatus) bool { return srv.State == health.StateUp && !srv.IsForcedButDead() }
 
 func serverProblems(s *status.ServiceStatus, srv *status.ServerStatus) (all []model.Problem) {
 	if IsDown(s, srv) {

@@ -29,9 +29,11 @@ func (s *ServiceStatus) showAssessments(v *model.ServiceView) {
 }
 
 // StateText returns the state of the server for a person. Where "up", "down" or "draining" would mislead, it is
-// "suspect", "standby", "degraded", "unchecked" or "drained".
+// "suspect", "standby", "degraded", "unchecked" or "drained". For a forced server that is dead, it is "down".
 func (s ServerStatus) StateText() string {
 	switch {
+	case s.IsForcedButDead():
+		return health.StateDown.String()
 	case s.Suspect != nil:
 		return "suspect"
 	case s.Standby:
@@ -45,6 +47,9 @@ func (s ServerStatus) StateText() string {
 	}
 	return s.State.String()
 }
+
+// IsForcedButDead reports whether the server counts as up, but does not accept connections. It is reported as down.
+func (s ServerStatus) IsForcedButDead() bool { return s.Force != nil && s.Failed }
 
 // IsDrained reports whether a drain has removed the server from the IPVS table.
 func (s ServerStatus) IsDrained() bool {

@@ -138,7 +138,7 @@ func isUnremarkable(srv status.ServerStatus) bool {
 // ageText says how long a server has had its state. It is not known since when one that is up has been degraded, or has
 // had its weight.
 func ageText(srv status.ServerStatus, now time.Time) string {
-	if srv.State == health.StateUp && srv.Suspect == nil {
+	if srv.State == health.StateUp && srv.Suspect == nil && !srv.IsForcedButDead() {
 		return "up " + since(srv.Since, now)
 	}
 	return "for " + since(srv.StateSince(), now)

@@ -223,6 +223,8 @@ var situations = []situation{
 		act:    forcing("web1"), want: "otherwise up: failing, but not down yet: status 500",
 	},
 	{name: "forced, never run", policy: `web { check = check.ttl { name = "beat", ttl = "1h" } }`, act: forcing("web1"), want: "otherwise unknown: not checked yet"},
+	{name: "forced but dead", policy: `web { check = check.tcp {} }`, act: forcing("web3"), about: "web3", want: "down for 1m | connection refused | It is in rotation | Rule force"},
+	{name: "forced but dead, in the virtual server", policy: `web { check = check.tcp {} }`, act: forcing("web3"), about: "web", want: "1 server down: forced up"},
 	{
 		name:   "forced but dead backup",
 		policy: `web { check = check.tcp {}, policy = policy.standard { backups = { "192.168.0.3:80" } } }`,

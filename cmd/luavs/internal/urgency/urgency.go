@@ -23,7 +23,7 @@ func urgencyOf(srv status.ServerStatus) urgency {
 	switch {
 	case srv.Standby:
 		return healthy
-	case srv.State == health.StateDown:
+	case srv.State == health.StateDown, srv.IsForcedButDead():
 		return failed
 	case srv.State != health.StateUp, srv.IsWeightless():
 		return idle

@@ -18,6 +18,7 @@ func TestWorstFirst(t *testing.T) {
 		{Name: "unchecked", State: health.StateUp, Unchecked: true},
 		{Name: "degraded", State: health.StateUp, Degraded: true},
 		{Name: "down", State: health.StateDown},
+		{Name: "forced but dead", State: health.StateUp, Force: &status.Force{}, Failed: true},
 	}
 
 	var names []string
@@ -25,7 +26,7 @@ func TestWorstFirst(t *testing.T) {
 		names = append(names, srv.Name)
 	}
 
-	const want = "down, unchecked, degraded, weightless, unknown, up, standby, without checks"
+	const want = "down, forced but dead, unchecked, degraded, weightless, unknown, up, standby, without checks"
 	if got := strings.Join(names, ", "); got != want {
 		t.Errorf("got the order %q, want %q", got, want)
 	}
