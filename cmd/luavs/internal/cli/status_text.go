@@ -132,7 +132,8 @@ func printServers(w *page, s status.ServiceStatus, now time.Time) {
 func isUnremarkable(srv status.ServerStatus) bool {
 	isDoubtful := srv.Degraded || srv.Unchecked
 	isWorking := srv.State == health.StateUp && srv.Serving
-	return isWorking && !isDoubtful && reasonText(srv) == srv.Reason
+	hasOnlyResult := len(srv.Why) == 0 && reasonText(srv) == srv.Reason
+	return isWorking && !isDoubtful && hasOnlyResult
 }
 
 // ageText says how long a server has had its state. It is not known since when one that is up has been degraded, or has

@@ -90,6 +90,23 @@ func TestAServerThatIsUpDespiteAFailureSaysSo(t *testing.T) {
 	}
 }
 
+func TestANarrowStatusShowsAForce(t *testing.T) {
+	const reason = "forced up by an operator"
+	for want, isDead := range map[string]bool{"up, weight 1: " + reason: false, "down, weight 1: " + reason: true} {
+		srv := status.ServerStatus{
+			State: health.StateUp, Serving: true, Weight: 1, Serves: 1, Failed: isDead,
+			Force: &status.Force{}, Reason: reason, Why: []status.Reason{{Text: reason}},
+		}
+		var out strings.Builder
+
+		printServers(&page{out: &out, columns: 60}, status.ServiceStatus{Servers: []status.ServerStatus{srv}}, time.Now())
+
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got\n%swant %q in it", &out, want)
+		}
+	}
+}
+
 func TestWhyNamesALuaCheckWithoutItsVirtualServer(t *testing.T) {
 	srv := status.ServerStatus{Checks: []status.CheckStatus{{Check: "lua 1 of tcp 10.0.0.1:80", DisplayName: "lua 1"}}}
 	var out strings.Builder
