@@ -331,6 +331,29 @@ func TestSuspensionsStayWithinTheLimitsOfTheService(t *testing.T) {
 	}
 }
 
+func TestTheReasonsOfSparedServersEndWithTheirService(t *testing.T) {
+	setup := func(_ *passiveRig, s *model.Service) { s.Observe.Percent = 1 }
+	withPassiveChecks(t, setup, func(r *passiveRig) {
+		countServices := func() (n int) {
+			loops, err := r.engine.runningLoops(r.Context())
+			must(r.T, err)
+			l := loops[r.config.Name]
+			must(r.T, l.read(r.Context(), func() { n = len(l.observing.notSuspended) }))
+			return n
+		}
+		r.respond(r.healthPort, refuses, 1)
+		r.suspect(1)
+		r.expectWeights(time.Second, "1 1 1 1")
+		before := countServices()
+
+		handOver(r.T, r.engine, r.config.Name, tabletest.VIP(1))
+
+		if after := countServices(); before != 1 || after != 0 {
+			r.Errorf("got reasons for %d services before the hand-over and for %d after it, want 1 and 0", before, after)
+		}
+	})
+}
+
 func TestASuspectServesAgainIfItIsTheLast(t *testing.T) {
 	withPassiveChecks(t, nil, func(r *passiveRig) {
 		r.respond(r.servicePort, refuses, 1)

@@ -151,6 +151,7 @@ func (l *loop) forget(s *service) {
 	l.table.Forget(key)
 	delete(l.table.problems, key)
 	delete(l.observing.withSuspects, s)
+	delete(l.observing.notSuspended, s)
 	l.stopChange(s)
 	s.drains.Stop()
 	delete(l.services.removing, key)
