@@ -225,7 +225,9 @@ func IsDown(s *status.ServiceStatus, srv *status.ServerStatus) bool {
 }
 
 // isUp reports whether a server is reported as up.
-func isUp(srv *status.ServerStatus) bool { return srv.State == health.StateUp && !srv.IsForcedButDead() }
+func isUp(srv *status.ServerStatus) bool {
+	return srv.State == health.StateUp && !srv.IsForcedButDead()
+}
 
 func serverProblems(s *status.ServiceStatus, srv *status.ServerStatus) (all []model.Problem) {
 	if IsDown(s, srv) {
