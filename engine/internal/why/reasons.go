@@ -74,7 +74,7 @@ const notKept = "fail_open does not keep it, because "
 var (
 	FailOpen           = Reason{"fail-open", "", "it is up, or a healthy server has room"}
 	FailOpenVerdict    = Reason{"fail-open-verdict", notKept + "its failure is an explicit verdict", `its check names a late or wrong response as the cause, such as "status"`}
-	FailOpenUnreached  = Reason{"fail-open-unreached", notKept + "its check has not reached it", "it accepts connections"}
+	FailOpenUnreached  = Reason{"fail-open-unreached", notKept + "it does not accept the connections of its check", "it accepts connections"}
 	FailOpenPort       = Reason{"fail-open-port", notKept + "the clients' port refuses connections", "that port accepts connections"}
 	FailOpenRegistry   = Reason{"fail-open-registry", notKept + "its registry lists it as failing", "its registry lists it as healthy"}
 	FailOpenUnsafe     = Reason{"fail-open-unsafe", notKept + "it may not be the primary, which is unsafe for writes", "its check confirms its role"}
