@@ -67,7 +67,7 @@ func TestWhatObjectsHoldIsCounted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := policytest.StartInRealTime(t, `limits { memory = "4MB", budget = "1s" } local kept = {}
 local function make() `+body+` end
-function fill() for i = 1, 66 do kept[i] = make() end end`)
+function fill() for i = 1, 66 do kept[i] = make() sleep(0) end end`)
 			l.RunLua("fill()")
 			measure(t, l.Env().VM)
 			l.ExpectIn("the hint", l.PolicyStatus().Usage.MemoryHint, "'kept' in ")
