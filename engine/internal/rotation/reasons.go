@@ -48,7 +48,8 @@ func (n Notes) Reasons(view *model.ServiceView) func(*model.ServerView) why.List
 		if srv.State == health.StateDown {
 			all.Add(n.NotKept[addr])
 		}
-		if n.ReturnsClients && (o.isMember() || o.drain() != nil) {
+		isInTable := o.isMember() || o.drain() != nil
+		if n.ReturnsClients && isInTable {
 			all.Add(why.Sticky)
 		}
 		return all

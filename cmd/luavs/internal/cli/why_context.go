@@ -25,7 +25,8 @@ func contextOf(all status.Status, policy string, s *status.ServiceStatus) storyC
 	for _, p := range outlook.DirectorProblems(all) {
 		isOfFile := p.Name == model.ProblemPolicyRejected && p.Part == policy
 		isOfPolicy := isOfFile || p.Policy == policy
-		isOfVIP := p.Name == s.VIPProblem || p.VIP != "" && p.VIP == s.BackupOf
+		isOfBackup := p.VIP != "" && p.VIP == s.BackupOf
+		isOfVIP := p.Name == s.VIPProblem || isOfBackup
 		if isOfPolicy || isOfVIP || slices.Contains(p.Services, s.Name) {
 			c.Related = append(c.Related, p)
 		}
