@@ -378,11 +378,7 @@ local function declare_services(block, where)
   end
 
   local last
-  for _, line in ipairs(read.list(lines)) do
-    if type(line) ~= "string" then
-      loader.mistake(block.at, ('virtual_server %q: want lines such as "10.0.0.1 80", got %s'):format(where, read.show(line)))
-      return
-    end
+  for _, line in ipairs(lines) do
     for _, target in ipairs(targets_of(line)) do last = declare_service(block, target) or last end
   end
   return last
@@ -411,12 +407,22 @@ local function virtual_server_block(where)
   end
 end
 
+---@param list table
+---@return boolean
+local function continues_after_nil(list) return #parts.without_nils(list) < table.maxn(list) end
+
+---Unlike other lists, a group ends at a nil, as it does in versions up to 0.10.0. The addresses after it may be declared
+---again, even in another file, and a policy that declares one twice does not load.
 ---@param name string
 ---@return fun(lines: string[])
 local function group_block(name)
-  local used = loader.expect(loader.caller(), ("virtual_server_group %q has no addresses"):format(name))
+  local at = loader.caller()
+  local used = loader.expect(at, ("virtual_server_group %q has no addresses"):format(name))
   return function(lines)
     used()
+    if type(lines) == "table" and continues_after_nil(lines) then
+      loader.advise(at, ("virtual_server_group %q: the addresses after a nil are ignored; put the conditional one last"):format(name))
+    end
     loader.set(groups, name, lines)
   end
 end

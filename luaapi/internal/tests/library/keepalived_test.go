@@ -346,8 +346,7 @@ func TestAStartDropsTheHooksThatWereWaitingForTheVIP(t *testing.T) {
 // A conditional entry, such as is_big and weight (2) or nil, leaves a nil in its list.
 func TestANilInAKeepalivedListIsSkipped(t *testing.T) {
 	const template = `require "keepalived"
-virtual_server_group "web" { GAP "10.0.0.1 80" }
-virtual_server "group web" {
+virtual_server "10.0.0.1 80" {
   GAP lb_algo "rr", servers_from = source.dns { name = "web.test" },
   GAP real_server "192.168.0.1 80" { GAP HTTP_GET { GAP url { GAP path "/a", status_code { 200, GAP 204 } } } },
   real_server "192.168.0.2 80" { check = { check.tcp {}, GAP check.tcp { port = 81 } } },
@@ -560,24 +559,33 @@ virtual_server "10.0.0.1 80" {
 
 func TestAnInvalidItemAfterANilInAListOfKeepalivedIsIgnoredWithAHint(t *testing.T) {
 	const template = `require "keepalived"
-virtual_server_group "web" { "10.0.0.1 80", nil, %s }
-virtual_server "group web" {
+virtual_server "10.0.0.1 80" {
   servers_from = source.dns { name = "web.test" },
   real_server "192.168.0.1 80" { HTTP_GET { url { status_code { 200, nil, %s } } }, check = { check.tcp {}, nil, %s } },
 }`
-	tests := []struct{ inGroup, inCodes, inChecks, hint string }{
-		{inGroup: `"10.0.0.1 80"`, hint: "is already declared"},
-		{inGroup: `false`, hint: "want lines such as"},
+	tests := []struct{ inCodes, inChecks, hint string }{
 		{inCodes: `"any"`, hint: "status_code: want"},
 		{inChecks: `"tcp"`, hint: "want a check"},
 	}
-	want := firstServiceSettings(t, fmt.Sprintf(template, "", "", ""))
+	want := firstServiceSettings(t, fmt.Sprintf(template, "", ""))
 	for _, tt := range tests {
-		src := fmt.Sprintf(template, tt.inGroup, tt.inCodes, tt.inChecks)
+		src := fmt.Sprintf(template, tt.inCodes, tt.inChecks)
 
 		policytest.ExpectHint(t, policytest.Load(t, "policy.lua", src, luaapi.Options{}), tt.hint)
 		if got := firstServiceSettings(t, src); got != want {
 			t.Errorf("%s: got\n%swant\n%s", src, got, want)
 		}
 	}
+}
+
+// Versions up to 0.10.0 ignore the address, so a policy may declare it again.
+func TestAGroupEndsAtANilWithAHint(t *testing.T) {
+	const src = `require "keepalived"
+virtual_server_group "web" { "10.0.0.1 80", nil, "10.0.0.2 80" }
+virtual_server "group web" { real_server "192.168.0.1 80" { TCP_CHECK {} } }
+virtual_server "10.0.0.2 80" { real_server "192.168.0.2 80" { TCP_CHECK {} } }`
+
+	p := policytest.Load(t, "policy.lua", src, luaapi.Options{})
+
+	policytest.ExpectHint(t, p, `virtual_server_group "web": the addresses after a nil are ignored`)
 }
