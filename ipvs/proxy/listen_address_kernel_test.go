@@ -6,7 +6,11 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"runtime"
+	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"luavs/checks/servertest"
 	"luavs/ipvs"
@@ -140,4 +144,31 @@ func TestKernelAVIPWithoutAFreeStandInIsServed(t *testing.T) {
 	addIP(t, l.spec.Addr.Addr())
 
 	dialEcho(t, l.spec.Addr).Close()
+}
+
+func TestKernelAPrivilegedPortWithoutAStandInNamesTheCapability(t *testing.T) {
+	p, err := New(Options{NoStandIns: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	key := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.77.0.9:80"))
+	dropCapabilitiesOfThread(t)
+
+	errs := p.Apply([]ipvs.Change{{Op: ipvs.AddService, Service: ipvs.Service{ServiceKey: key, Scheduler: "rr"}}})
+
+	if errs == nil || !strings.Contains(errs[0].Error(), "CAP_NET_BIND_SERVICE") {
+		t.Errorf("got %v, want an error that names CAP_NET_BIND_SERVICE", errs)
+	}
+}
+
+// dropCapabilitiesOfThread affects only the goroutine of the test, whose thread ends with it.
+func dropCapabilitiesOfThread(t *testing.T) {
+	t.Helper()
+	runtime.LockOSThread()
+	var none [2]unix.CapUserData
+	err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0])
+	if err != nil {
+		t.Fatal(err)
+	}
 }
