@@ -60,7 +60,7 @@ type Set struct {
 	declared map[string]*declared
 	yields   map[string]Yield
 	peers    knownPeers
-	isFrozen bool
+	isSealed bool
 
 	// evaluators has, for each policy, the function that stops the evaluation of its fitness.
 	evaluators map[string]context.CancelFunc
@@ -110,18 +110,18 @@ func NewSet(o Options) *Set {
 // Addresses that no director takes stay for their lifetime, and the sync daemons for good.
 func (s *Set) Run(ctx context.Context) {
 	s.supervise(ctx)
-	s.Freeze()
+	s.Seal()
 	s.running.Wait()
 }
 
-// Freeze keeps the specs and the eligibility as they are for the rest of [Set.Run], which can then outlast the policies.
-func (s *Set) Freeze() {
+// Seal keeps the specs and the eligibility as they are for the rest of [Set.Run], which can then outlast the policies.
+func (s *Set) Seal() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, cancel := range s.evaluators {
 		cancel()
 	}
-	s.isFrozen = true
+	s.isSealed = true
 }
 
 // updateWorker has new instructions sent to the worker. It does not block.
@@ -137,7 +137,7 @@ func (s *Set) updateWorker() {
 func (s *Set) Declare(specs []Spec) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isFrozen {
+	if s.isSealed {
 		return
 	}
 

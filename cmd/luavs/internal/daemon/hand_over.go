@@ -87,7 +87,7 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 			}
 			wasInterrupted := p.finishWork(ctx)
 			if !wasInterrupted && !p.isStopping.Load() {
-				p.vips.Freeze()
+				p.vips.Seal()
 				return errHandOver
 			}
 		}
