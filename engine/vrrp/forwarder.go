@@ -30,7 +30,7 @@ const (
 )
 
 // lastLifetimeInEverys is for how many intervals a VIP stays when its daemon has exited and no director has taken it.
-// A director that starts in that moment listens for as long, so the two do not both answer for the VIP.
+// A director that starts in that moment listens for almost as long, so the two hardly ever both answer for the VIP.
 const lastLifetimeInEverys = missedUntilDown + 1
 
 // lifetime returns how long the kernel keeps the VIPs of a spec once nothing renews them. Zero means for ever. While
