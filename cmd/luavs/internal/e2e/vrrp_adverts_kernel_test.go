@@ -21,6 +21,20 @@ func (p *pair) awaitAdverts(count int) {
 	p.awaitPackets(count, p.advertLink, isAdvert)
 }
 
+// watchAdverts returns a function that reports whether the director has advertised as a master since this call.
+func (d *director) watchAdverts() (hasAdvertised func() bool) {
+	tap := d.tap(d.advertLink)
+	d.t.Cleanup(func() { unix.Close(tap) })
+	adverts := 0
+	return func() bool {
+		adverts += countSent(tap, isAdvert)
+		return adverts > 0
+	}
+}
+
+// A packetFilter recognises a kind of packet.
+type packetFilter func(etherType uint16, packet []byte) bool
+
 // isAdvert ignores priority 0, with which a master resigns and a backup greets.
 func isAdvert(etherType uint16, packet []byte) bool {
 	const priorityOffset = 2
@@ -38,7 +52,7 @@ func isAdvert(etherType uint16, packet []byte) bool {
 func isARP(etherType uint16, _ []byte) bool { return etherType == unix.ETH_P_ARP }
 
 // awaitPackets waits until the directors have sent so many more packets of a kind on an interface.
-func (p *pair) awaitPackets(count int, link string, isWanted func(etherType uint16, packet []byte) bool) {
+func (p *pair) awaitPackets(count int, link string, isWanted packetFilter) {
 	p.t.Helper()
 	if count == 0 {
 		return
@@ -49,22 +63,28 @@ func (p *pair) awaitPackets(count int, link string, isWanted func(etherType uint
 		defer unix.Close(tap)
 		taps = append(taps, tap)
 	}
-	packet := make([]byte, 64)
 	eventually(p.t, "the directors send packets on "+link, func() bool {
 		for _, tap := range taps {
-			for {
-				_, from, err := unix.Recvfrom(tap, packet, 0)
-				if err != nil {
-					break
-				}
-				header := from.(*unix.SockaddrLinklayer)
-				if header.Pkttype == unix.PACKET_OUTGOING && isWanted(swapBytes(header.Protocol), packet) {
-					count--
-				}
-			}
+			count -= countSent(tap, isWanted)
 		}
 		return count <= 0
 	})
+}
+
+// countSent returns how many packets of a kind have left the interface of a tap since the last call.
+func countSent(tap int, isWanted packetFilter) (count int) {
+	const enoughForHeaders = 64
+	packet := make([]byte, enoughForHeaders)
+	for {
+		_, from, err := unix.Recvfrom(tap, packet, 0)
+		if err != nil {
+			return count
+		}
+		header := from.(*unix.SockaddrLinklayer)
+		if header.Pkttype == unix.PACKET_OUTGOING && isWanted(swapBytes(header.Protocol), packet) {
+			count++
+		}
+	}
 }
 
 // tap returns a socket that gets a copy of each packet on an interface of the director.

@@ -81,7 +81,11 @@ func (p *pair) stopMaster() {
 	if master.conf != "" {
 		limit = takeOver // keepalived does not wait for its successor
 	}
-	p.expect("master stops", p.observe(0, func() {
+	client := p.newWatchingClient()
+	if backup.conf != "" {
+		client.excuseTakeOverBy(backup)
+	}
+	p.expect("master stops", p.observeWith(client, 0, func() {
 		master.signal(syscall.SIGTERM)
 		if master.holds() {
 			p.t.Error("the stopped master has left the address to its lifetime")

@@ -26,6 +26,9 @@ type watchingClient struct {
 	*pair
 	last atomic.Pointer[director] // that got the latest datagram; nil if none did
 
+	// isExcused, if set, reports whether the latest datagram may be lost without counting.
+	isExcused func() bool
+
 	// Only sendDatagrams uses these.
 	outcome
 	unanswered map[uint32]bool
@@ -39,10 +42,25 @@ func datagramInterval() time.Duration {
 	return time.Duration(repetitions(50, 10)) * time.Millisecond
 }
 
+func (p *pair) newWatchingClient() *watchingClient {
+	return &watchingClient{pair: p, unanswered: map[uint32]bool{}, servedBy: p.reached(), servedAt: time.Now()}
+}
+
+// excuseTakeOverBy ignores the datagrams between the first advert of a keepalived and the first one that reaches it.
+// Unlike LuaVS, it advertises before it adds and announces the VIP, so that the old master has released it by then.
+func (c *watchingClient) excuseTakeOverBy(keepalived *director) {
+	hasAdvertised := keepalived.watchAdverts()
+	c.isExcused = func() bool { return hasAdvertised() && c.servedBy != keepalived }
+}
+
 // observe returns the outcome of an action and of so many adverts after it. At the end, the client must be served.
 func (p *pair) observe(adverts int, action func()) *watchingClient {
 	p.t.Helper()
-	c := &watchingClient{pair: p, unanswered: map[uint32]bool{}, servedBy: p.reached(), servedAt: time.Now()}
+	return p.observeWith(p.newWatchingClient(), adverts, action)
+}
+
+func (p *pair) observeWith(c *watchingClient, adverts int, action func()) *watchingClient {
+	p.t.Helper()
 	ctx, stop := context.WithCancel(p.t.Context())
 	var running sync.WaitGroup
 	p.watched.Store(c)
@@ -62,6 +80,9 @@ func (c *watchingClient) sendDatagrams(ctx context.Context) {
 		c.unanswered[number] = true
 		c.send(number)
 		time.Sleep(datagramInterval())
+		if c.isExcused != nil && c.isExcused() {
+			delete(c.unanswered, number)
+		}
 		c.look()
 	}
 	c.lost = len(c.unanswered)
