@@ -151,6 +151,7 @@ func TestRefusals(t *testing.T) {
 		"firewall marks": with(func(s *ipvs.Service) { s.ServiceKey = ipvs.MarkKey(7, ipvs.INET) }),
 		"sctp":           with(func(s *ipvs.Service) { s.Protocol = ipvs.SCTP }),
 		"lblc":           with(func(s *ipvs.Service) { s.Scheduler = "lblc" }),
+		"PROXY protocol": with(func(s *ipvs.Service) { s.ProxyProtocol = ipvs.ProxyProtocolV2 + 1 }),
 		"direct routing": to(ipvs.Direct),
 		"tunnels":        to(ipvs.Tunnel),
 	} {

@@ -37,6 +37,8 @@ func serviceReason(s ipvs.Service) string {
 		return "a process cannot listen on all ports; declare a virtual server for each"
 	case s.PE != "":
 		return "it has no persistence engines"
+	case s.ProxyProtocol > ipvs.ProxyProtocolV2:
+		return fmt.Sprintf("it has no PROXY protocol with the value %d; use a constant of ipvs.ProxyProtocol", s.ProxyProtocol)
 	case !slices.Contains(schedulers, s.Scheduler):
 		return fmt.Sprintf("it has no scheduler %q; use wlc, or sh to keep clients at their server", s.Scheduler)
 	}
