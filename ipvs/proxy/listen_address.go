@@ -117,10 +117,15 @@ func (p *Proxy) trySecond(s *service) {
 // listenAtAllowedPort listens at an address, or at a higher port if this one needs a privilege.
 func listenAtAllowedPort(protocol ipvs.Protocol, addr netip.AddrPort, options ...option) (*listener, error) {
 	l, err := listen(protocol, addr, options...)
-	if errors.Is(err, unix.EACCES) && addr.Port() < firstUnprivilegedPort {
+	if needsPrivilege(addr.Port(), err) {
 		return listen(protocol, netip.AddrPortFrom(addr.Addr(), addr.Port()+highPort), options...)
 	}
 	return l, err
+}
+
+// needsPrivilege reports whether listening has failed because the port is a privileged one.
+func needsPrivilege(port uint16, err error) bool {
+	return errors.Is(err, unix.EACCES) && port < firstUnprivilegedPort
 }
 
 // Local returns where a program of this machine must listen so that the proxy reaches it as a destination with the IP

@@ -144,11 +144,11 @@ func (p *Proxy) addService(c ipvs.Change) error {
 		errno := syscall.EADDRNOTAVAIL
 		errors.As(err, &errno)
 		reason := err.Error()
-		switch errno {
-		case syscall.EADDRINUSE:
+		switch {
+		case errno == syscall.EADDRINUSE:
 			reason += "; stop the other program there, or choose another address"
-		case syscall.EACCES:
-			reason += "; a port below 1024 needs root or CAP_NET_BIND_SERVICE"
+		case needsPrivilege(c.Service.Addr.Port(), err):
+			reason += fmt.Sprintf("; a port below %d needs root or CAP_NET_BIND_SERVICE", firstUnprivilegedPort)
 		}
 		return &ipvs.Error{Op: c.String(), Errno: errno, Reason: reason}
 	}
