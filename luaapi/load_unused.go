@@ -39,10 +39,18 @@ func (ld *loader) reportUnused() {
 	ld.checks.reportUnused(ld.modules)
 	ld.rt.sources.NoteUnused()
 	if len(ld.mistakes.List) == 0 && ld.declaresNothing() {
-		const text = "declares nothing: no virtual_server, no on(), no schedule; to remove its services, " +
-			"delete the file (one that other files require belongs in a subdirectory)"
-		ld.reporter.add(Mistake{File: ld.rt.Name, Text: text}, unknownColumn)
+		ld.reporter.add(Mistake{File: ld.rt.Name, Text: describeEmptyPolicy(ld.hints.lines)}, unknownColumn)
 	}
+}
+
+// describeEmptyPolicy includes the hints, because one may name the cause, and a rejected policy shows none otherwise.
+func describeEmptyPolicy(hints []string) string {
+	text := "declares nothing: no virtual_server, no on(), no schedule; to remove its services, " +
+		"delete the file (one that other files require belongs in a subdirectory)"
+	for _, hint := range hints {
+		text += "; hint: " + hint
+	}
+	return text
 }
 
 // declaresNothing reports whether the policy would have no effect.

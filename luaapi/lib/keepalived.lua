@@ -19,13 +19,13 @@ local checks_of = require "keepalived.checkers"
 local hooks = require "keepalived.hooks"
 local parts = require "policy.parts"
 local read = require "keepalived.read"
+local targets = require "keepalived.targets"
 local words = require "keepalived.words"
 
 -- The end of this file replaces these two globals.
 local native_virtual_server = virtual_server
 local native_real_server = real_server
 
-local MAX_OCTET = 255
 local SCHEDULER_FLAGS = { "sh_port", "sh_fallback", "mh_port", "mh_fallback", "flag_1", "flag_2", "flag_3" }
 
 -- These words determine each field of a virtual or real server.
@@ -45,8 +45,6 @@ local SOURCES = {
     "quorum", "hysteresis", "quorum_up", "quorum_down", "sorry_server", "sorry_server_inhibit", "healthcheck",
   },
 }
-
----@alias keepalived.Target { addr?: string, fwmark?: integer, family?: string } an address, or a firewall mark
 
 ---@class keepalived.Service what the servers, the policy and the hooks of one virtual server share
 ---@field values keepalived.Values its words
@@ -345,42 +343,13 @@ local function declare_service(block, target)
   return vs
 end
 
----@type table<string, string[]> the lines of each virtual_server_group
-local groups = {}
-
----@param line string such as "10.0.0.1 80", "10.0.0.1-3 80" or "fwmark 7 inet6"
----@return keepalived.Target[]
-local function targets_of(line)
-  local mark, family = line:match("^fwmark%s+(%d+)%s*(%w*)$")
-  if family == "" then family = nil end
-  if mark then return { { fwmark = tonumber(mark), family = family } } end
-
-  local network, first, last, port = line:match("^(%d+%.%d+%.%d+%.)(%d+)%-(%d+)%s+(%d+)$")
-  if not network then return { { addr = words.endpoint(line) } } end
-  local targets = {}
-  for octet = tonumber(first), math.min(tonumber(last), MAX_OCTET) do
-    targets[#targets + 1] = { addr = network .. octet .. ":" .. port }
-  end
-  return targets
-end
-
 ---Declares a virtual server for each target of a line or of a group, and returns the last one.
 ---@param block keepalived.Block
 ---@param where string a line, or "group NAME"
 ---@return luavs.VirtualServer?
 local function declare_services(block, where)
-  local lines = { where }
-  local group = where:match("^group%s+(%S+)$")
-  if group then lines = groups[group] end
-  if not lines then
-    loader.mistake(block.at, ("virtual_server %q: no virtual_server_group %q above it"):format(where, group))
-    return
-  end
-
   local last
-  for _, line in ipairs(lines) do
-    for _, target in ipairs(targets_of(line)) do last = declare_service(block, target) or last end
-  end
+  for _, target in ipairs(targets.of(where, block.at)) do last = declare_service(block, target) or last end
   return last
 end
 
@@ -404,26 +373,6 @@ local function virtual_server_block(where)
     used()
     local block = read.block("virtual_server", at, fields)
     return read.leniently(function() return declare_services(block, where) end)
-  end
-end
-
----@param list table
----@return boolean
-local function continues_after_nil(list) return #parts.without_nils(list) < table.maxn(list) end
-
----Unlike other lists, a group ends at a nil, as it does in versions up to 0.10.0. The addresses after it may be declared
----again, even in another file, and a policy that declares one twice does not load.
----@param name string
----@return fun(lines: string[])
-local function group_block(name)
-  local at = loader.caller()
-  local used = loader.expect(at, ("virtual_server_group %q has no addresses"):format(name))
-  return function(lines)
-    used()
-    if type(lines) == "table" and continues_after_nil(lines) then
-      loader.advise(at, ("virtual_server_group %q: the addresses after a nil are ignored; put the conditional one last"):format(name))
-    end
-    loader.set(groups, name, lines)
   end
 end
 
@@ -477,7 +426,7 @@ local function define_words(known)
 end
 
 define_global("virtual_server", virtual_server_block)
-define_global("virtual_server_group", group_block)
+define_global("virtual_server_group", targets.group_block)
 define_global("real_server", real_server_block)
 for kind in pairs(words.checkers) do define_inner_block(kind) end
 for _, kind in ipairs { "BFD_CHECK", "FILE_CHECK", "host" } do define_inner_block(kind) end

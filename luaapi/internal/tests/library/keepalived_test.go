@@ -2,6 +2,7 @@ package library_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -346,7 +347,8 @@ func TestAStartDropsTheHooksThatWereWaitingForTheVIP(t *testing.T) {
 // A conditional entry, such as is_big and weight (2) or nil, leaves a nil in its list.
 func TestANilInAKeepalivedListIsSkipped(t *testing.T) {
 	const template = `require "keepalived"
-virtual_server "10.0.0.1 80" {
+virtual_server_group "web" { "10.0.0.1 80", GAP }
+virtual_server "group web" {
   GAP lb_algo "rr", servers_from = source.dns { name = "web.test" },
   GAP real_server "192.168.0.1 80" { GAP HTTP_GET { GAP url { GAP path "/a", status_code { 200, GAP 204 } } } },
   real_server "192.168.0.2 80" { check = { check.tcp {}, GAP check.tcp { port = 81 } } },
@@ -588,4 +590,31 @@ virtual_server "10.0.0.2 80" { real_server "192.168.0.2 80" { TCP_CHECK {} } }`
 	p := policytest.Load(t, "policy.lua", src, luaapi.Options{})
 
 	policytest.ExpectHint(t, p, `virtual_server_group "web": the addresses after a nil are ignored`)
+	var got []string
+	for _, service := range p.Config().Services {
+		for _, server := range service.Servers {
+			got = append(got, fmt.Sprint(service.Spec.Addr, " to ", server.Destination.Addr))
+		}
+	}
+	want := []string{"10.0.0.1:80 to 192.168.0.1:80", "10.0.0.2:80 to 192.168.0.2:80"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAnInvalidGroupIsAnErrorOnlyIfItIsUsed(t *testing.T) {
+	const template = `require "keepalived"
+virtual_server_group "web" %s
+virtual_server %q { real_server "192.168.0.1 80" { TCP_CHECK {} } }`
+	tests := []struct{ group, at, want string }{
+		{`{ "10.0.0.1 80", false }`, "policy.lua:3:", `want lines such as "10.0.0.1 80" in its group, got false`},
+		{`{ { "10.0.0.1 80" } }`, "policy.lua:3:", "in its group, got a table"},
+		{`"10.0.0.1 80"`, "policy.lua:3:", `want a group such as { "10.0.0.1 80" }, got "10.0.0.1 80"`},
+		{`{ "10.0.0.1 80", "10.0.0.1 80" }`, "policy.lua:3:", "is already declared"},
+		{`{ nil, "10.0.0.1 80" }`, "hint: line 2:", "the addresses after a nil are ignored"},
+	}
+	for _, tt := range tests {
+		policytest.ExpectLoadError(t, fmt.Sprintf(template, tt.group, "group web"), luaapi.Options{}, tt.at, tt.want)
+		policytest.Load(t, "policy.lua", fmt.Sprintf(template, tt.group, "10.0.0.1 80"), luaapi.Options{})
+	}
 }
