@@ -1,6 +1,5 @@
 -- keepalived.targets: finds the addresses and firewall marks of a virtual_server, which can be those of a group.
 local _, loader = ...
-local parts = require "policy.parts"
 local read = require "keepalived.read"
 local words = require "keepalived.words"
 local targets = {}
@@ -46,34 +45,30 @@ function targets.of(where, at)
     return reject('want a group such as { "10.0.0.1 80" }, got ' .. read.show(lines))
   end
 
-  local all = {}
-  for _, line in ipairs(lines) do
+  -- Unlike other lists, a group ends at a nil, as it does in versions up to 0.10.0. The addresses after it may be
+  -- declared again, even in another file, and a policy that declares one twice does not load.
+  local all, lines_read = {}, 0
+  for index, line in ipairs(lines) do
     if type(line) ~= "string" then
       return reject('want lines such as "10.0.0.1 80" in its group, got ' .. read.show(line))
     end
     for _, target in ipairs(of_line(line)) do all[#all + 1] = target end
+    lines_read = index
+  end
+  if lines_read < table.maxn(lines) then
+    local message = "virtual_server_group %q: the addresses after a nil are ignored; "
+      .. "add conditional addresses to the list with table.insert"
+    loader.advise(at, message:format(name))
   end
   return all
 end
 
----@param list table
----@return boolean
-local function continues_after_nil(list) return #parts.without_nils(list) < table.maxn(list) end
-
----Unlike other lists, a group ends at a nil, as it does in versions up to 0.10.0. The addresses after it may be declared
----again, even in another file, and a policy that declares one twice does not load.
 ---@param name string
 ---@return fun(lines: string[])
 function targets.group_block(name)
-  local at = loader.caller()
-  local used = loader.expect(at, ("virtual_server_group %q has no addresses"):format(name))
+  local used = loader.expect(loader.caller(), ("virtual_server_group %q has no addresses"):format(name))
   return function(lines)
     used()
-    if type(lines) == "table" and continues_after_nil(lines) then
-      local message = "virtual_server_group %q: the addresses after a nil are ignored; "
-        .. "add conditional addresses to the list with table.insert"
-      loader.advise(at, message:format(name))
-    end
     loader.set(groups, name, lines)
   end
 end

@@ -602,6 +602,18 @@ virtual_server "10.0.0.2 80" { real_server "192.168.0.2 80" { TCP_CHECK {} } }`
 	}
 }
 
+func TestAGroupIsReadWhenItIsUsed(t *testing.T) {
+	const src = `require "keepalived"
+local addresses = setmetatable({ "10.0.0.1 80" }, { __index = function() error "no such address" end })
+virtual_server_group "web" (addresses)
+addresses[3] = "10.0.0.2 80"
+virtual_server "group web" { real_server "192.168.0.1 80" { TCP_CHECK {} } }`
+
+	p := policytest.Load(t, "policy.lua", src, luaapi.Options{})
+
+	policytest.ExpectHint(t, p, "the addresses after a nil are ignored")
+}
+
 func TestAnInvalidGroupIsAnErrorOnlyIfItIsUsed(t *testing.T) {
 	const template = `require "keepalived"
 virtual_server_group "web" %s
@@ -611,7 +623,7 @@ virtual_server %q { real_server "192.168.0.1 80" { TCP_CHECK {} } }`
 		{`{ { "10.0.0.1 80" } }`, "policy.lua:3:", "in its group, got a table"},
 		{`"10.0.0.1 80"`, "policy.lua:3:", `want a group such as { "10.0.0.1 80" }, got "10.0.0.1 80"`},
 		{`{ "10.0.0.1 80", "10.0.0.1 80" }`, "policy.lua:3:", "is already declared"},
-		{`{ nil, "10.0.0.1 80" }`, "hint: line 2:", "the addresses after a nil are ignored"},
+		{`{ nil, "10.0.0.1 80" }`, "hint: line 3:", "the addresses after a nil are ignored"},
 	}
 	for _, tt := range tests {
 		policytest.ExpectLoadError(t, fmt.Sprintf(template, tt.group, "group web"), luaapi.Options{}, tt.at, tt.want)
