@@ -242,13 +242,10 @@ end
 ---@return keepalived.Contents
 function read.contents(block, words)
   local contents = { block = block, words = words, values = {}, blocks = {}, native = {} }
-  for index = 1, table.maxn(block.fields) do
-    local entry = block.fields[index]
-    if entry ~= nil then
-      read_entry(contents, index, entry)
-    elseif stops_at_nil then
-      break
-    end
+  for count, position in ipairs(parts.positions(block.fields)) do
+    local follows_nil = position > count
+    if follows_nil and stops_at_nil then break end
+    read_entry(contents, position, block.fields[position])
   end
   for _, name in ipairs(sorted_names(block.fields)) do read_field(contents, name, block.fields[name]) end
   return contents

@@ -5,6 +5,8 @@
 -- Other fields are those of notify.webhook. Each Alertmanager gets every alert and is retried
 -- separately; a cluster of them removes the duplicates.
 
+local parts = require "policy.parts"
+
 local DEFAULT_REFRESH = "1m"
 
 -- An alert expires after this many refresh intervals, so it survives a restart of LuaVS
@@ -120,12 +122,10 @@ local function declare_all(given, report, tolerate)
   end
 
   local notifiers, urls = {}, urls_of(given)
-  local follows_nil = false
-  for i = 1, table.maxn(urls) do
+  for count, i in ipairs(parts.positions(urls)) do
+    local follows_nil = i > count
     local notifier
-    if urls[i] == nil then
-      follows_nil = true
-    elseif follows_nil and tolerate then
+    if follows_nil and tolerate then
       local is_valid = tolerate("it follows a nil, and is ignored", function() notifier = notifier_for(urls[i]) end)
       if not is_valid then notifier = nil end
     else

@@ -28,11 +28,22 @@ local OTHER_COLOUR = { blue = "green", green = "blue" }
 ---@field contains table<string, true> by address
 ---@field up luavs.RealServer[] the servers that get clients if the group is used
 
+---Returns the entries of a group that count: either parts.without_nils or up_to_nil.
+---@alias luavs.blue_green.Reader fun(list: string[]): string[]
+
+---@type luavs.blue_green.Reader
+local function up_to_nil(list)
+  local copy = {}
+  for i, addr in ipairs(list) do copy[i] = addr end
+  return copy
+end
+
 ---@param vs luavs.VirtualServer
 ---@param option string[]|luavs.Selector the option blue or green
+---@param read? luavs.blue_green.Reader is not needed for a selector
 ---@return table<string, true>
-local function addresses_of(vs, option)
-  if not parts.is_selector(option) then return parts.normal_set(option) end
+local function addresses_of(vs, option, read)
+  if not parts.is_selector(option) then return parts.normal_set(read(option)) end
   local addresses = {}
   for _, rs in ipairs(vs.servers) do
     if parts.matches(rs, option) then addresses[rs.addr] = true end
@@ -44,9 +55,10 @@ end
 ---@param able luavs.RealServer[]
 ---@param colour luavs.Colour
 ---@param o luavs.BlueGreenPolicy
+---@param read luavs.blue_green.Reader
 ---@return luavs.blue_green.Group
-local function group_of(vs, able, colour, o)
-  local contains = addresses_of(vs, o[colour])
+local function group_of(vs, able, colour, o, read)
+  local contains = addresses_of(vs, o[colour], read)
   local usable = parts.split(able, function(rs) return contains[rs.addr] and parts.has_weight(rs) end)
   return { colour = colour, contains = contains, up = parts.first_tier(usable) }
 end
@@ -167,12 +179,13 @@ function Switch:needs_other(vs, active, other)
 end
 
 ---@param vs luavs.VirtualServer
+---@param read luavs.blue_green.Reader
 ---@return luavs.Member[]
 ---@return luavs.Decision
-function Switch:decide(vs)
+function Switch:decide(vs, read)
   local o = self.o
   local able = parts.able(vs)
-  local groups = { blue = group_of(vs, able, "blue", o), green = group_of(vs, able, "green", o) }
+  local groups = { blue = group_of(vs, able, "blue", o, read), green = group_of(vs, able, "green", o, read) }
   local colour = self:active_colour(vs, groups)
   if not colour then -- a guess could expose the wrong group
     return { o.sorry_server or nil }, { quorum = "lost", reason = "the active group is not known, so neither serves" }
@@ -232,13 +245,14 @@ end
 ---@param colour luavs.Colour
 ---@param option any
 ---@param colours table<string, luavs.Colour> receives the servers of the group
+---@param read luavs.blue_green.Reader
 ---@return string?
-local function validate_group(vs, colour, option, colours)
+local function validate_group(vs, colour, option, colours, read)
   if parts.is_selector(option) then return validate_selector(vs, colour, option, colours) end
   if type(option) ~= "table" or #option == 0 then
     return colour .. ': want a list of addresses of real servers, such as { "192.168.0.1:80" }'
   end
-  for _, addr in ipairs(option) do
+  for _, addr in ipairs(read(option)) do
     if type(addr) ~= "string" or not vs:find(addr) then
       return colour .. ": " .. tostring(addr) .. " is not a real server of this virtual server"
     end
@@ -250,15 +264,14 @@ end
 
 ---@param vs luavs.VirtualServer
 ---@param o luavs.BlueGreenPolicy
+---@param read luavs.blue_green.Reader
 ---@return string?
-local function validate(vs, o)
+local function validate(vs, o, read)
   local colours = {}
-  local err = validate_group(vs, "blue", o.blue, colours) or validate_group(vs, "green", o.green, colours)
+  local err = validate_group(vs, "blue", o.blue, colours, read) or validate_group(vs, "green", o.green, colours, read)
   if err then return err end
-  local blue, green = addresses_of(vs, o.blue), addresses_of(vs, o.green) -- these include what follows a nil
   for _, rs in ipairs(vs.servers) do
-    local has_colour = blue[rs.addr] or green[rs.addr]
-    if not has_colour then return rs.addr .. " is neither in blue nor in green, so it would never get traffic" end
+    if not colours[rs.addr] then return rs.addr .. " is neither in blue nor in green, so it would never get traffic" end
   end
   if o.active ~= "blue" and o.active ~= "green" and type(o.active) ~= "function" then
     return 'active: want "blue", "green", or a function that returns one of them, got ' .. tostring(o.active)
@@ -282,9 +295,20 @@ return function(given)
     every        = false,
   })
   local switch = Switch.new(o)
+
+  -- Versions up to 0.10.0 end a group at a nil. A policy that they accept must still work, so the groups still end
+  -- there if the rest would cause an error.
+  local readers = {} -- by virtual server
+  local function check(vs)
+    local err = validate(vs, o, parts.without_nils)
+    if not err or validate(vs, o, up_to_nil) then return err end
+    readers[tostring(vs)] = up_to_nil
+    log.warn("the policy ignores some entries of a list", { service = vs.name, err = err })
+  end
+
   return {
-    decide = function(vs) return switch:decide(vs) end,
-    check = function(vs) return validate(vs, o) end,
+    decide = function(vs) return switch:decide(vs, readers[tostring(vs)] or parts.without_nils) end,
+    check = check,
     adds = { o.sorry_server or nil },
     every = o.every or nil,
     early = type(o.active) == "string" and not o.fall_back, -- otherwise a missing result could select the other group

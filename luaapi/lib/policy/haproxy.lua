@@ -148,8 +148,7 @@ end
 local function preferred(able, rules)
   local usable = {}
   for _, rs in ipairs(parts.split(able, parts.has_weight)) do usable[rs.addr] = rs end
-  for i = 1, table.maxn(rules) do
-    local rule = rules[i]
+  for _, rule in ipairs(parts.without_nils(rules)) do
     local rs = is_rule(rule) and usable[parts.normal_address(rule)]
     if rs and holds(rule) then return rs end
   end

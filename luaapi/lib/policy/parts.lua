@@ -6,6 +6,18 @@ local parts = {}
 ---@type fun(text: string): string
 local respell = loader and loader.address or tostring
 
+---Returns the positions at which a list has an item, in order. It skips the gaps, which can be huge.
+---@param list table
+---@return integer[]
+function parts.positions(list)
+  local positions = {}
+  for key in pairs(list) do
+    if parts.is_whole(key, 1) then positions[#positions + 1] = key end
+  end
+  table.sort(positions)
+  return positions
+end
+
 ---Returns a copy of a list without its nils, at which ipairs would stop. A conditional item, such as
 ---is_big and "192.168.0.3:80" or nil, leaves one. Named fields are kept, and a value that is no table is returned as it is.
 ---@generic T
@@ -17,9 +29,7 @@ function parts.without_nils(list)
   for key, value in pairs(list) do
     if type(key) ~= "number" then copy[key] = value end
   end
-  for i = 1, table.maxn(list) do
-    if list[i] ~= nil then copy[#copy + 1] = list[i] end
-  end
+  for i, position in ipairs(parts.positions(list)) do copy[i] = list[position] end
   return copy
 end
 

@@ -48,10 +48,7 @@ end
 ---Records the tier of each address in an item of the backups. It passes over nils, and spells addresses as rs.addr does.
 ---@type luavs.standard.Marker
 local function mark_addresses(tiers, item, tier)
-  for i = 1, table.maxn(item) do
-    local is_address = type(item[i]) == "string" or type(item[i]) == "userdata"
-    if is_address then tiers[parts.normal_address(item[i])] = tier end
-  end
+  for addr in pairs(parts.normal_set(item)) do tiers[addr] = tier end
 end
 
 ---Is like mark_addresses, but takes the item as it is written, up to its first nil.
@@ -225,12 +222,13 @@ local function has_connections(rs) return (rs.active_connections or 0) > 0 end
 ---@param vs luavs.VirtualServer
 ---@param o luavs.StandardPolicy
 ---@param backups luavs.standard.Backups
+---@param mark luavs.standard.Marker
 ---@param sorry_addr string|false
 ---@return luavs.Member[]
 ---@return luavs.Decision
-local function decide(vs, o, backups, sorry_addr)
+local function decide(vs, o, backups, mark, sorry_addr)
   local servers = vs.servers
-  local tiers = tiers_of(servers, backups, mark_addresses)
+  local tiers = tiers_of(servers, backups, mark)
   local able_backups, able = parts.split(parts.able(vs), function(rs) return tiers[rs.addr] end)
   local has_quorum = is_quorum(parts.weight(able), had_quorum(vs, tiers, sorry_addr), o)
   local list, weightless = parts.split(able, parts.has_weight)
@@ -397,16 +395,21 @@ return function(given)
   local sorry_addr = o.sorry_server and parts.normal_address(o.sorry_server)
 
   -- Versions up to 0.10.0 overlook a backup that follows a nil or is spelt unlike rs.addr. A policy that they accept
-  -- must still load, so an error that only such a backup causes is a warning.
+  -- must still work, so such backups stay overlooked where they would cause an error.
+  local overlooks = {} -- by virtual server
   local function check(vs)
     local err = validate(vs, o, as_written, mark_as_written)
     if err then return err end
     err = validate(vs, o, backups, mark_addresses)
-    if err then log.warn("the backups do not suit the virtual server", { service = vs.name, err = err }) end
+    overlooks[tostring(vs)] = err ~= nil
+    if err then log.warn("the policy ignores some entries of a list", { service = vs.name, err = err }) end
   end
 
   local result = {
-    decide = function(vs) return decide(vs, o, backups, sorry_addr) end,
+    decide = function(vs)
+      if overlooks[tostring(vs)] then return decide(vs, o, as_written, mark_as_written, sorry_addr) end
+      return decide(vs, o, backups, mark_addresses, sorry_addr)
+    end,
     check = check,
     adds = { o.sorry_server or nil },
     early = true,

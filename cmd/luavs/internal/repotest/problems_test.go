@@ -67,7 +67,7 @@ var otherWarnings = []string{
 	"program failed",
 	"output of a program was truncated",
 	"killed the processes that a program left running",
-	"the backups do not suit the virtual server",
+	"the policy ignores some entries of a list",
 	"notification rejected",
 	"order given without etcd is dropped",
 	"order of another director does not fit",

@@ -2,6 +2,7 @@ package library_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -331,6 +332,8 @@ virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), second, polic
 	}
 }
 
+const ignoredEntries = "the policy ignores some entries of a list"
+
 func TestANilInAnOptionOfAPolicyIsSkipped(t *testing.T) {
 	expectDecisions(t, `policy.standard { backups = { nil, { b, nil, c } } }`, []decisionCase{
 		{"backups", "a1 b1 c1", "", "a1"},
@@ -346,6 +349,51 @@ func TestANilInAnOptionOfAPolicyIsSkipped(t *testing.T) {
 	})
 	expectDecisions(t, `policy.blue_green { blue = { a, nil, b }, green = { c, d, e }, active = "blue" }`, []decisionCase{
 		{"groups", "a1 b1 c1", "", "a1 b1"},
+	})
+}
+
+// Versions up to 0.10.0 end these lists at the nil, and select the same servers.
+func TestAListEndsAtANilIfTheRestWouldBeAnError(t *testing.T) {
+	const template = `
+local a, b, c = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"
+virtual_server "10.0.0.1:80" { real_server(a) { tags = { slot = "blue" } }, real_server(b), real_server(c), policy = %s }`
+	const a, b, c = "192.168.0.1:80*1", " 192.168.0.2:80*1", " 192.168.0.3:80*1"
+	for policy, want := range map[string]string{
+		`policy.standard { quorum = 2, backups = { b, nil, c } }`:                                               a + c,
+		`policy.standard { quorum = 3, backups = { { nil, c } } }`:                                              a + b + c,
+		`policy.standard { backups = { b, c, nil, a } }`:                                                        a,
+		`policy.blue_green { blue = { a, nil, b }, green = { b, c }, active = "blue" }`:                         a,
+		`policy.blue_green { blue = { tags = { slot = "blue" } }, green = { b, c, nil, a }, active = "green" }`: b + c,
+	} {
+		policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
+			l.Advance(time.Second)
+
+			l.ExpectMembers(policy, strings.TrimSpace(want))
+			l.ExpectLogged(ignoredEntries, 1)
+		})
+	}
+}
+
+func TestBackupsAreIgnoredOnlyWhereTheyWouldBeAnError(t *testing.T) {
+	const src = `
+local a, b, c = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"
+local shared = policy.standard { quorum = 2, backups = { nil, b } }
+virtual_server "10.0.0.1:80" { real_server(a), real_server(b), policy = shared }
+virtual_server "10.0.0.2:80" { real_server(a), real_server(b), real_server(c), policy = shared }`
+	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
+		l.Advance(time.Second)
+
+		l.Expect("with two servers", l.Members("tcp 10.0.0.1:80"), "192.168.0.1:80*1 192.168.0.2:80*1")
+		l.Expect("with three servers", l.Members("tcp 10.0.0.2:80"), "192.168.0.1:80*1 192.168.0.3:80*1")
+	})
+}
+
+func TestAListMayHaveAnyGap(t *testing.T) {
+	expectDecisions(t, `policy.standard { backups = { [2e9] = b, [1e9] = { [1e9] = c } } }`, []decisionCase{
+		{"tiers", "a1- b1 c1", "", "c1"},
+	})
+	expectDecisions(t, `policy.haproxy { use_server = { { a }, [1e9] = { c } } }`, []decisionCase{
+		{"rules", "a1- b1 c1", "", "a0 b0 c1"},
 	})
 }
 
@@ -419,12 +467,12 @@ virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), real_server(b
 		`policy.standard { backups = { nil, capital } }`:                                   0,
 		`policy.haproxy { backups = { b, nil, unknown } }`:                                 0,
 		`policy.haproxy { use_server = { { a }, nil, true } }`:                             0,
-		`policy.blue_green { blue = { a }, green = { b, nil, unknown }, active = "blue" }`: 0,
+		`policy.blue_green { blue = { a }, green = { b, nil, unknown }, active = "blue" }`: 1,
 		`filled_later()`: 0,
 	} {
 		t.Run(policy, func(t *testing.T) {
 			policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
-				l.ExpectLogged("the backups do not suit the virtual server", warnings)
+				l.ExpectLogged(ignoredEntries, warnings)
 			})
 		})
 	}
