@@ -33,6 +33,7 @@ local OTHER_COLOUR = { blue = "green", green = "blue" }
 
 ---@type luavs.blue_green.Reader
 local function up_to_nil(list)
+  if type(list) ~= "table" then return list end
   local copy = {}
   for i, addr in ipairs(list) do copy[i] = addr end
   return copy
@@ -296,18 +297,21 @@ return function(given)
   })
   local switch = Switch.new(o)
 
-  -- Versions up to 0.10.0 end a group at a nil. A policy that they accept must still work, so the groups still end
-  -- there if the rest would cause an error.
+  -- Versions up to 0.10.0 end a group at a nil. A policy that they accept must still work, so the rest counts only
+  -- where it has passed the validation.
   local readers = {} -- by virtual server
   local function check(vs)
     local err = validate(vs, o, parts.without_nils)
-    if not err or validate(vs, o, up_to_nil) then return err end
-    readers[tostring(vs)] = up_to_nil
+    if not err then
+      readers[tostring(vs)] = parts.without_nils
+      return nil
+    end
+    if validate(vs, o, up_to_nil) then return err end
     log.warn("the policy ignores some entries of a list", { service = vs.name, err = err })
   end
 
   return {
-    decide = function(vs) return switch:decide(vs, readers[tostring(vs)] or parts.without_nils) end,
+    decide = function(vs) return switch:decide(vs, readers[tostring(vs)] or up_to_nil) end,
     check = check,
     adds = { o.sorry_server or nil },
     every = o.every or nil,

@@ -117,22 +117,22 @@ function parts.is_address(vs, text)
   return rs.addr == text or rs.name ~= text
 end
 
----Returns a set with the addresses of a list.
+---Returns a set with the addresses of a list, up to its first nil.
 ---@param addresses any anything other than a list counts as an empty one
 ---@return table<string, true>
 function parts.set(addresses)
   if type(addresses) ~= "table" then return {} end
   local set = {}
-  for _, addr in ipairs(parts.without_nils(addresses)) do set[addr] = true end
+  for _, addr in ipairs(addresses) do set[addr] = true end
   return set
 end
 
----Like parts.set, but rs.addr can be looked up in the result however an IPv6 address is written.
+---Like parts.set, but it skips nils, and rs.addr can be looked up in the result however an IPv6 address is written.
 ---@param addresses any the result of real_server stands for its address
 ---@return table<string, true>
 function parts.normal_set(addresses)
   local set = {}
-  for item in pairs(parts.set(addresses)) do
+  for item in pairs(parts.set(parts.without_nils(addresses))) do
     local is_address = type(item) == "string" or type(item) == "userdata"
     if is_address then set[parts.normal_address(item)] = true end
   end

@@ -69,9 +69,7 @@ local function tiers_of(servers, backups, mark)
   end
   for tier, item in ipairs(backups) do
     mark(tiers, item, tier)
-    -- An invalid selector after a nil is only a warning.
-    local selects = parts.is_selector(item) and type(item.tags) == "table"
-    if selects then
+    if parts.is_selector(item) then
       for _, rs in ipairs(servers) do
         if parts.matches(rs, item) then tiers[rs.addr] = tier end
       end
@@ -395,20 +393,20 @@ return function(given)
   local sorry_addr = o.sorry_server and parts.normal_address(o.sorry_server)
 
   -- Versions up to 0.10.0 overlook a backup that follows a nil or is spelt unlike rs.addr. A policy that they accept
-  -- must still work, so such backups stay overlooked where they would cause an error.
-  local overlooks = {} -- by virtual server
+  -- must still work, so such backups count only where they have passed the validation.
+  local all_are_valid = {} -- by virtual server
   local function check(vs)
     local err = validate(vs, o, as_written, mark_as_written)
     if err then return err end
     err = validate(vs, o, backups, mark_addresses)
-    overlooks[tostring(vs)] = err ~= nil
+    all_are_valid[tostring(vs)] = err == nil
     if err then log.warn("the policy ignores some entries of a list", { service = vs.name, err = err }) end
   end
 
   local result = {
     decide = function(vs)
-      if overlooks[tostring(vs)] then return decide(vs, o, as_written, mark_as_written, sorry_addr) end
-      return decide(vs, o, backups, mark_addresses, sorry_addr)
+      if all_are_valid[tostring(vs)] then return decide(vs, o, backups, mark_addresses, sorry_addr) end
+      return decide(vs, o, as_written, mark_as_written, sorry_addr)
     end,
     check = check,
     adds = { o.sorry_server or nil },

@@ -371,6 +371,25 @@ virtual_server "10.0.0.1:80" { real_server(a) { tags = { slot = "blue" } }, real
 			l.ExpectMembers(policy, strings.TrimSpace(want))
 			l.ExpectLogged(ignoredEntries, 1)
 		})
+		withoutValidation := "function(vs) return " + policy + ".decide(vs) end"
+		policytest.WithActivePolicy(t, fmt.Sprintf(template, withoutValidation), func(l *policytest.Live) {
+			l.Advance(time.Second)
+
+			l.ExpectMembers(withoutValidation, strings.TrimSpace(want))
+		})
+	}
+}
+
+// Users' copies of earlier policies validate a list only up to a nil, and select servers with parts.set.
+func TestPartsSetEndsAtANil(t *testing.T) {
+	got, err := policytest.ScriptOutput(t, `
+local set = require("policy.parts").set { "192.168.0.1:80", nil, "192.168.0.2:80" }
+print(set["192.168.0.1:80"])
+print(set["192.168.0.2:80"])`)
+
+	const want = "true, nil"
+	if got != want || err != nil {
+		t.Errorf("got %q and the error %v, want %q", got, err, want)
 	}
 }
 
