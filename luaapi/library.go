@@ -110,17 +110,19 @@ func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) []lua.LValu
 	return results
 }
 
-// requiredFromLibrary reports whether Lua's "require" loads a name from the library instead of the policy's directory.
-// The library has priority, except for files that were added to it in 0.3 or later: an older policy may have its own
-// "roll.lua", which the built-in one must not hide. See [global.canBeRequired].
-func requiredFromLibrary(name string) bool {
-	if !inLibrary(name) || slices.Contains(laterKinds, name) {
-		return false
-	}
-	globalName, _, _ := strings.Cut(name, ".")
-	g := findGlobal(globalName)
-	return g == nil || g.canBeRequired(name)
+// requirableFiles are the files that Lua's "require" loads from the library instead of the policy's directory. A file
+// that joins the library must stay out of this list, because it would hide an existing policy's own file of that name,
+// such as roll.lua. The library loads such files with [loader.libraryPart].
+var requirableFiles = []string{
+	"check.amqp", "check.ftp", "check.imap", "check.ldap", "check.memcached", "check.nntp", "check.ntp", "check.pop3",
+	"check.radius", "check.redis", "check.sip", "check.smtp",
+	"keepalived", "keepalived.checkers", "keepalived.hooks", "keepalived.read", "keepalived.scripts", "keepalived.words",
+	"policy.blue_green", "policy.canary", "policy.haproxy", "policy.keepalived", "policy.ldirectord", "policy.parts",
+	"policy.primary", "policy.standard", "policy.weighted",
+	"remedy",
 }
+
+func requiredFromLibrary(name string) bool { return slices.Contains(requirableFiles, name) }
 
 // policyModule returns the Lua module policy, whose fields are the files in lib/policy.
 func (ld *loader) policyModule(L *lua.LState) *lua.LTable {

@@ -55,7 +55,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 }
 
 // libraryPart implements part(NAME), which runs another file of the library and returns its value. The library uses it
-// for the files that require does not find; see [global.canBeRequired].
+// for the files that require does not find; see [requirableFiles].
 func (ld *loader) libraryPart(L *lua.LState) int {
 	name := L.CheckString(1)
 	results := runLibrary(L, name, lua.LString(name), ld.internals(L))

@@ -19,8 +19,8 @@ local checks_of = require "keepalived.checkers"
 local hooks = require "keepalived.hooks"
 local parts = require "policy.parts"
 local read = require "keepalived.read"
-local targets = require "keepalived.targets"
 local words = require "keepalived.words"
+local targets = loader.part "keepalived.targets"
 
 -- The end of this file replaces these two globals.
 local native_virtual_server = virtual_server

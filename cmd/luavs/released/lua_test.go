@@ -94,6 +94,22 @@ func loads(t *testing.T, path, text string) {
 	}
 }
 
+// A file that joins the library must not hide a policy's own file of that name.
+func TestRequireFindsAPolicysOwnFiles(t *testing.T) {
+	const reservedByReleases = `^(remedy|keepalived(\.(checkers|hooks|read|scripts|words))?` +
+		`|check\.(amqp|ftp|imap|ldap|memcached|nntp|ntp|pop3|radius|redis|sip|smtp)` +
+		`|policy\.(blue_green|canary|haproxy|keepalived|ldirectord|parts|primary|standard|weighted))$`
+	const policy = `require "keepalived" assert(require %q == "own", "the library has hidden the file")`
+	for _, name := range slices.DeleteFunc(luaapi.Library(), regexp.MustCompile(reservedByReleases).MatchString) {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			write(t, filepath.Join(dir, strings.ReplaceAll(name, ".", "/")+".lua"), `return "own"`)
+
+			loads(t, filepath.Join(dir, "policy.lua"), fmt.Sprintf(policy, name))
+		})
+	}
+}
+
 // Every name that a policy could use is known to the definitions that editors read.
 func TestLuaNames(t *testing.T) {
 	dir := t.TempDir()
