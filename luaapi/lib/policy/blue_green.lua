@@ -28,15 +28,21 @@ local OTHER_COLOUR = { blue = "green", green = "blue" }
 ---@field contains table<string, true> by address
 ---@field up luavs.RealServer[] the servers that get clients if the group is used
 
----Returns the entries of a group that count: either parts.without_nils or up_to_nil.
+---Returns the entries of a group, which count up to the first nil.
 ---@alias luavs.blue_green.Reader fun(list: string[]): string[]
 
 ---@type luavs.blue_green.Reader
-local function up_to_nil(list)
+local function as_written(list) return list end
+
+---Passes over nils, and spells addresses as rs.addr does.
+---@type luavs.blue_green.Reader
+local function normalized(list)
   if type(list) ~= "table" then return list end
-  local copy = {}
-  for i, addr in ipairs(list) do copy[i] = addr end
-  return copy
+  local entries = parts.without_nils(list)
+  for i, entry in ipairs(entries) do
+    if type(entry) == "string" then entries[i] = parts.normal_address(entry) end
+  end
+  return entries
 end
 
 ---@param vs luavs.VirtualServer
@@ -44,7 +50,7 @@ end
 ---@param read? luavs.blue_green.Reader is not needed for a selector
 ---@return table<string, true>
 local function addresses_of(vs, option, read)
-  if not parts.is_selector(option) then return parts.normal_set(read(option)) end
+  if not parts.is_selector(option) then return parts.set(read(option)) end
   local addresses = {}
   for _, rs in ipairs(vs.servers) do
     if parts.matches(rs, option) then addresses[rs.addr] = true end
@@ -258,7 +264,7 @@ local function validate_group(vs, colour, option, colours, read)
       return colour .. ": " .. tostring(addr) .. " is not a real server of this virtual server"
     end
     if not parts.is_address(vs, addr) then return colour .. ": want the address of " .. addr .. ", not its name" end
-    local err = assign(colours, parts.normal_address(addr), colour)
+    local err = assign(colours, addr, colour)
     if err then return err end
   end
 end
@@ -297,21 +303,21 @@ return function(given)
   })
   local switch = Switch.new(o)
 
-  -- Versions up to 0.10.0 end a group at a nil. A policy that they accept must still work, so the rest counts only
-  -- where it has passed the validation.
+  -- Versions up to 0.10.0 overlook an address that follows a nil or is spelt unlike rs.addr. A policy that they accept
+  -- must still work, so such addresses count only where they have passed the validation.
   local readers = {} -- by virtual server
   local function check(vs)
-    local err = validate(vs, o, parts.without_nils)
+    local err = validate(vs, o, normalized)
     if not err then
-      readers[tostring(vs)] = parts.without_nils
+      readers[tostring(vs)] = normalized
       return nil
     end
-    if validate(vs, o, up_to_nil) then return err end
+    if validate(vs, o, as_written) then return err end
     log.warn("the policy ignores some entries of a list", { service = vs.name, err = err })
   end
 
   return {
-    decide = function(vs) return switch:decide(vs, readers[tostring(vs)] or up_to_nil) end,
+    decide = function(vs) return switch:decide(vs, readers[tostring(vs)] or as_written) end,
     check = check,
     adds = { o.sorry_server or nil },
     every = o.every or nil,

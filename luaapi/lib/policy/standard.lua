@@ -389,16 +389,17 @@ return function(given)
     minimum_up   = 0,
   })
   local as_written = read_backups(o.backups)
-  local backups = read_backups(parts.without_nils(o.backups))
+  local backups = as_written -- a selector is not copied, because the policy may change it later
+  if not parts.is_selector(o.backups) then backups = read_backups(parts.without_nils(o.backups)) end
   local sorry_addr = o.sorry_server and parts.normal_address(o.sorry_server)
 
   -- Versions up to 0.10.0 overlook a backup that follows a nil or is spelt unlike rs.addr. A policy that they accept
   -- must still work, so such backups count only where they have passed the validation.
   local all_are_valid = {} -- by virtual server
   local function check(vs)
-    local err = validate(vs, o, as_written, mark_as_written)
-    if err then return err end
-    err = validate(vs, o, backups, mark_addresses)
+    local mistake = validate(vs, o, as_written, mark_as_written)
+    if mistake then return mistake end
+    local _, err = pcall(validate, vs, o, backups, mark_addresses) -- an object that is no server raises an error
     all_are_valid[tostring(vs)] = err == nil
     if err then log.warn("the policy ignores some entries of a list", { service = vs.name, err = err }) end
   end

@@ -419,8 +419,12 @@ func TestAListMayHaveAnyGap(t *testing.T) {
 func TestAPolicyCanChangeItsBackupsAndRulesWhileItRuns(t *testing.T) {
 	const template = `
 list = { %s }
-web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.168.0.2:80", policy = %s }`
+web = virtual_server "10.0.0.1:80" {
+  real_server "192.168.0.1:80" { tags = { zone = "a" } }, real_server "192.168.0.2:80" { tags = { zone = "b" } },
+  policy = %s,
+}`
 	tests := []struct{ item, policy, change string }{
+		{`tags = { zone = "b" }`, `policy.standard { backups = list, on_down = "zero" }`, `list.tags = { zone = "a" }`},
 		{`"192.168.0.2:80"`, `policy.standard { backups = { list }, on_down = "zero" }`, `list[1] = "192.168.0.1:80"`},
 		{`{ "192.168.0.1:80" }`, `policy.haproxy { use_server = list }`, `list[1] = { "192.168.0.2:80" }`},
 	}
@@ -484,6 +488,9 @@ virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), real_server(b
 		`policy.standard { backups = { nil, b }, panic = "30%" }`:                          1,
 		`policy.standard { backups = { capital }, quorum = 2 }`:                            1,
 		`policy.standard { backups = { nil, capital } }`:                                   0,
+		`policy.standard { backups = { b, nil, asked } }`:                                  1,
+		`policy.blue_green { blue = { a }, green = { b, capital }, active = "blue" }`:      1,
+		`policy.blue_green { blue = { a, capital }, green = { b }, active = "blue" }`:      1,
 		`policy.haproxy { backups = { b, nil, unknown } }`:                                 0,
 		`policy.haproxy { use_server = { { a }, nil, true } }`:                             0,
 		`policy.blue_green { blue = { a }, green = { b, nil, unknown }, active = "blue" }`: 1,
