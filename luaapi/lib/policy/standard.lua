@@ -375,6 +375,35 @@ local function validate(vs, o, backups, mark)
   if o.quorum > 1 then return validate_quorum(vs, o, tiers) end
 end
 
+---Reports whether any backup follows a nil or is spelt unlike rs.addr.
+---@param as_written luavs.standard.Backups
+---@param backups luavs.standard.Backups
+---@return boolean
+local function has_overlooked(as_written, backups)
+  if #backups > #as_written then return true end
+  for _, item in ipairs(as_written) do
+    local written = parts.set(item)
+    for addr in pairs(parts.normal_set(item)) do
+      if not written[addr] then return true end
+    end
+  end
+  return false
+end
+
+---Says why the backups that versions up to 0.10.0 overlook must stay ordinary servers, if they must.
+---@param vs luavs.VirtualServer
+---@param o luavs.StandardPolicy
+---@param as_written luavs.standard.Backups
+---@param backups luavs.standard.Backups
+---@return string?
+local function validate_overlooked(vs, o, as_written, backups)
+  if o.quorum > 1 and has_overlooked(as_written, backups) then -- the site may reach its quorum only with them
+    return "backups: with a quorum above 1, give each address as text, spelt as in rs.addr, and with no nil before it"
+  end
+  local _, err = pcall(validate, vs, o, backups, mark_addresses) -- an object that is no server raises an error
+  return err
+end
+
 ---@param given? luavs.StandardPolicy
 ---@return luavs.Policy
 return function(given)
@@ -397,9 +426,9 @@ return function(given)
   -- must still work, so such backups count only where they have passed the validation.
   local all_are_valid = {} -- by virtual server
   local function check(vs)
-    local mistake = validate(vs, o, as_written, mark_as_written)
-    if mistake then return mistake end
-    local _, err = pcall(validate, vs, o, backups, mark_addresses) -- an object that is no server raises an error
+    local err = validate(vs, o, as_written, mark_as_written)
+    if err then return err end
+    err = validate_overlooked(vs, o, as_written, backups)
     all_are_valid[tostring(vs)] = err == nil
     if err then log.warn("the policy ignores some entries of a list", { service = vs.name, err = err }) end
   end

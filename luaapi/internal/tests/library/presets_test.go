@@ -396,14 +396,37 @@ print(set["192.168.0.2:80"])`)
 func TestBackupsAreIgnoredOnlyWhereTheyWouldBeAnError(t *testing.T) {
 	const src = `
 local a, b, c = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"
-local shared = policy.standard { quorum = 2, backups = { nil, b } }
+local shared = policy.standard { backups = { nil, a, b } }
 virtual_server "10.0.0.1:80" { real_server(a), real_server(b), policy = shared }
 virtual_server "10.0.0.2:80" { real_server(a), real_server(b), real_server(c), policy = shared }`
 	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
 		l.Advance(time.Second)
 
 		l.Expect("with two servers", l.Members("tcp 10.0.0.1:80"), "192.168.0.1:80*1 192.168.0.2:80*1")
-		l.Expect("with three servers", l.Members("tcp 10.0.0.2:80"), "192.168.0.1:80*1 192.168.0.3:80*1")
+		l.Expect("with three servers", l.Members("tcp 10.0.0.2:80"), "192.168.0.3:80*1")
+	})
+}
+
+// In versions up to 0.10.0 these backups count towards the quorum. The validation cannot tell that it needs them.
+func TestOverlookedBackupsKeepCountingTowardsAQuorum(t *testing.T) {
+	const template = `
+local a, b, c, d = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80", "192.168.0.4:80"
+local third = real_server(c) { tags = { zone = "b" } }
+virtual_server "10.0.0.1:80" { servers_from = source.lua { function() return { a, b } end }, third, real_server(d), policy = %s }`
+	const abc = "192.168.0.1:80*1 192.168.0.2:80*1 192.168.0.3:80*1"
+	for _, backups := range []string{`{ d, third }`, `{ d, nil, c }`, `{ { d, nil, c } }`, `{ d, nil, { tags = { zone = "b" } } }`} {
+		policy := "policy.standard { quorum = 3, backups = " + backups + " }"
+		policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
+			l.Advance(time.Second)
+
+			l.ExpectMembers(backups, abc)
+			l.ExpectLogged(ignoredEntries, 1)
+		})
+	}
+
+	const withoutGaps = `policy.standard { quorum = 3, backups = { { d, nil }, nil } }`
+	policytest.WithActivePolicy(t, fmt.Sprintf(template, withoutGaps), func(l *policytest.Live) {
+		l.ExpectLogged(ignoredEntries, 0)
 	})
 }
 
