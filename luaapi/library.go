@@ -112,7 +112,7 @@ func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) []lua.LValu
 
 // requirableFiles are the files that Lua's "require" loads from the library instead of the policy's directory. A file
 // that joins the library must stay out of this list, because it would hide an existing policy's own file of that name,
-// such as roll.lua. The library loads such files with [loader.libraryPart].
+// such as roll.lua. The library loads such files with [loader.libraryPart]. [loader.policyModule] finds only these.
 var requirableFiles = []string{
 	"check.amqp", "check.ftp", "check.imap", "check.ldap", "check.memcached", "check.nntp", "check.ntp", "check.pop3",
 	"check.radius", "check.redis", "check.sip", "check.smtp",

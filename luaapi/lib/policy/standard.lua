@@ -397,11 +397,11 @@ end
 ---@param backups luavs.standard.Backups
 ---@return string?
 local function validate_overlooked(vs, o, as_written, backups)
+  local _, err = pcall(validate, vs, o, backups, mark_addresses) -- an object that is no server raises an error
+  if err then return err end
   if o.quorum > 1 and has_overlooked(as_written, backups) then -- the site may reach its quorum only with them
     return "backups: with a quorum above 1, give each address as text, spelt as in rs.addr, and with no nil before it"
   end
-  local _, err = pcall(validate, vs, o, backups, mark_addresses) -- an object that is no server raises an error
-  return err
 end
 
 ---@param given? luavs.StandardPolicy

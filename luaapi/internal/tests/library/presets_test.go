@@ -514,6 +514,7 @@ virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), real_server(b
 		`policy.standard { backups = { b, nil, asked } }`:                                  1,
 		`policy.blue_green { blue = { a }, green = { b, capital }, active = "blue" }`:      1,
 		`policy.blue_green { blue = { a, capital }, green = { b }, active = "blue" }`:      1,
+		`policy.standard { backups = { { nil, asked } }, quorum = 2 }`:                     1,
 		`policy.haproxy { backups = { b, nil, unknown } }`:                                 0,
 		`policy.haproxy { use_server = { { a }, nil, true } }`:                             0,
 		`policy.blue_green { blue = { a }, green = { b, nil, unknown }, active = "blue" }`: 1,
