@@ -43,32 +43,21 @@ local function read_backups(option)
   return backups
 end
 
----@alias luavs.standard.Marker fun(tiers: luavs.standard.Tiers, item: table, tier: integer)
-
----Records the tier of each address in an item of the backups. It passes over nils, and spells addresses as rs.addr does.
----@type luavs.standard.Marker
-local function mark_addresses(tiers, item, tier)
-  for addr in pairs(parts.normal_set(item)) do tiers[addr] = tier end
-end
-
----Is like mark_addresses, but takes the item as it is written, up to its first nil.
----@type luavs.standard.Marker
-local function mark_as_written(tiers, item, tier)
-  for _, addr in ipairs(item) do tiers[addr] = tier end
-end
+---Returns the addresses in an item of the backups: either parts.normal_set, or parts.set to take them as written.
+---@alias luavs.standard.Reader fun(item: table): table<string, true>
 
 ---Finds the backups. The option backups overrides the tier that a server is listed with.
 ---@param servers luavs.RealServer[]
 ---@param backups luavs.standard.Backups
----@param mark luavs.standard.Marker
+---@param read luavs.standard.Reader
 ---@return luavs.standard.Tiers
-local function tiers_of(servers, backups, mark)
+local function tiers_of(servers, backups, read)
   local tiers = {}
   for _, rs in ipairs(servers) do
     if rs.tier > 0 then tiers[rs.addr] = rs.tier end
   end
   for tier, item in ipairs(backups) do
-    mark(tiers, item, tier)
+    for addr in pairs(read(item)) do tiers[addr] = tier end
     if parts.is_selector(item) then
       for _, rs in ipairs(servers) do
         if parts.matches(rs, item) then tiers[rs.addr] = tier end
@@ -220,13 +209,13 @@ local function has_connections(rs) return (rs.active_connections or 0) > 0 end
 ---@param vs luavs.VirtualServer
 ---@param o luavs.StandardPolicy
 ---@param backups luavs.standard.Backups
----@param mark luavs.standard.Marker
+---@param read luavs.standard.Reader
 ---@param sorry_addr string|false
 ---@return luavs.Member[]
 ---@return luavs.Decision
-local function decide(vs, o, backups, mark, sorry_addr)
+local function decide(vs, o, backups, read, sorry_addr)
   local servers = vs.servers
-  local tiers = tiers_of(servers, backups, mark)
+  local tiers = tiers_of(servers, backups, read)
   local able_backups, able = parts.split(parts.able(vs), function(rs) return tiers[rs.addr] end)
   local has_quorum = is_quorum(parts.weight(able), had_quorum(vs, tiers, sorry_addr), o)
   local list, weightless = parts.split(able, parts.has_weight)
@@ -359,13 +348,13 @@ end
 ---@param vs luavs.VirtualServer
 ---@param o luavs.StandardPolicy
 ---@param backups luavs.standard.Backups
----@param mark luavs.standard.Marker
+---@param read luavs.standard.Reader
 ---@return string?
-local function validate(vs, o, backups, mark)
+local function validate(vs, o, backups, read)
   local err = validate_selectors(backups)
   if err then return err end
 
-  local tiers = tiers_of(vs.servers, backups, mark)
+  local tiers = tiers_of(vs.servers, backups, read)
   err = validate_numbers(o) or validate_backups(vs, o, tiers)
   if err then return err end
 
@@ -397,7 +386,7 @@ end
 ---@param backups luavs.standard.Backups
 ---@return string?
 local function validate_overlooked(vs, o, as_written, backups)
-  local _, err = pcall(validate, vs, o, backups, mark_addresses) -- an object that is no server raises an error
+  local _, err = pcall(validate, vs, o, backups, parts.normal_set) -- an object that is no server raises an error
   if err then return err end
   if o.quorum > 1 and has_overlooked(as_written, backups) then -- the site may reach its quorum only with them
     return "backups: with a quorum above 1, give each address as text, spelt as in rs.addr, and with no nil before it"
@@ -426,7 +415,7 @@ return function(given)
   -- must still work, so such backups count only where they have passed the validation.
   local all_are_valid = {} -- by virtual server
   local function check(vs)
-    local err = validate(vs, o, as_written, mark_as_written)
+    local err = validate(vs, o, as_written, parts.set)
     if err then return err end
     err = validate_overlooked(vs, o, as_written, backups)
     all_are_valid[tostring(vs)] = err == nil
@@ -435,8 +424,8 @@ return function(given)
 
   local result = {
     decide = function(vs)
-      if all_are_valid[tostring(vs)] then return decide(vs, o, backups, mark_addresses, sorry_addr) end
-      return decide(vs, o, as_written, mark_as_written, sorry_addr)
+      if all_are_valid[tostring(vs)] then return decide(vs, o, backups, parts.normal_set, sorry_addr) end
+      return decide(vs, o, as_written, parts.set, sorry_addr)
     end,
     check = check,
     adds = { o.sorry_server or nil },
