@@ -87,7 +87,7 @@ func WithActivePolicy(t *testing.T, src string, f func(l *Live)) {
 }
 
 // StartInRealTime is like [WithActivePolicy], for a policy that checks real servers. It runs until the test ends, and
-// the engine logs to the test's output. Wait with servertest.Await instead of [Live.Advance].
+// the engine logs to the test's output. [Live.Load] and [Live.Advance] need virtual time; wait with servertest.Await.
 func StartInRealTime(t *testing.T, src string) *Live {
 	t.Helper()
 	l := newLive(t)
@@ -96,7 +96,7 @@ func StartInRealTime(t *testing.T, src string) *Live {
 	running.Go(func() { l.Engine.Run(t.Context()) })
 	t.Cleanup(running.Wait)
 
-	l.Load(src)
+	l.activate(src)
 	t.Cleanup(func() { l.Policy.Close(context.Background()) })
 	return l
 }
@@ -126,8 +126,17 @@ on("start", function() end)
 const mockCheckDeclaration = `local asked = check.lua { every = "1s", rise = 1, fall = 1, ask }
 `
 
-// Load activates the policy src and closes the previous one, as a reload of the daemon does.
+// Load activates the policy src and closes the previous one, as a reload of the daemon does. No virtual time passes,
+// but whatever the load starts, such as the handlers for start, has finished or is waiting when Load returns. The next
+// step of a test therefore cannot race with it.
 func (l *Live) Load(src string) {
+	l.Helper()
+	l.activate(src)
+	synctest.Wait()
+}
+
+// activate is [Live.Load] without the wait, which is possible only in virtual time.
+func (l *Live) activate(src string) {
 	l.Helper()
 	prelude := livePrelude
 	if strings.Contains(src, "asked") {

@@ -80,7 +80,6 @@ func TestSkippedRunsDoNotFloodTheHistory(t *testing.T) {
 
 		// The reload interrupts the first run.
 		l.Load(policy)
-		l.Advance(0)
 
 		job := l.Status().Jobs()[0]
 		l.Expect("runs by result", fmt.Sprint(job.Runs), "map[interrupted:1 skipped:3599]")
