@@ -43,6 +43,7 @@ func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
 		release08: "b05724b2",
 		release09: "b38bb058",
 		release10: "81f1468c",
+		release11: "e24135d8",
 	}
 	for version, commit := range commits {
 		releasedNames, err := os.ReadFile("../cmd/luavs/released/testdata/" + commit + "/lua.txt")
