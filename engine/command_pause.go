@@ -28,10 +28,18 @@ type PauseRequest struct {
 	// Why and By are the reason and the operator, for the status and the event history.
 	Why string `json:"why,omitempty"`
 	By  string `json:"-"`
+
+	// Resolve replaces all other fields, and changes nothing. It asks for the pauses that the names of a resume stand
+	// for. Each result has its name as the resume gives it.
+	Resolve *Order `json:"-"`
 }
 
 // Pause carries out a request, and returns the pauses that it has set or ended. If a name is wrong, nothing changes.
 func (e *Engine) Pause(ctx context.Context, r PauseRequest) (changed []status.PauseStatus, err error) {
+	if r.Resolve != nil {
+		return e.resolvePauses(ctx, *r.Resolve)
+	}
+
 	r.Why = checks.OneLine(r.Why)
 	if g := e.group.Load(); g != nil {
 		r.By = cmp.Or(r.By, "an operator") + " on " + g.Name
@@ -79,17 +87,9 @@ func (r PauseRequest) wanted(now time.Time) (*model.Pause, error) {
 
 // targets returns what the request names, each once.
 func (r PauseRequest) targets(ctx context.Context, loops loopSet) (targets []pause.Target, err error) {
-	policies := filter(slices.Sorted(maps.Keys(loops)), func(path string) bool { return selectsPolicy(r.Policy, path) })
-	if len(policies) == 0 && r.Policy != "" {
-		return nil, fmt.Errorf("there is no policy %q; luavs status lists them", r.Policy)
-	}
-	var all []pause.Target
-	for _, path := range policies {
-		l := loops[path]
-		err = l.read(ctx, func() { all = append(all, l.pauseTargets()...) })
-		if err != nil {
-			return nil, err
-		}
+	all, err := collectPauseTargets(ctx, loops, r.Policy)
+	if err != nil {
+		return nil, err
 	}
 
 	find := pause.ToPause
@@ -104,6 +104,24 @@ func (r PauseRequest) targets(ctx context.Context, loops loopSet) (targets []pau
 		targets = append(targets, filter(found, func(t pause.Target) bool { return !slices.ContainsFunc(targets, t.Is) })...)
 	}
 	return targets, nil
+}
+
+const anyPolicy = ""
+
+// collectPauseTargets returns everything that can be paused in the policies with a path or file name.
+func collectPauseTargets(ctx context.Context, loops loopSet, policy string) (all []pause.Target, err error) {
+	policies := filter(slices.Sorted(maps.Keys(loops)), func(path string) bool { return selectsPolicy(policy, path) })
+	if len(policies) == 0 && policy != anyPolicy {
+		return nil, fmt.Errorf("there is no policy %q; luavs status lists them", policy)
+	}
+	for _, path := range policies {
+		l := loops[path]
+		err = l.read(ctx, func() { all = append(all, l.pauseTargets()...) })
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
 }
 
 // apply sets or ends one pause. It must run in the loop.

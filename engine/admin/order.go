@@ -16,10 +16,10 @@ import (
 type OrderReply struct {
 	Servers []engine.Ordered `json:"servers"`
 
-	// Pauses are those that a resume has ended, because it has found nothing else to resume.
+	// Pauses are those that a resume has ended.
 	Pauses []status.PauseStatus `json:"pauses,omitempty"`
 
-	// Warning is for a command that has no server to carry it.
+	// Warning is for a command that has no server to carry it, and for Pauses.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -42,15 +42,18 @@ func (s *Server) order(ctx context.Context, request orderRequest) (OrderReply, e
 		}
 		o.By, o.Within = key.Name, key.Services
 	}
-	servers, err := s.Order(ctx, o)
 
 	// Only requests on the admin socket have no key, and only they may change pauses.
 	mayEndPauses := !hasKey && s.Pause != nil && mayNamePauses(o)
-	isRefused := err != nil && len(servers) == 0
-	if isRefused && mayEndPauses {
-		return s.resumePaused(ctx, o, err)
+	if mayEndPauses {
+		return s.resume(ctx, o)
 	}
+	return s.submit(ctx, o)
+}
 
+// submit passes an order to the daemon.
+func (s *Server) submit(ctx context.Context, o engine.Order) (OrderReply, error) {
+	servers, err := s.Order(ctx, o)
 	reply := OrderReply{Servers: servers}
 	if len(servers) == 0 && s.Unsaved != nil {
 		reply.Warning = s.Unsaved()

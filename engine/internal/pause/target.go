@@ -13,9 +13,6 @@ import (
 	"luavs/engine/status"
 )
 
-// ErrNotPaused is wrapped by the error for a resume of something that exists, but has no pause.
-var ErrNotPaused = errors.New("not paused")
-
 // maxListed is how many targets an error names.
 const maxListed = 20
 
@@ -55,7 +52,7 @@ func Statuses(all []Target) (pauses []status.PauseStatus) {
 // ToPause returns the targets that a name or a title stands for. It returns several only if nothing tells them apart,
 // as with the remedies that one line declares in a loop.
 func ToPause(all []Target, name string) ([]Target, error) {
-	found, err := named(all, name)
+	found, err := known(all, name)
 	matches := describe(found, Target.titleWithPolicy)
 	if len(matches) > 1 {
 		return nil, fmt.Errorf("%q matches %s; write its kind too, as in %q, or choose a policy with --policy",
@@ -66,25 +63,31 @@ func ToPause(all []Target, name string) ([]Target, error) {
 
 // ToResume returns all paused targets that a name or a title stands for.
 func ToResume(all []Target, name string) ([]Target, error) {
-	found, err := named(all, name)
+	found, err := known(all, name)
 	if err != nil {
 		return nil, err
 	}
 	paused := slices.DeleteFunc(found, func(t Target) bool { return t.Switch.Get() == nil })
 	if len(paused) == 0 {
-		return nil, fmt.Errorf("%s is %w", name, ErrNotPaused)
+		return nil, fmt.Errorf("%s is not paused", name)
 	}
 	return paused, nil
 }
 
-func named(all []Target, name string) ([]Target, error) {
+// Named returns all targets that a name or a title stands for.
+func Named(all []Target, name string) []Target {
+	return slices.DeleteFunc(slices.Clone(all), func(t Target) bool { return name != t.Name && name != t.title() })
+}
+
+// known is like [Named], but fails if there is no such target.
+func known(all []Target, name string) ([]Target, error) {
 	if len(all) == 0 {
 		return nil, errors.New("there are no jobs, remedies or windows")
 	}
-	found := slices.DeleteFunc(slices.Clone(all), func(t Target) bool { return name != t.Name && name != t.title() })
+	found := Named(all, name)
 	if len(found) == 0 {
-		known := check.ShortList(describe(all, Target.title), maxListed, ", ")
-		return nil, fmt.Errorf("unknown name %q; known: %s", checks.OneLine(name), known)
+		titles := check.ShortList(describe(all, Target.title), maxListed, ", ")
+		return nil, fmt.Errorf("unknown name %q; known: %s", checks.OneLine(name), titles)
 	}
 	return found, nil
 }

@@ -44,7 +44,8 @@ func sendForJSON(ctx context.Context, client *admin.Client, o engine.Order, w io
 	}
 
 	// An order without servers has resumed a VIP, a director or pauses, and would have failed if there was nothing to resume.
-	result := orderResult{Changed: len(reply.Servers) == 0, Servers: []serverResult{}}
+	hasResumedOthers := len(reply.Servers) == 0 || len(reply.Pauses) > 0
+	result := orderResult{Changed: hasResumedOthers, Servers: []serverResult{}}
 	for _, s := range reply.Servers {
 		key := await.Key{Service: s.Service, Addr: s.Server}
 		changed := !before[key].equal(after[key])

@@ -39,10 +39,9 @@ func (o *markOptions) resume(args []string, env Env) error {
 	if len(reply.Pauses) > 0 {
 		printWarnings(env.Err, reply.Warning)
 		printResumedPauses(o.textOut(env), reply.Pauses)
-		return nil
 	}
 	servers := reply.Servers
-	if len(servers) == 0 { // the name is that of a vrrp, an announce or a missing director
+	if len(servers) == 0 && len(reply.Pauses) == 0 { // the name is that of a vrrp, an announce or a missing director
 		client, err := newClient(o.socket)
 		if err != nil {
 			return err

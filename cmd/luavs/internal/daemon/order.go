@@ -90,9 +90,7 @@ func (p *process) orderServers(ctx context.Context, o engine.Order) ([]engine.Or
 // something to resume: a VIP that has yielded, real servers, a missing director, or a VIP with missing peers.
 func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
-	hasYielded := isVIP && !vip.Yield.Since.IsZero()
-	// A resume that names a virtual server is meant for a real server in it, and must not cause a failover.
-	if hasYielded && o.Service == "" {
+	if p.endsYield(o) {
 		return nil, p.endYield(vip, o)
 	}
 
@@ -115,6 +113,14 @@ func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered,
 	}
 	p.forgetPeers(vip, o)
 	return nil, nil
+}
+
+// endsYield reports whether a resume stands for a VIP that has yielded.
+func (p *process) endsYield(o engine.Order) bool {
+	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
+	hasYielded := isVIP && !vip.Yield.Since.IsZero()
+	// A resume that names a virtual server is meant for a real server in it, and must not cause a failover.
+	return hasYielded && o.Service == "" && !isOnlyForServers(o)
 }
 
 // wasInterrupted reports whether the engine has failed because the request was cancelled, or because the engine or a

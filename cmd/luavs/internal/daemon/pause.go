@@ -10,6 +10,10 @@ import (
 
 // pause sets or ends pauses, and waits until they are saved and the other directors have them. The reply warns if not.
 func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.PauseReply, error) {
+	if r.Resolve != nil {
+		return p.resolvePauses(ctx, r)
+	}
+
 	verb := "pause"
 	tooOld := olderDirectorsWarning(p.group.Status(), verb, firstWithOverrides)
 	if r.Resume {
@@ -28,4 +32,13 @@ func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.Pause
 
 	notShared := p.replicationHint(ctx, p.group.Values)
 	return admin.PauseReply{Pauses: pauses, Warning: joinNonEmpty("\n", p.unsavedWarning(), notShared, tooOld)}, nil
+}
+
+// resolvePauses returns the pauses that a resume stands for. A VIP that has yielded comes before a pause with its name.
+func (p *process) resolvePauses(ctx context.Context, r engine.PauseRequest) (admin.PauseReply, error) {
+	if p.endsYield(*r.Resolve) {
+		return admin.PauseReply{}, nil
+	}
+	pauses, err := p.engine.Pause(ctx, r)
+	return admin.PauseReply{Pauses: pauses}, err
 }

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 
 	"luavs/engine"
@@ -13,8 +14,8 @@ import (
 func TestOnlyAPlainResumeOnTheSocketEndsAPause(t *testing.T) {
 	s := &Server{
 		Order: func(context.Context, engine.Order) ([]engine.Ordered, error) { return nil, commands.ErrUnknownServer },
-		Pause: func(_ context.Context, r engine.PauseRequest) (PauseReply, error) {
-			return PauseReply{Pauses: []status.PauseStatus{{Name: r.Names[0]}}}, nil
+		Pause: func(context.Context, engine.PauseRequest) (PauseReply, error) {
+			return PauseReply{Pauses: []status.PauseStatus{{Name: "nightly"}}}, nil
 		},
 	}
 	socket := t.Context()
@@ -40,5 +41,26 @@ func TestOnlyAPlainResumeOnTheSocketEndsAPause(t *testing.T) {
 		if hasEnded != test.endsPause || isRefused == test.endsPause {
 			t.Errorf("%s: got %+v and the error %v, want the end of the pause to be %v", name, reply, err, test.endsPause)
 		}
+	}
+}
+
+// The daemon would accept the name too, as that of a VIP whose peer has stopped, and would then forget the peer.
+func TestTheNameOfAPauseIsNotPassedOnAsAnOrder(t *testing.T) {
+	var ended []string
+	s := &Server{
+		Order: func(_ context.Context, o engine.Order) ([]engine.Ordered, error) {
+			t.Errorf("the daemon has got the order %+v", o)
+			return nil, nil
+		},
+		Pause: func(_ context.Context, r engine.PauseRequest) (PauseReply, error) {
+			ended = append(ended, r.Names...)
+			return PauseReply{Pauses: []status.PauseStatus{{Name: "web"}}}, nil
+		},
+	}
+
+	_, err := s.order(t.Context(), orderRequest{Order: engine.Order{Do: engine.DoResume, Server: "web"}})
+
+	if err != nil || !slices.Equal(ended, []string{"web"}) {
+		t.Errorf("got the error %v and the end of the pauses %q, want only that of web", err, ended)
 	}
 }

@@ -1,0 +1,68 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"luavs/engine"
+	"luavs/engine/internal/commands"
+)
+
+// mayNamePauses reports whether an order is a resume without any option that makes sense only for servers.
+func mayNamePauses(o engine.Order) bool {
+	plain := engine.Order{Do: engine.DoResume, Server: o.Server, Servers: o.Servers, All: o.All, Repeat: o.Repeat, Why: o.Why, By: o.By}
+	return o == plain
+}
+
+// resume carries out a resume whose names can also stand for pauses. If one name is wrong, nothing changes.
+//
+// Servers come first, because a window that starts again would keep them from being resumed.
+func (s *Server) resume(ctx context.Context, o engine.Order) (reply OrderReply, err error) {
+	paused, others, err := s.resolve(ctx, o)
+	if err != nil {
+		return reply, err
+	}
+	if len(paused) == 0 {
+		reply, err = s.submit(ctx, o)
+		return reply, mentionPauses(err)
+	}
+
+	if len(others) > 0 {
+		o.Server, o.Servers = "", &others
+		reply, err = s.submit(ctx, o)
+		if err != nil {
+			return reply, mentionPauses(err)
+		}
+	}
+	ended, err := s.Pause(ctx, engine.PauseRequest{Names: paused, Resume: true, Why: o.Why, By: o.By})
+	reply.Pauses, reply.Warning = ended.Pauses, ended.Warning
+	return reply, err
+}
+
+// resolve divides the names of a resume into those that stand for pauses, and all others.
+func (s *Server) resolve(ctx context.Context, o engine.Order) (paused, others []string, err error) {
+	meant, err := s.Pause(ctx, engine.PauseRequest{Resolve: &o})
+	for _, p := range meant.Pauses {
+		paused = append(paused, p.Name)
+	}
+
+	var all []string
+	if o.Server != "" {
+		all = []string{o.Server}
+	}
+	if o.Servers != nil {
+		all = append(all, *o.Servers...)
+	}
+	others = slices.DeleteFunc(all, func(name string) bool { return slices.Contains(paused, name) })
+	return paused, others, err
+}
+
+// mentionPauses completes the error for an unknown server, whose name may be that of a job, a remedy or a window.
+func mentionPauses(err error) error {
+	if errors.Is(err, commands.ErrUnknownServer) {
+		return fmt.Errorf("%w; nothing with that name is paused either", err)
+	}
+	return err
+}
