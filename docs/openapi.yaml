@@ -446,7 +446,7 @@ components:
       required: [servers]
       properties:
         servers: {type: array, nullable: true, items: {$ref: "#/components/schemas/Ordered"}, description: "The servers that the command changed. It is null if the command was for a VIP or for pauses."}
-        pauses: {type: array, items: {$ref: "#/components/schemas/Paused"}, description: "The pauses that a resume on the admin socket has ended, because it found nothing else to resume."}
+        pauses: {type: array, items: {$ref: "#/components/schemas/Paused"}, description: "The pauses that a resume on the admin socket has ended."}
         warning: {type: string, description: "Says that a command without servers could not be saved, or that other directors lack the end of a pause."}
 
     Ordered:
@@ -1264,6 +1264,7 @@ components:
         open_problems: {type: array, items: {$ref: "#/components/schemas/ProblemGroup"}, description: "All problems, the critical ones first."}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: "The first diagnosed problems that affect clients."}
         hints: {type: array, items: {type: string}, description: "Hints of the diagnosis and on the memory of policies, as text."}
+        pauses: {type: array, items: {type: string}, description: "The first paused jobs, remedies and windows, as text."}
         domain: {type: string, description: "The end that the host names of all real servers share, such as `.example.net`."}
 
     Totals:

@@ -86,7 +86,7 @@ func (s *screen) header() []line {
 	return append(all, line{})
 }
 
-// directorNotes returns the problems, hints, VIPs and peers of the director.
+// directorNotes returns the problems, hints, pauses, VIPs and peers of the director.
 func (s *screen) directorNotes() (all []line) {
 	o := s.view.Outlook
 	isRoomy := s.height >= roomyFrom
@@ -96,6 +96,9 @@ func (s *screen) directorNotes() (all []line) {
 		for _, hint := range o.Hints[:min(maxHints, len(o.Hints))] {
 			all = append(all, line{text: "  " + hint})
 		}
+	}
+	for _, pause := range o.Pauses {
+		all = append(all, line{text: "  " + pause})
 	}
 	for _, vip := range o.VIPs[:min(3, len(o.VIPs))] {
 		all = append(all, line{text: "  " + vip})

@@ -165,6 +165,7 @@ func TestWhatTheScreenShows(t *testing.T) {
 		"paused at":              func(s *screen) { s.held = true },
 		"3 directors":            func(s *screen) { s.view.Outlook.Share = "3 directors" },
 		"add a check":            func(s *screen) { s.view.Outlook.Hints = []string{"add a check"} },
+		"nightly is paused":      func(s *screen) { s.view.Outlook.Pauses = []string{"job nightly is paused"} },
 		"Saturday 14 March":      func(s *screen) { s.view.Events = []outlook.Event{event} },
 		"LuaVS: removed it":      func(s *screen) { s.view.Events = []outlook.Event{event} },
 		"| WHAT HAPPENED":        func(s *screen) { s.width = sideFrom },

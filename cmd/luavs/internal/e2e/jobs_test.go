@@ -31,6 +31,11 @@ window { name = "leap", cron = "0 0 29 2 *", duration = "1s" }`)
 	b.shows("jobs", markup+" · next run in")
 	b.enter("[data-details=history]", "")
 	b.shows("side", "job "+markup+" started manually")
+	if _, err := daemon.Pause(t.Context(), engine.PauseRequest{Names: []string{markup}, For: "24h"}); err != nil {
+		t.Fatal(err)
+	}
+	b.shows("verdict", "job "+markup+" is paused for another")
+	b.shows("jobs", markup+" · paused")
 	b.resize(360)
 	b.until(`document.documentElement.scrollWidth <= 360 && !document.querySelector("img")`)
 	if len(b.console) > 0 {
