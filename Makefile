@@ -61,7 +61,7 @@ help:
 	@sed -n 's/^##@ \(.*\)/\n\1/p; s/^\([a-z0-9-]*\):.*## /  \1\t/p' $(MAKEFILE_LIST) | sed 1d | expand -t 20
 
 ##@ Everyday targets
-.PHONY: help run test test-quick build go-found docs clean
+.PHONY: help run test test-quick test-one build go-found docs clean
 
 run: build ## show LuaVS at work on this machine, with two web servers
 	@examples/quickstart/run.sh
@@ -78,6 +78,12 @@ test-quick: go-found ## the tests that need neither root nor servers
 	@echo "The quick tests passed. Left out: long simulations and other slow tests, tests that need root"
 	@echo "or an installed program, the checks of the repository and of compatibility with earlier releases,"
 	@echo "lint, the race detector and kernel tests. make test runs them."
+
+# The pattern goes through the environment as it was typed, because it may contain $ and |.
+test-one: export LUAVS_TEST_PATTERN = $(value RUN)
+test-one: go-found ## the tests of one package: PKG=./engine, and optionally RUN=REGEXP and ARGS=-v
+	@test -n "$(PKG)" || { echo "test-one: name a package, as in make test-one PKG=./engine RUN=Drain"; exit 2; }
+	LUAVS_TEST_ALL= $(GO_TEST) $(PKG) -run "$$LUAVS_TEST_PATTERN" $(ARGS)
 
 build: PROGRAM := build/luavs
 build: go-found ## build build/luavs
@@ -188,11 +194,12 @@ setup: ## install what the tests use and this machine lacks: Debian packages and
 
 # With fewer garbage collections, the analysis takes a fifth less time.
 lint: export GOGC := 300
-lint: ## formatting, vet, staticcheck, shell scripts, Lua
+lint: ## formatting, vet, staticcheck, our rules of style, shell scripts, Lua
 	@files=$$(gofmt -l .) || exit; test -z "$$files" || { echo "lint: gofmt -w $$files"; exit 1; }
 	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
-	go vet -tags kernel,soak,editor,nftables ./...
-	go run $(STATICCHECK) -tags kernel,soak,editor,nftables ./...
+	go vet -tags kernel,soak,editor,nftables,lint ./...
+	go run $(STATICCHECK) -tags kernel,soak,editor,nftables,lint ./...
+	go test -vet=off -tags lint -run Style ./cmd/luavs/internal/repotest
 	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/drill .ci/fuzz .ci/mutate .ci/vulnerabilities ipvs/testdata/kernelexec cmd/luavs/internal/hosttest/*.sh checks/bench/*.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
 

@@ -1,17 +1,17 @@
+//go:build lint
+
 package repotest
 
 import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io/fs"
-	"path/filepath"
 	"strings"
 	"testing"
 )
 
 // A reader takes the header of an if or a switch for a question, and overlooks a change of state in it.
-func TestNoHeaderHidesASideEffect(t *testing.T) {
+func TestStyleNoHeaderHidesASideEffect(t *testing.T) {
 	inspectProject(t, func(node ast.Node, file *token.File) {
 		statement := headerStatement(node)
 		isTolerated := isTestFile(file) && assignsErrOrOK(statement)
@@ -22,7 +22,7 @@ func TestNoHeaderHidesASideEffect(t *testing.T) {
 }
 
 // Parentheses settle the precedence, but only a name says what a part of a condition means.
-func TestNoConditionMixesAndWithOr(t *testing.T) {
+func TestStyleNoConditionMixesAndWithOr(t *testing.T) {
 	inspectProject(t, func(node ast.Node, file *token.File) {
 		if !isTestFile(file) && mixesAndWithOr(node) {
 			t.Errorf("%s: this condition mixes && and ||; name its parts, or return early", file.Position(node.Pos()))
@@ -47,24 +47,6 @@ func inspectProject(t *testing.T, visit func(ast.Node, *token.File)) {
 }
 
 func isTestFile(file *token.File) bool { return strings.HasSuffix(file.Name(), "_test.go") }
-
-// goFiles returns the paths of the project's Go files, including tests.
-func goFiles(t *testing.T) []string {
-	t.Helper()
-	var paths []string
-	for folder := range mayImport {
-		err := filepath.WalkDir(filepath.Join("../../../..", folder), func(path string, _ fs.DirEntry, err error) error {
-			if strings.HasSuffix(path, ".go") && !strings.Contains(path, "/testdata/") {
-				paths = append(paths, path)
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return paths
-}
 
 // headerStatement returns the statement before the semicolon of an if or a switch, or nil if there is none.
 func headerStatement(node ast.Node) ast.Stmt {

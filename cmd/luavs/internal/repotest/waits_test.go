@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"io/fs"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -44,7 +45,8 @@ var mayUseTheClock = map[string]string{
 var measures = regexp.MustCompile(`(^|_)(bench|soak)_`)
 
 // A sleep is too short on a slow machine, and so is any limit but the patience that only ends a test that hangs.
-func TestNoTestSleepsOrHasALimitOfItsOwn(t *testing.T) {
+// A sleep in a package that also has tests in virtual time is not noticed.
+func TestOwnLimitsAndSleepsInRealTimePackagesAreListed(t *testing.T) {
 	positions := token.NewFileSet()
 	files := map[string][]*ast.File{} // by package
 	for _, path := range goFiles(t) {
@@ -81,6 +83,24 @@ func TestNoTestSleepsOrHasALimitOfItsOwn(t *testing.T) {
 	for name := range unused {
 		t.Errorf("%s does not use the clock; remove it from mayUseTheClock", name)
 	}
+}
+
+// goFiles returns the paths of the project's Go files, including tests.
+func goFiles(t *testing.T) []string {
+	t.Helper()
+	var paths []string
+	for folder := range mayImport {
+		err := filepath.WalkDir(filepath.Join("../../../..", folder), func(path string, _ fs.DirEntry, err error) error {
+			if strings.HasSuffix(path, ".go") && !strings.Contains(path, "/testdata/") {
+				paths = append(paths, path)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return paths
 }
 
 // adviceOnWaiting returns what to write instead of a node, or "" if it is right.
