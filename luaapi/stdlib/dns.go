@@ -54,7 +54,7 @@ func readQuestion(L *lua.LState, what string) dnsQuestion {
 	f := args.Optional(L, 2, what)
 	q := dnsQuestion{
 		name:    object.ArgText(L, 1, what),
-		kind:    f.Enum("type", "A", "A", "AAAA", "SRV", "TXT", "PTR", "MX", "NS", "CNAME"),
+		kind:    f.Enum("type", "A", "A", "AAAA", "SRV", "TXT", "PTR", "MX", "NS", "CNAME", "SOA"),
 		server:  settings.ReadNameServer(f, "server"),
 		timeout: readTimeout(f),
 	}

@@ -67,8 +67,18 @@ func dnsRecord(body dnsmessage.ResourceBody) any {
 		return map[string]any{"host": withoutRootDot(r.MX), "preference": int(r.Pref)}
 	case *dnsmessage.SRVResource:
 		return map[string]any{"host": withoutRootDot(r.Target), "port": int(r.Port), "priority": int(r.Priority), "weight": int(r.Weight)}
+	case *dnsmessage.SOAResource:
+		return soaRecord(r.NS.String(), r.MBox.String(), r)
 	}
 	return ""
+}
+
+// soaRecord returns an SOA record for Lua, with the numbers of r.
+func soaRecord(primary, mailbox string, r *dnsmessage.SOAResource) map[string]any {
+	return map[string]any{
+		"host": strings.TrimSuffix(primary, "."), "mailbox": strings.TrimSuffix(mailbox, "."), "serial": int64(r.Serial),
+		"refresh": int64(r.Refresh), "retry": int64(r.Retry), "expire": int64(r.Expire), "minimum": int64(r.MinTTL),
+	}
 }
 
 // withoutRootDot returns a name without its final dot.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
+	"golang.org/x/net/dns/dnsmessage"
 
 	"luavs/checks"
 	"luavs/checks/check"
@@ -89,6 +90,11 @@ func parseRecord(kind, text string) (any, error) {
 	case "SRV":
 		_, err := fmt.Sscan(text, &priority, &weight, &port, &name)
 		return map[string]any{"host": name, "port": port, "priority": priority, "weight": weight}, err
+	case "SOA":
+		var r dnsmessage.SOAResource
+		var mailbox string
+		_, err := fmt.Sscan(text, &name, &mailbox, &r.Serial, &r.Refresh, &r.Retry, &r.Expire, &r.MinTTL)
+		return soaRecord(name, mailbox, &r), err
 	}
 	return text, nil
 }

@@ -294,17 +294,23 @@ dns = {}
 
 ---@class luavs.dns.options
 ---@field [string] luavs.unknown_field
----@field type? "A"|"AAAA"|"SRV"|"TXT"|"PTR"|"MX"|"NS"|"CNAME" default A
+---@field type? "A"|"AAAA"|"SRV"|"TXT"|"PTR"|"MX"|"NS"|"CNAME"|"SOA" default A
 ---@field server? string the address of a name server; those of /etc/resolv.conf by default
 ---@field timeout? luavs.duration default 5 s or most of a longer check's
 
----An SRV or MX record. Records of other types are strings.
+---An SRV, MX or SOA record. Records of other types are strings.
 ---@class luavs.dns.record
 ---@field host string
 ---@field port? integer SRV only
 ---@field priority? integer SRV only
 ---@field weight? integer SRV only
 ---@field preference? integer MX only
+---@field mailbox? string SOA only
+---@field serial? integer SOA only
+---@field refresh? integer SOA only, in seconds
+---@field retry? integer SOA only, in seconds
+---@field expire? integer SOA only, in seconds
+---@field minimum? integer SOA only, in seconds
 
 ---@param name string a domain name, or an IP for PTR
 ---@param options? luavs.dns.options
