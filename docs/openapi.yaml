@@ -681,6 +681,7 @@ components:
         problem: {type: string, description: "What is wrong with it."}
         hint: {type: string, description: "Which clients lose their service when a server leaves, and what to do."}
         served_at: {type: string, description: "Where `--dataplane proxy` listens for it."}
+        proxy: {$ref: "#/components/schemas/ProxyReport"}
         leaving: {type: boolean, description: "It is no longer declared, and is deleted once its servers have drained."}
         foreign: {type: boolean, description: "It belongs to another program, so LuaVS does not change it."}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}, description: "The destinations in rotation."}
@@ -907,6 +908,15 @@ components:
         state: {$ref: "#/components/schemas/State"}
         reason: {type: string, description: "The explanation of the result."}
 
+    ProxyReport:
+      type: object
+      description: How the clients of `--dataplane proxy` fare.
+      required: [failed_connections, retried_connections]
+      properties:
+        failed_connections: {type: integer, description: "TCP clients for which no server was left."}
+        retried_connections: {type: integer, description: "Times that another server was tried for a TCP client."}
+        outage: {type: string, description: "Why the proxy does not serve most new clients."}
+        advice: {type: string, description: "What to do about the outage."}
     Stats:
       description: The kernel's counters since the entry was added to its table, and its rates per second.
       type: object

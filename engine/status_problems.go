@@ -87,6 +87,9 @@ func (l policyLoop) isTroubled(s *service) bool {
 	if !serves || len(l.serviceProblems(s)) > 0 {
 		return true
 	}
+	if proxy, ok := l.kernel.(listeningDataplane); ok && proxy.Report(s.key()).Outage != "" {
+		return true
+	}
 	hasProblem := func(source model.SourceView) bool { return source.Problem != "" }
 	return slices.ContainsFunc(s.listed.Views(), hasProblem) ||
 		slices.ContainsFunc(s.roster.Listed(), (*server.Server).IsTroubled)

@@ -97,8 +97,14 @@ func (g ProblemGroup) lineWithout(d Domain) string {
 }
 
 // IsShownByState reports whether the states of servers and the summary of their row already say all about the group.
-func (g ProblemGroup) IsShownByState() bool {
-	return g.Name == model.ProblemServerDown || g.Name == model.ProblemServiceAffected
+func (g ProblemGroup) IsShownByState() bool { return isShownByState(g.Problem) }
+
+// isShownByState is false for an outage with advice of its own, whose cause is not the state of the servers.
+func isShownByState(p model.Problem) bool {
+	if p.Name == model.ProblemServiceAffected {
+		return p.Advice == "" || p.Advice == p.Name.Kind().Advice
+	}
+	return p.Name == model.ProblemServerDown
 }
 
 // worstFirst returns the groups with the critical ones first.

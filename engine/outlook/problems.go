@@ -151,6 +151,9 @@ func (r *Row) serviceProblems(s *status.ServiceStatus, missing gap) []model.Prob
 	}
 	for i := range all {
 		all[i].Policy, all[i].Service, all[i].ServiceName = r.Policy, s.Service, s.Name
+		if all[i].Name == model.ProblemKernelRejected && s.Proxy != nil {
+			all[i].Effect, all[i].Advice = rejectedByProxy, "LuaVS keeps retrying."
+		}
 	}
 	return slices.DeleteFunc(all, s.Silence.Covers)
 }
@@ -187,6 +190,10 @@ func (r *Row) outageProblems(s *status.ServiceStatus, missing gap) []model.Probl
 	p.BelowQuorum = r.lacksOnlyQuorum(s)
 	if isRefusedByKernel(s) {
 		p.Evidence = s.Problem
+	}
+	if hasProxyOutage(s) {
+		p.Evidence = s.Proxy.Outage + "; " + p.Evidence
+		p.Advice = s.Proxy.Advice
 	}
 	return []model.Problem{p}
 }

@@ -20,7 +20,7 @@ const (
 	// serversLink is a rotation with a healthy server, and the quorum. Only its lack makes a director ineligible.
 	serversLink link = iota + 1
 
-	// weightLink is that the scheduler sends most new clients to servers that have not failed.
+	// weightLink is that most new clients reach servers that have not failed.
 	weightLink
 
 	// networkLink is that a director holds the VIP, and that packets pass to the servers and back.
@@ -38,7 +38,10 @@ type gap struct {
 	effect string
 }
 
-const sendsToFailed = "sends clients to servers that are down"
+const (
+	sendsToFailed   = "sends clients to servers that are down"
+	rejectedByProxy = "cannot be set up in the proxy"
+)
 
 // gapOf answers whether the clients of a virtual server are served. The row has its totals and troubles.
 func (r *Row) gapOf(s *status.ServiceStatus) gap {
@@ -52,6 +55,9 @@ func (r *Row) gapOf(s *status.ServiceStatus) gap {
 		if failsHalfOfClients(s) {
 			return gap{weightLink, Bad, sendsToFailed}
 		}
+		if hasProxyOutage(s) {
+			return gap{weightLink, Bad, "has clients that the proxy does not serve"}
+		}
 	}
 	switch {
 	case s.VIPProblem == model.ProblemNoMaster:
@@ -63,6 +69,8 @@ func (r *Row) gapOf(s *status.ServiceStatus) gap {
 	}
 	return gap{}
 }
+
+func hasProxyOutage(s *status.ServiceStatus) bool { return s.Proxy != nil && s.Proxy.Outage != "" }
 
 // failsHalfOfClients reports whether at least half of the new clients are sent to servers that fail them.
 func failsHalfOfClients(s *status.ServiceStatus) bool {
@@ -179,6 +187,9 @@ func (r *Row) outage(s *status.ServiceStatus) string {
 	}
 	switch pool.Shortage() {
 	case rotation.RejectedByKernel:
+		if s.Proxy != nil {
+			return rejectedByProxy
+		}
 		return "was rejected by the kernel"
 	case rotation.NoServer:
 		return "has no server in rotation"

@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"luavs/checks"
@@ -9,6 +10,7 @@ import (
 	"luavs/engine/share"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
+	"luavs/ipvs/proxy"
 )
 
 func TestAreClientsServed(t *testing.T) {
@@ -41,6 +43,9 @@ func TestAreClientsServed(t *testing.T) {
 				}
 			}
 		}
+	}
+	reported := func(r proxy.Report) edit {
+		return func(s *status.Status) { s.Policies[0].Services[0].Proxy = &r }
 	}
 	droppedWhileDown := func(other edit) edit {
 		return func(s *status.Status) {
@@ -113,6 +118,8 @@ func TestAreClientsServed(t *testing.T) {
 		{name: "it retries for a removed server", servers: "S.x", edit: droppedWhileDown(proxied("tcp", checks.Refused)), row: Warn, director: Warn},
 		{name: "it passes on an error page", servers: "X.", edit: proxied("tcp", checks.Status), row: Bad, director: Bad, critical: affected},
 		{name: "it loses datagrams", servers: "X.", edit: proxied("udp", checks.Refused), row: Bad, director: Bad, critical: affected},
+		{name: "it has failed some clients", servers: ".", edit: reported(proxy.Report{Failed: 9}), row: Well, director: Well},
+		{name: "it fails most", servers: ".", edit: reported(proxy.Report{Outage: "fails"}), row: Bad, director: Bad, critical: affected},
 		{name: "it has no other server", servers: "X", edit: proxied("tcp", checks.Refused), row: Bad, director: Bad, critical: affected, isUnfit: true},
 
 		{name: "both directors are barred", servers: ".", edit: noMaster(ownVIP, barred, nil), row: Bad, director: Bad, critical: vacant},
@@ -151,5 +158,34 @@ func TestAreClientsServed(t *testing.T) {
 		if (why != "") != c.isUnfit {
 			t.Errorf("%s: luavs fit says %q", c.name, why)
 		}
+	}
+}
+
+func TestAnOutageInTheProxyIsShownWithItsCauseAndCure(t *testing.T) {
+	s := &site("..x").Policies[0].Services[0]
+	s.Proxy = &proxy.Report{Outage: "the cause", Advice: "The cure."}
+	row := RowOf("p.lua", s)
+	s.Open = row.Open
+	outage, _ := firstNamed(row.Open, model.ProblemServiceAffected)
+
+	alert := Opening(outage, Summarize(s), nil)
+
+	if !strings.Contains(alert.String(), "the cause") || !strings.Contains(strings.Join(alert.Advice, " "), "The cure.") {
+		t.Errorf("the alert is %q, with the advice %q", alert, alert.Advice)
+	}
+	if !strings.HasPrefix(row.Problem, "the cause") {
+		t.Errorf("the row has the problem %q", row.Problem)
+	}
+}
+
+func TestARejectionByTheProxyDoesNotBlameTheKernel(t *testing.T) {
+	s := &site(".").Policies[0].Services[0]
+	s.Proxy = &proxy.Report{}
+	s.Reported = model.ProblemIf(model.ProblemKernelRejected, "address already in use")
+
+	p := RowOf("p.lua", s).Open[0]
+
+	if strings.Contains(p.Effect+p.Advice, "kernel") {
+		t.Errorf("got %q and %q", p.Effect, p.Advice)
 	}
 }

@@ -74,7 +74,7 @@ func Opening(p model.Problem, row model.RowSummary, addresses map[string]string)
 		if p.Advice != p.Name.Kind().Advice {
 			s.Advice = []string{p.Advice}
 		}
-	case p.Name != model.ProblemServerDown && p.Name != model.ProblemServiceAffected:
+	case !isShownByState(p):
 		s.Advice = []string{"(" + string(p.Name) + ") " + p.Advice}
 	}
 	return s

@@ -7,6 +7,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/sorrypage"
 	"luavs/ipvs"
+	"luavs/ipvs/proxy"
 )
 
 // ServiceStatus is the state of a virtual server.
@@ -28,6 +29,9 @@ type ServiceStatus struct {
 
 	// ServedAt is where the built-in proxy listens for the virtual server. It is empty with other data planes.
 	ServedAt string `json:"served_at,omitempty"`
+
+	// Proxy says how the clients of the built-in proxy fare. It is nil with other data planes.
+	Proxy *proxy.Report `json:"proxy,omitempty"`
 
 	// Leaving is true if the virtual server is no longer declared, and remains only until its servers are drained.
 	// Foreign is true if it belongs to another program, so that LuaVS leaves it alone.

@@ -3,6 +3,7 @@ package proxy
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/netip"
 	"time"
 
@@ -117,10 +118,14 @@ func (p *Proxy) trySecond(s *service) {
 // listenAtAllowedPort listens at an address, or at a higher port if this one needs a privilege.
 func listenAtAllowedPort(protocol ipvs.Protocol, addr netip.AddrPort, options ...option) (*listener, error) {
 	l, err := listen(protocol, addr, options...)
-	if needsPrivilege(addr.Port(), err) {
-		return listen(protocol, netip.AddrPortFrom(addr.Addr(), addr.Port()+highPort), options...)
+	if !needsPrivilege(addr.Port(), err) {
+		return l, err
 	}
-	return l, err
+	l, err = listen(protocol, netip.AddrPortFrom(addr.Addr(), addr.Port()+highPort), options...)
+	if err != nil {
+		return nil, fmt.Errorf("port %d needs CAP_NET_BIND_SERVICE, and its substitute failed: %w", addr.Port(), err)
+	}
+	return l, nil
 }
 
 // needsPrivilege reports whether listening has failed because the port is a privileged one.

@@ -30,6 +30,7 @@ type Proxy struct {
 	services  map[ipvs.ServiceKey]*service
 	unserved  []*service // new ones, whose clients are not accepted yet
 	handsOver bool       // another process has the sockets, too
+	inIPVS    ipvsServices
 
 	// isFinishing is true once the proxy only lets open connections finish, and must open no further listener.
 	isFinishing bool
@@ -81,6 +82,7 @@ func New(o Options) (*Proxy, error) {
 		p.workers = append(p.workers, w)
 		go w.run()
 	}
+	p.followIPVS()
 	return p, nil
 }
 

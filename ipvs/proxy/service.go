@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"luavs/ipvs"
@@ -14,6 +15,7 @@ type service struct {
 	// listeners has one listener, or a stand-in and then one at the declared address. The lock of the proxy guards it.
 	listeners []*listener
 	header    Header
+	retried   atomic.Uint64 // see [Report]
 
 	mu           sync.Mutex
 	spec         ipvs.Service
@@ -21,6 +23,8 @@ type service struct {
 	destinations []*destination
 	usable       []*destination       // of the last selection; kept for its memory
 	known        map[netip.Addr]visit // clients, for persistence
+	failed       uint64               // see [Report]
+	spell        spell
 }
 
 // A visit is where persistence leads a client, until a second of the proxy.

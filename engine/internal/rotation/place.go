@@ -178,9 +178,9 @@ func explainRejected(o outcome) string {
 	shouldGetClients := o.View.IntendedWeight(o.Addr) > 0
 	switch {
 	case getsClients && !shouldGetClients:
-		return "still gets clients, because the kernel has rejected a change"
+		return "still gets clients, because the data plane has rejected a change"
 	case shouldGetClients && !getsClients:
-		return "gets no clients yet, because the kernel has rejected a change"
+		return "gets no clients yet, because the data plane has rejected a change"
 	}
 	return ""
 }

@@ -148,9 +148,9 @@ func TestARejectedChangeIsExplainedForTheServersThatItAffects(t *testing.T) {
 	view.Rejected = c.service().Actual
 
 	for server, want := range map[int]string{
-		1: "still gets clients, because the kernel has rejected a change",
+		1: "still gets clients, because the data plane has rejected a change",
 		2: "",
-		3: "gets no clients yet, because the kernel has rejected a change",
+		3: "gets no clients yet, because the data plane has rejected a change",
 		4: "",
 	} {
 		if got := c.explain(view, tabletest.RIP(server)); got != want {

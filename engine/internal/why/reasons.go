@@ -54,7 +54,7 @@ var (
 	UnusableZero = Reason{"unusable-zero", "", "it is up"}
 	Finishing    = Reason{"finishing", "", "its connections finish, or are cut off"}
 	Postponed    = Reason{"max-change", "", "a later step of max_change has room for it"}
-	Rejected     = Reason{"kernel-rejected", "", "the kernel accepts the change"}
+	Rejected     = Reason{"kernel-rejected", "", "the data plane accepts the change"}
 	Pinned       = Reason{"vrrp-pin", "", "this director becomes master"}
 	AtThreshold  = Reason{"upper-threshold", "it has reached upper_threshold, so the scheduler passes it over", "its connections fall below lower_threshold"}
 	Sticky       = Reason{"persistence", "persistence still sends it its known clients", "their persistence expires, or it leaves the IPVS table"}

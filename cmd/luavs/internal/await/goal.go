@@ -69,7 +69,7 @@ func InRotation(s Server) (pending string, err error) {
 	case s.Standby:
 		return "it is up, but the policy gives it no clients", nil
 	case len(s.Service.Differs) > 0:
-		return "it is up, but the kernel has rejected the change: " + s.Service.Problem, nil
+		return "it is up, but the data plane has rejected the change: " + s.Service.Problem, nil
 	}
 	return "it is up, but has no weight in the IPVS table", nil
 }

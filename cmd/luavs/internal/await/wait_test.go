@@ -73,7 +73,7 @@ func TestWhatAResumeWaitsFor(t *testing.T) {
 		{serving, status.ServerStatus{Addr: addr, Checks: []status.CheckStatus{{Runs: 1, Outcome: "pass"}}}, "its health checks have no new result yet"},
 		{serving, status.ServerStatus{Addr: addr, Checks: []status.CheckStatus{{Runs: 2, Outcome: "fail", Reason: "refused"}}}, "its health check has not passed: refused"},
 		{status.ServiceStatus{}, up, "it is up, but has no weight in the IPVS table"},
-		{rejected, up, "it is up, but the kernel has rejected the change: no memory"},
+		{rejected, up, "it is up, but the data plane has rejected the change: no memory"},
 	} {
 		if got, err := InRotation(Index(statusOf(tt.service, tt.server))[Key{service, addr}]); got != tt.want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, tt.want)

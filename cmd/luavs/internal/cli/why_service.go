@@ -106,7 +106,7 @@ func (s serviceStory) print(w *page, now time.Time) {
 	printProblemGroups(w, w.domain.TrimProblems(s.Open), outlook.ProblemGroup.Line, now)
 	s.storyContext.print(w, s.Name, now)
 	for _, change := range s.Differs {
-		terminal.Fprintf(w, "  Not yet applied to the IPVS table: %s\n", change)
+		terminal.Fprintf(w, "  Not yet applied to the data plane: %s\n", change)
 	}
 	fmt.Fprintln(w)
 	s.printChoices(w)

@@ -89,7 +89,11 @@ func proxyOptions(c Config, log *slog.Logger) proxy.Options {
 			return destination == sorrypage.Destination(service).Addr
 		},
 		OnListen: func(service ipvs.ServiceKey, at netip.AddrPort) {
-			log.Info("serving", "service", service, "at", at)
+			attrs := []any{"service", service, "at", at}
+			if at.Port() != service.Addr.Port() {
+				attrs = append(attrs, "reason", "the declared port needs CAP_NET_BIND_SERVICE")
+			}
+			log.Info("serving", attrs...)
 		},
 	}
 }

@@ -112,6 +112,8 @@ var plainMessages = map[string]string{
 	"quorum lost":    "too few servers up",
 	"quorum gained":  "enough servers up again",
 	"kernel updated": "forwarding changed",
+
+	"kernel rejected a change; will retry": "cannot change forwarding; will retry",
 }
 
 // omittedInShortFormat has the attributes that would clutter a terminal.

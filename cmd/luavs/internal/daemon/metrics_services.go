@@ -8,6 +8,7 @@ import (
 	"luavs/engine/metrics"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
+	"luavs/ipvs/proxy"
 )
 
 // serviceFigures is a scrape's snapshot of one virtual server. The status arrives one virtual server at a time, but
@@ -25,6 +26,9 @@ type serviceFigures struct {
 	ups, downs, suspensions uint32
 	stats                   status.Stats
 	servers                 []serverFigures
+
+	// proxy is nil with other data planes.
+	proxy *proxy.Report
 
 	// health is nil without --metrics-servers.
 	health []healthFigures
@@ -61,6 +65,7 @@ func figuresOf(s *status.ServiceStatus, row outlook.Row, perServer bool, now tim
 		downs:       s.Downs,
 		suspensions: s.Suspensions,
 		stats:       s.Stats,
+		proxy:       s.Proxy,
 		servers:     make([]serverFigures, len(s.Servers)),
 	}
 	for i := range s.Servers {
@@ -131,7 +136,20 @@ func (all allFigures) serviceMetrics() []metrics.Family {
 			"Real servers of a virtual server by their state.", writeServerCounts),
 		all.family(metrics.Counter, "luavs_transitions_total",
 			"Times that a server of a virtual server came up or went down.", writeTransitions),
+		all.proxyCounter("luavs_proxy_failed_connections_total", "TCP clients for which the proxy had no server left.",
+			func(r *proxy.Report) uint64 { return r.Failed }),
+		all.proxyCounter("luavs_proxy_retried_connections_total", "Times that the proxy tried another server for a TCP client.",
+			func(r *proxy.Report) uint64 { return r.Retried }),
 	}
+}
+
+// proxyCounter returns a metric that has samples only with the built-in proxy.
+func (all allFigures) proxyCounter(name, help string, value func(*proxy.Report) uint64) metrics.Family {
+	return all.family(metrics.Counter, name, help, func(s *serviceFigures, out *metrics.Series) {
+		if s.isBalancing && s.proxy != nil {
+			out.Add(float64(value(s.proxy)))
+		}
+	})
 }
 
 func writeCondition(s *serviceFigures, out *metrics.Series) {

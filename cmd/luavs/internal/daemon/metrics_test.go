@@ -19,6 +19,7 @@ import (
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
+	"luavs/ipvs/proxy"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
 )
@@ -54,6 +55,7 @@ func awkwardStatus() status.Status {
 				Name:    `odd "name"\`,
 				Service: "tcp 10.0.0.1:80",
 				History: status.History{Suspensions: 6},
+				Proxy:   &proxy.Report{Failed: 8, Retried: 9},
 				Servers: []status.ServerStatus{suspect, failed, standby},
 				View:    &model.ServiceView{Servers: []*model.ServerView{broken}},
 			},
@@ -152,6 +154,8 @@ func TestMetricsShowTheStatus(t *testing.T) {
 
 		`luavs_servers{` + oddService + `,state="down"} 1`,
 		`luavs_servers{` + emptyService + `,state="up"} 0`,
+		`luavs_proxy_failed_connections_total{` + oddService + `} 8`,
+		`luavs_proxy_retried_connections_total{` + oddService + `} 9`,
 		`luavs_suspensions_total{` + oddService + `} 6`,
 		`luavs_suspensions_total{` + emptyService + `} 0`,
 		`luavs_server_downtime_seconds_total{` + brokenServer + `} 60`,

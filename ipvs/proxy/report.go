@@ -1,0 +1,73 @@
+package proxy
+
+import (
+	"slices"
+
+	"luavs/ipvs"
+)
+
+// A Report says how the clients of a service fare, which its health checks cannot know.
+type Report struct {
+	// Failed counts the TCP clients for which no server was left. Retried counts the attempts after a client's first.
+	Failed  uint64 `json:"failed_connections"`
+	Retried uint64 `json:"retried_connections"`
+
+	// Outage says why the proxy does not serve most new clients, and Advice is a sentence that says what to do.
+	// Both are empty while it serves them, and if it merely has no destination.
+	Outage string `json:"outage,omitempty"`
+	Advice string `json:"advice,omitempty"`
+}
+
+// Report returns the zero Report if there is no such service.
+func (p *Proxy) Report(key ipvs.ServiceKey) Report {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.services[key]
+	if s == nil {
+		return Report{}
+	}
+	r := s.report(p.second())
+	if rival, found := p.inIPVS.rivalOf(key, s.listeners); found {
+		r.Outage = "a service in IPVS takes all clients before the proxy sees them"
+		r.Advice = "To delete it, run: " + deleteCommand(rival)
+	}
+	return r
+}
+
+func (s *service) report(now int64) Report {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := Report{Failed: s.failed, Retried: s.retried.Load()}
+	if why := s.spell.outage(now); why != nil {
+		r.Outage, r.Advice = "most new clients fail, because "+why.text, why.advice
+	}
+	return r
+}
+
+// noteServed counts a connection that a server has accepted. What follows is not judged, because a server may rightly
+// hang up on a client, such as a port scanner.
+func (s *service) noteServed(now int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.spell.noteServed(now)
+}
+
+// noteWaiting notes that a client cannot be accepted yet. It is no failed connection, because it may still be served.
+func (s *service) noteWaiting(now int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.spell.noteFailure(noFiles, now)
+}
+
+// noteFailed counts a client for which no server is left.
+func (s *service) noteFailed(why *cause, now int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failed++
+	isCandidate := func(d *destination) bool { return d.serves() && !d.isProxy }
+	if slices.ContainsFunc(s.destinations, isCandidate) {
+		s.spell.noteFailure(why, now)
+	} else {
+		s.spell = spell{} // The table shows this outage, which must end as soon as a server returns.
+	}
+}

@@ -1,0 +1,91 @@
+package proxy
+
+import (
+	"io"
+	"net"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"luavs/checks/servertest"
+	"luavs/ipvs"
+)
+
+// hangUpOnAll closes each connection after its request.
+func hangUpOnAll(l net.Listener) {
+	for {
+		c, err := l.Accept()
+		if err != nil {
+			return
+		}
+		c.Read(make([]byte, 100))
+		c.Close()
+	}
+}
+
+// visits is how many clients [rig.reportAfterVisits] sends.
+const visits = toleratedPeriods + 1
+
+// reportAfterVisits sends one client in each period, for long enough to show an outage.
+func (r *rig) reportAfterVisits(request string) Report {
+	l := r.service.firstListener()
+	for range visits {
+		r.clock.Add(periodSeconds)
+		client := r.dial()
+		io.WriteString(client, request)
+		client.CloseWrite()
+		r.awaitEvent(int32(l.fd), unix.POLLIN)
+		r.accept(l)
+		r.handleUntil("the visit is over", func() bool { return r.service.active() == 0 })
+	}
+	return r.service.report(r.second())
+}
+
+func TestReportNamesWhyClientsFail(t *testing.T) {
+	refusing := func(n int) func(*rig) {
+		return func(r *rig) {
+			for range n {
+				addr := servertest.Port(r.t)
+				r.service.setDestination(ipvs.Destination{Addr: addr, Weight: 2}, addr, false)
+			}
+		}
+	}
+	fill := func(r *rig) {
+		d := r.service.destinations[0]
+		d.UpperThreshold = 1
+		d.open()
+		d.close(0)
+	}
+	for _, c := range []struct {
+		name, request   string
+		prepare         func(*rig)
+		outage          string
+		failed, retried uint64 // for each client
+	}{
+		{"a port scan", "", refusing(0), "", 0, 0},
+		{"a scan for web servers", "GET / HTTP/1.0\r\n\r\n", refusing(0), "", 1, 0},
+		{"one server refuses", "hello", refusing(1), "", 0, 1},
+		{"all that are tried refuse", "hello", refusing(MaxRefusals), "do not accept", 1, 2},
+		{"all are full", "hello", fill, "upper_threshold", 1, 0},
+		{"no descriptors", "hello", func(r *rig) { r.files.connections.Store(0) }, "open files", 0, 0},
+		{"just enough descriptors", "hello", func(r *rig) { r.files.connections.Store(filesOfConnection) }, "", 0, 0},
+		{"no server", "hello", func(r *rig) { r.service.end() }, "", 1, 0},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRig(t)
+			defer r.start()
+			go hangUpOnAll(r.server)
+			c.prepare(r)
+
+			got := r.reportAfterVisits(c.request)
+
+			if !strings.Contains(got.Outage, c.outage) || (got.Outage == "") != (c.outage == "") {
+				t.Errorf("the outage is %q, want %q", got.Outage, c.outage)
+			}
+			if got.Failed != c.failed*visits || got.Retried != c.retried*visits {
+				t.Errorf("got %+v, want %d failed and %d retried", got, c.failed*visits, c.retried*visits)
+			}
+		})
+	}
+}

@@ -1,0 +1,82 @@
+package proxy
+
+import "golang.org/x/sys/unix"
+
+const (
+	// periodSeconds is the time over which failed and served clients are compared.
+	periodSeconds = 10
+
+	// toleratedPeriods is for how many periods most clients may fail, as they do while servers restart.
+	toleratedPeriods = 2
+
+	// forgetSeconds is how long a spell outlasts its last failure if no client comes.
+	forgetSeconds = 60
+)
+
+// A cause is why a client reaches no server.
+type cause struct{ text, advice string }
+
+var (
+	notAccepted = &cause{"the servers do not accept connections", "Check the servers at the port that clients use."}
+	allFull     = &cause{"the servers have reached upper_threshold", "Raise upper_threshold, which also counts recently closed connections."}
+	noFiles     = &cause{"the proxy is at its limit of open files", "Raise LimitNOFILE or ulimit -n, or close idle connections with ipvs.timeouts."}
+	noPorts     = &cause{"the director has no free local port", "Widen net.ipv4.ip_local_port_range, or set net.ipv4.tcp_tw_reuse to 1."}
+)
+
+// causeOf returns the cause for an error of [connectNow].
+func causeOf(errno unix.Errno) *cause {
+	switch errno {
+	case unix.EADDRNOTAVAIL:
+		return noPorts
+	case unix.EMFILE, unix.ENFILE:
+		return noFiles
+	}
+	return notAccepted
+}
+
+// A spell is a series of periods in which most new clients of a service have failed. Each period begins with a client,
+// so that a service with few clients is judged too.
+type spell struct {
+	periodStart    int64
+	served, failed int // in this period
+	badPeriods     int
+	lastFailure    int64
+	lasting        *cause // nil while the spell is tolerated
+}
+
+func (s *spell) noteServed(now int64) {
+	s.advance(now)
+	s.served++
+}
+
+func (s *spell) noteFailure(why *cause, now int64) {
+	s.advance(now)
+	s.failed++
+	s.lastFailure = now
+	if s.badPeriods >= toleratedPeriods {
+		s.lasting = why
+	}
+}
+
+// outage returns the cause of a spell that is no longer tolerated, or nil.
+func (s *spell) outage(now int64) *cause {
+	s.advance(now)
+	return s.lasting
+}
+
+// advance judges a period that is over.
+func (s *spell) advance(now int64) {
+	hasClients := s.served+s.failed > 0
+	switch {
+	case hasClients && now-s.periodStart < periodSeconds:
+		return
+	case now-s.lastFailure > forgetSeconds:
+		*s = spell{}
+	case !hasClients:
+	case s.failed > s.served:
+		s.badPeriods++
+	default:
+		*s = spell{}
+	}
+	s.periodStart, s.served, s.failed = now, 0, 0
+}
