@@ -89,7 +89,7 @@ func subjectOf(note Note) string {
 }
 
 // summary names what was left out. If the report also lists a change with the same subject, such as another timeout,
-// the summary has the whole directive, so that the two do not seem to contradict each other.
+// the summary has the whole directive, so that the two do not seem to contradict each other. A note may list several.
 func summary(leftOut, changed []Note) string {
 	isChanged := map[string]bool{}
 	for _, note := range changed {
@@ -99,10 +99,12 @@ func summary(leftOut, changed []Note) string {
 	var subjects []string
 	for _, note := range leftOut {
 		subject := subjectOf(note)
-		if isChanged[subject] {
-			subject, _, _ = strings.Cut(note.Text, ": ")
+		directives, _, hasExplanation := strings.Cut(note.Text, ": ")
+		isList := hasExplanation && strings.Contains(directives, ", ")
+		if isChanged[subject] || isList {
+			subject = directives
 		}
-		subjects = append(subjects, subject)
+		subjects = append(subjects, strings.Split(subject, ", ")...)
 	}
 	subjects = distinct(subjects)
 	if len(subjects) > maxSubjects {

@@ -85,6 +85,15 @@ func TestADirectiveThatPartlyHasAnEffectIsNamedInFull(t *testing.T) {
 	}
 }
 
+func TestTheSummaryNamesEachDirectiveOfANote(t *testing.T) {
+	p := &Policy{}
+	p.Note(Position{"f", 1}, LeftOut, "log, option tcplog, log: left out")
+
+	if got := p.Report()[0]; !strings.HasSuffix(got, ": log, option tcplog") {
+		t.Errorf("got %q, want log and option tcplog", got)
+	}
+}
+
 func TestSimilarNotesAreReportedOnce(t *testing.T) {
 	p := &Policy{}
 	for line := 1; line <= 203; line++ {

@@ -44,7 +44,7 @@ func TestBalancingIsCarriedOver(t *testing.T) {
 		{"retries 3", "", "IPVS does not retry"},
 		{"mode http", "proto h2", "clients must speak"},
 	} {
-		if p := importPair(t, tt.directives, tt.options); !p.Complete() || !strings.Contains(p.Text(), tt.want) {
+		if p := importPair(t, tt.directives, tt.options); !p.Complete() || !strings.Contains(fmt.Sprint(p.Text(), p.Notes), tt.want) {
 			t.Errorf("%q, %q: want %s and no decision, got\n%s", tt.directives, tt.options, tt.want, p.Text())
 		}
 	}

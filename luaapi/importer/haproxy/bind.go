@@ -93,7 +93,7 @@ func noteBindOptions(s *section, l *line) {
 	if harmlessBindOptions.MatchString(text + " ") {
 		level = draft.LeftOut
 	}
-	s.remarks.Note(l.at, level, "bind %s: left out, because IPVS has no listening socket", text)
+	s.remarks.Note(l.at, level, "bind %s: left out, because a virtual server has no such options", text)
 }
 
 // bind returns the listeners for one address of a bind line.

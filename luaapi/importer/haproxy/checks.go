@@ -74,10 +74,10 @@ func (b *backend) connections() (all []connection) {
 }
 
 // checks returns the checks of a server with these options.
-func (b *backend) checks(o options) draft.Fields { return b.checksAt(o, netip.Addr{}) }
+func (b *backend) checks(o options) draft.Fields { return b.checksAt(o, netip.AddrPort{}) }
 
 // checksAt is [backend.checks] for a server whose address is known.
-func (b *backend) checksAt(o options, own netip.Addr) (all draft.Fields) {
+func (b *backend) checksAt(o options, own netip.AddrPort) (all draft.Fields) {
 	timing := b.timing(o) // also without a check: default-server sets it for other servers
 	if o.has("track") {
 		all = b.trackedChecks(o, own)

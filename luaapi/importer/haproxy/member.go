@@ -38,12 +38,10 @@ func readMember(at draft.Position, addr netip.AddrPort, o options) member {
 		shutsDownBackups: o.text("on-marked-up") == "shutdown-backup-sessions",
 	}
 	o.note("cookie", draft.LeftOut, "left out; IPVS does not inspect cookies")
-	// The thresholds of IPVS are no counterpart: they count closed connections too, and refuse clients.
-	if m.maxConn > 0 {
-		o.note("maxconn", draft.Changed, "IPVS has no queue, so the server must limit its connections itself")
-	}
-	for _, name := range []string{"minconn", "maxqueue"} {
-		o.note(name, draft.LeftOut, "left out; IPVS has no queue")
+	for _, name := range []string{"maxconn", "minconn", "maxqueue"} {
+		if o.text(name) != "0" {
+			o.note(name, draft.Changed, noQueue)
+		}
 	}
 	return m
 }

@@ -157,6 +157,9 @@ func (c *converter) writeOthers(p *draft.Policy, sections []*section, standIns m
 			s.remarks.Note(s.head.at, draft.Impossible, "log-forward: LuaVS does not relay logs; declare a virtual server for them, or keep HAProxy")
 		default:
 			s.remarks.Note(s.head.at, draft.LeftOut, "%s: left out; these are settings of HAProxy itself", s.head.name)
+			if s.is("global") {
+				s.noteLimits()
+			}
 			s.noteConditions()
 		}
 		p.Remarks(s.remarks)

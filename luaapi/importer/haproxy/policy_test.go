@@ -377,16 +377,16 @@ func TestOnlyAKnownOptionIsSaidToHaveNoEffect(t *testing.T) {
 	const section = "global|healthcheck leader|type httpchk GET /primary"
 	const connect = web + serverA + "check|option tcp-check|tcp-check connect "
 	for file, want := range map[string]draft.Level{
-		web + serverA + "tfo pool-max-conn 5":                                             draft.LeftOut,
-		web + serverA + "novelty":                                                         draft.Changed,
-		web + "option tcplog" + serverA:                                                   draft.LeftOut,
-		web + "option novelty" + serverA:                                                  draft.Changed,
-		web + "bind 10.0.0.1:81 maxconn 9 tfo" + serverA:                                  draft.LeftOut,
-		web + "bind 10.0.0.1:81 maxconn 9 novelty" + serverA:                              draft.Changed,
-		connect + "linger":                                                                draft.LeftOut,
-		connect + "novelty":                                                               draft.Changed,
-		section + web + serverA + "check":                                                 draft.Changed,
-		section + web + serverA + "check healthcheck leader":                              draft.Impossible,
+		web + serverA + "tfo pool-max-conn 5":                draft.LeftOut,
+		web + serverA + "novelty":                            draft.Changed,
+		web + "option tcplog" + serverA:                      draft.LeftOut,
+		web + "option novelty" + serverA:                     draft.Changed,
+		web + "bind 10.0.0.1:81 nice 9 tfo" + serverA:        draft.LeftOut,
+		web + "bind 10.0.0.1:81 nice 9 novelty" + serverA:    draft.Changed,
+		connect + "linger":                                   draft.LeftOut,
+		connect + "novelty":                                  draft.Changed,
+		section + web + serverA + "check":                    draft.Changed,
+		section + web + serverA + "check healthcheck leader": draft.Impossible,
 		section + "|defaults|default-server healthcheck leader" + web + serverA + "check": draft.Impossible,
 	} {
 		p := &draft.Policy{}
@@ -412,5 +412,14 @@ func TestSendProxy(t *testing.T) {
 		{web + serverA + "check send-proxy-v2", `check.tcp { proxy_protocol = "v2",`},
 		{web + serverA + "check port 81 send-proxy", "check.tcp { port = 81,"},
 		{web + serverA + "check check-send-proxy", `policy.haproxy {}, real_server`},
+	})
+}
+
+func TestTrackingAProgramNeedsADecisionUnlessItGetsTheSameAddress(t *testing.T) {
+	const tracker = web + "server a 192.168.0.1:80 track other/b|backend other|option external-check|external-check command /x|"
+	importAll(t, false, []row{{tracker + "server b 192.168.0.1:80 check", `"wrr", check = check.exec`}})
+	importAll(t, true, []row{
+		{tracker + "server b 192.168.0.1:81 check", "track: the program"},
+		{tracker + "server b 192.168.0.2:80 check", "track: the program"},
 	})
 }

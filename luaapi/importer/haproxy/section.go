@@ -17,7 +17,7 @@ type line struct {
 	comments draft.Remarks
 	err      error // why its words are not what HAProxy reads
 	used     bool
-	noted    bool // a rule has its note
+	noted    bool // a rule or a limit has its note
 }
 
 // arg returns an argument, or "".

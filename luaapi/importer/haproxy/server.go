@@ -104,7 +104,7 @@ func (b *backend) server(l *line, o options, of ipvs.ServiceKey) (s draft.Server
 	if err != nil {
 		return s, err
 	}
-	s.At, s.Name, s.Remarks, s.Checks = l.at, l.arg(0), l.comments.Take(), b.checksAt(o, s.Addr.Addr())
+	s.At, s.Name, s.Remarks, s.Checks = l.at, l.arg(0), l.comments.Take(), b.checksAt(o, s.Addr)
 	s.Weight = weight(o)
 	return s, nil
 }

@@ -1,7 +1,10 @@
 package haproxy
 
 import (
+	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"luavs/luaapi/importer/draft"
@@ -11,26 +14,31 @@ import (
 // so a policy does not change it.
 const ipvsIdleTimeout = 15 * time.Minute
 
-// noteIdleTimeout tells how long idle connections last with IPVS.
+// noteIdleTimeout tells how long idle connections last with each data plane.
 func (b *backend) noteIdleTimeout(frontend *section) {
-	l, idle := b.idleTimeout(frontend)
-	switch {
-	case idle == 0:
-		b.remarks.Note(l.at, draft.Changed, "no timeout: IPVS forgets a connection that is idle for 15 minutes; use TCP keepalives, or ipvsadm --set")
-	case idle > ipvsIdleTimeout:
-		b.remarks.Note(l.at, draft.Changed, "%s: IPVS forgets a connection that is idle for 15 minutes; use TCP keepalives, or run ipvsadm --set %d 0 0",
-			l.name, int(idle.Seconds()))
-	case idle < ipvsIdleTimeout:
-		b.remarks.Note(l.at, draft.Changed, "%s: IPVS does not close idle connections, but forgets them after 15 minutes", l.name)
-	}
-}
-
-// idleTimeout returns the timeout that closes an idle connection first, or 0.
-func (b *backend) idleTimeout(frontend *section) (*line, time.Duration) {
-	timeouts := []*line{b.last("timeout server"), frontend.last("timeout client")}
-	if tunnel := b.last("timeout tunnel"); tunnel.name != "" {
+	server, client, tunnel := b.last("timeout server", "srvtimeout"), frontend.last("timeout client", "clitimeout"), b.last("timeout tunnel")
+	timeouts := []*line{server, client}
+	if tunnel.name != "" {
 		timeouts = []*line{tunnel}
 	}
+	l, idle := b.shortest(timeouts)
+	if idle == 0 {
+		b.remarks.Note(l.at, draft.Changed, "no timeout: IPVS forgets a connection that is idle for 15 minutes; use TCP keepalives, or ipvsadm --set; "+
+			"the built-in proxy needs neither")
+		return
+	}
+	seconds := int(math.Ceil(idle.Seconds()))
+	withIPVS := "IPVS does not close idle connections, but forgets them after 15 minutes"
+	if idle > ipvsIdleTimeout {
+		withIPVS = fmt.Sprintf("IPVS forgets a connection that is idle for 15 minutes, so use TCP keepalives, or run ipvsadm --set %d 0 0", seconds)
+	}
+	names := slices.DeleteFunc([]string{client.name, server.name, tunnel.name}, func(name string) bool { return name == "" })
+	b.remarks.Note(l.at, draft.Changed, "%s: %s; the built-in proxy closes idle connections only with ipvs.timeouts { tcp = %d }, "+
+		"which applies to all virtual servers (docs/migration/haproxy.md)", strings.Join(names, ", "), withIPVS, seconds)
+}
+
+// shortest returns the timeout that closes an idle connection first, or 0.
+func (b *backend) shortest(timeouts []*line) (*line, time.Duration) {
 	first, shortest := timeouts[0], time.Duration(0)
 	for _, l := range timeouts {
 		d := duration(l.at, l.arg(0), &b.remarks)
@@ -42,15 +50,16 @@ func (b *backend) idleTimeout(frontend *section) (*line, time.Duration) {
 	return first, shortest
 }
 
-// noteRetries tells that a failed connection reaches the client.
+// noteRetries tells what each data plane does about a failed connection.
 func (b *backend) noteRetries() {
+	const withProxy = "the built-in proxy tries up to two other servers"
 	retries, redispatch := b.last("retries"), b.last("option redispatch")
 	switch {
 	case retries.arg(0) == "0":
 	case redispatch.name != "":
-		b.remarks.Note(redispatch.at, draft.Changed, "option redispatch: IPVS does not retry on another server, so clients fail until a check notices; observe = true shortens that")
+		b.remarks.Note(redispatch.at, draft.Changed, "option redispatch: IPVS does not retry on another server, so clients fail until a check notices; observe = true shortens that; %s", withProxy)
 	case retries.name != "":
-		b.remarks.Note(retries.at, draft.Changed, "retries: IPVS does not retry; a client that is refused must connect again")
+		b.remarks.Note(retries.at, draft.Changed, "retries: IPVS does not retry; a client that is refused must connect again; %s", withProxy)
 	}
 }
 

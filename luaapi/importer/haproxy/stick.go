@@ -104,7 +104,8 @@ func (b *backend) persistence(members []member) time.Duration {
 	}
 	at := b.last("stick-table").at
 	if b.tableOption("peers") != "" {
-		b.remarks.Note(at, draft.Changed, "stick-table peers: start the sync daemon of IPVS, so that other directors know the clients")
+		b.remarks.Note(at, draft.Changed, "stick-table peers: start the sync daemon of IPVS, so that other directors know the clients; "+
+			`with the built-in proxy, use the scheduler "mh" instead`)
 	}
 	expire := duration(at, b.tableOption("expire"), &b.remarks)
 	if expire == 0 {

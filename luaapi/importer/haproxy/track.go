@@ -1,6 +1,7 @@
 package haproxy
 
 import (
+	"cmp"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -14,7 +15,7 @@ const maxTracks = 8
 
 // trackedChecks returns the checks of the server that the option track names, aimed at that server.
 // They name no address if it is the tracker's own, so that all servers of a backend can share one check.
-func (b *backend) trackedChecks(tracker options, own netip.Addr) draft.Fields {
+func (b *backend) trackedChecks(tracker options, own netip.AddrPort) draft.Fields {
 	owner, o := b, tracker
 	for range maxTracks {
 		var l *line
@@ -29,7 +30,11 @@ func (b *backend) trackedChecks(tracker options, own netip.Addr) draft.Fields {
 		if err != nil || o.has("disabled") || owner.followsName(l, o) {
 			break
 		}
-		checks := owner.checks(o.with(l.at, aimAt(o, addr, own)))
+		isSameServer := addr.Addr() == own.Addr() && cmp.Or(addr.Port(), own.Port()) == own.Port()
+		if owner.method.name == "option external-check" && !isSameServer {
+			tracker.note("track", draft.Impossible, "the program now gets the address and port of this server; make it test the tracked one")
+		}
+		checks := owner.checks(o.with(l.at, aimAt(o, addr, own.Addr())))
 		b.remarks = append(b.remarks, owner.remarks...)
 		return checks
 	}

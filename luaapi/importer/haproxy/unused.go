@@ -33,7 +33,7 @@ const harmlessFlags = "allow-0rtt check check-send-proxy check-ssl force-sslv3 f
 
 // harmlessBindOptions matches the options of bind that only tune its socket, each with its value and a space.
 var harmlessBindOptions = regexp.MustCompile(
-	`^((backlog|id|maxconn|mss|name|nice|process|shards|tcp-ut|thread) \S+ |(defer-accept|tfo|transparent) )*$`)
+	`^((id|mss|name|nice|process|shards|thread) \S+ |(defer-accept|tfo|transparent) )*$`)
 
 // unknownOption is the note for an option that no list has. It may be misspelt, or come from a later HAProxy.
 const unknownOption = "unknown to the importer, and left out; review whether it changes the checks or who gets traffic"
@@ -61,6 +61,7 @@ func (l *line) isIn(list string) bool {
 // quotes no arguments, which may be passwords.
 func (s *section) noteUnused() {
 	s.noteConditions()
+	s.noteLimits()
 	var others []string
 	for _, l := range s.lines {
 		s.remarks = append(s.remarks, l.comments.Take()...)
@@ -70,6 +71,7 @@ func (s *section) noteUnused() {
 		case among(l.name, "stats monitor-uri") && s.is("frontend listen backend"):
 			s.remarks.Note(s.head.at, draft.Changed, "%s: requests for this page now go to the servers; see luavs status, the dashboard and the metrics", l.name)
 		case l.used, l.negated, among(l.name, "stats monitor-uri acl"):
+		case l.noted && l.isIn(harmless): // It is a limit.
 		case l.name == "option forwardfor" && s.speaksHTTP(), l.name == "reqadd" && strings.HasPrefix(strings.ToLower(l.arg(0)), "x-forwarded-"):
 			s.remarks.Note(l.at, draft.Changed, "%s: the header is no longer added; servers see the client's address directly", l.name)
 		case l.name == "email-alert":
@@ -132,6 +134,7 @@ func noteUnusedOptions(o options) {
 		o.note(name, draft.Impossible, "IPVS forwards the client's own packets to the server; remove this option if the server accepts them")
 	}
 	o.note("proto", draft.Changed, "IPVS does not translate between protocols, so clients must speak this one")
+	o.note("tcp-ut", draft.Changed, "data that the server does not acknowledge no longer ends a connection after this time")
 	o.note("crl-file", draft.Impossible, "checks accept a revoked certificate")
 	o.noteUnused()
 }

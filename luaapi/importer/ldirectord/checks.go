@@ -25,6 +25,8 @@ func (v *virtual) checks(t target) (all draft.Fields) {
 		all = append(all, "check."+kind+" "+f.String())
 	}
 	if dir := v.text("maintenancedir"); dir != "" {
+		v.remarks.Note(v.get("maintenancedir").at, draft.Changed,
+			"maintenancedir: LuaVS does not look up the host name of an IP; if your files are named after hosts, give each real_server that name")
 		all = append(all, `check.file { folder = `+draft.Quote(dir)+`, want = "absent" }`)
 	}
 	return all

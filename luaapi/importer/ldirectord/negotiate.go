@@ -42,15 +42,7 @@ func (v *virtual) negotiate(t target) (kind string, f draft.Fields) {
 	case "dns":
 		kind, f = name, v.dns(t)
 	case "simpletcp":
-		kind = "tcp"
-		if v.key.Protocol == ipvs.UDP { // despite its name, it uses the protocol of the virtual server
-			kind = "udp"
-			f.Code("reply", true)
-		}
-		f.Text("send", strings.ReplaceAll(v.request(t), `\n`, "\n"))
-		if text := v.receive(t); text != "" {
-			f.Text("expect_match", "(?m)"+text) // ldirectord tries it on each line
-		}
+		kind, f = v.simpleTCP(t)
 	case "smtp", "submission":
 		kind = "smtp"
 	case "nntp":
@@ -68,6 +60,26 @@ func (v *virtual) negotiate(t target) (kind string, f draft.Fields) {
 	}
 	f.Number("port", v.checkPort(t))
 	f.Duration("timeout", v.seconds(v.get("negotiatetimeout", "checktimeout")))
+	return kind, f
+}
+
+// simpleTCP returns the check for simpletcp, which despite its name uses the protocol of the virtual server.
+func (v *virtual) simpleTCP(t target) (kind string, f draft.Fields) {
+	kind = "tcp"
+	if v.key.Protocol == ipvs.UDP {
+		kind = "udp"
+		f.Code("reply", true)
+	}
+	request, receive := strings.ReplaceAll(v.request(t), `\n`, "\n"), v.receive(t)
+	f.Text("send", request)
+	if receive == "" {
+		return kind, f
+	}
+	f.Text("expect_match", "(?m)"+receive) // ldirectord tries it on each line
+	if kind == "tcp" && request != "" && !strings.HasSuffix(request, "\n") {
+		v.remarks.Note(v.get("service").at, draft.Changed,
+			"simpletcp: the check no longer closes its side after the request; if the server waits for a whole line, end send with a newline")
+	}
 	return kind, f
 }
 
@@ -128,6 +140,9 @@ func (v *virtual) receive(t target) string {
 	return v.remarks.Expression(v.get("receive").at, v.text("receive"))
 }
 
+// wholePage is the largest body_limit of a check, in bytes. ldirectord searches a page of any size.
+const wholePage = 16 << 20
+
 func (v *virtual) http(name string, t target) (f draft.Fields) {
 	path := "/" + strings.ReplaceAll(v.request(t), " ", "%20")
 	u, err := url.Parse(v.request(t))
@@ -144,7 +159,10 @@ func (v *virtual) http(name string, t target) (f draft.Fields) {
 	}
 	f.Text("path", path)
 	f.Text("method", strings.ToUpper(v.text("httpmethod")))
-	f.Text("body_match", v.receive(t))
+	if receive := v.receive(t); receive != "" {
+		f.Text("body_match", receive)
+		f.Number("body_limit", wholePage)
+	}
 	if name == "https" {
 		f.Code("verify", false)
 	}
@@ -152,14 +170,15 @@ func (v *virtual) http(name string, t target) (f draft.Fields) {
 }
 
 func (v *virtual) dns(t target) (f draft.Fields) {
-	name, kind := v.request(t), "A"
+	name, kind, answer := v.request(t), "A", v.receive(t)
 	if ip, err := netip.ParseAddr(name); err == nil && ip.Is4() {
 		b := ip.As4()
 		name, kind = fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa", b[3], b[2], b[1], b[0]), "PTR"
+		answer = strings.ReplaceAll(answer, draft.FromPerl("$"), `\.?$`) // ldirectord sees the name without its last dot.
 	}
 	f.Text("name", name)
 	f.Text("type", kind)
-	f.Text("answer_match", v.receive(t))
+	f.Text("answer_match", answer)
 	if v.key.Protocol == ipvs.TCP {
 		f.Text("transport", "tcp")
 	}

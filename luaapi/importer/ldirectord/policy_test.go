@@ -192,3 +192,32 @@ func TestQuiescentIsReportedWhereLuaVSRemovesTheServer(t *testing.T) {
 		}
 	}
 }
+
+func TestReceiveMatchesWhatLdirectordSees(t *testing.T) {
+	importAll(t, false, []row{
+		{web + `receive = "ok"`, `body_match = "ok", body_limit = 16777216`},
+		{web + `real = 192.168.0.2:80 masq "a.html", "ok"`, `body_match = "ok", body_limit = 16777216`},
+		{web + `service = dns| request = "10.1.2.3"| receive = "org$"`, "answer_match = " + draft.Quote(`org\.?$`)},
+	})
+}
+
+func TestALostBehaviourGetsANote(t *testing.T) {
+	const simple = web + `service = simpletcp| receive = "pong"| `
+	for _, tt := range []struct {
+		file, subject string
+		want          bool
+	}{
+		{simple + `request = "ping"`, "simpletcp:", true},
+		{simple + `request = "ping\n"`, "simpletcp:", false},
+		{simple + `request = "ping"| protocol = udp`, "simpletcp:", false},
+		{simple, "simpletcp:", false},
+		{"maintenancedir = /m" + web, "maintenancedir:", true},
+	} {
+		p := &draft.Policy{}
+		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(tt.file, "|", "\n")}}, resolve)
+		report := strings.Join(p.Report(), "\n")
+		if err != nil || strings.Contains(report, tt.subject) != tt.want {
+			t.Errorf("%s: want a note: %t, got %v\n%s", tt.file, tt.want, err, report)
+		}
+	}
+}

@@ -11,6 +11,7 @@ virtual_server "10.0.3.1:80" {
     host = "shop.example.org",
     path = "/index.html",
     body_match = "web[1]",
+    body_limit = 16777216,
     timeout = "3s",
     rules = "ldirectord",
     every = "1s",
@@ -36,6 +37,7 @@ virtual_server "10.0.3.3:8080" {
   check = check.http {
     path = "/a",
     body_match = "web2",
+    body_limit = 16777216,
     timeout = "3s",
     rules = "ldirectord",
     every = "1s",
@@ -49,6 +51,7 @@ virtual_server "10.0.3.3:8080" {
     check = check.http {
       path = "/b",
       body_match = "web2",
+      body_limit = 16777216,
       timeout = "3s",
       rules = "ldirectord",
       every = "1s",

@@ -4,7 +4,8 @@
 -- testdata/haproxy.cfg:17: cookie: left out; IPVS does not inspect cookies
 -- testdata/haproxy.cfg:13: cookie: left out; it has no effect in mode tcp
 -- testdata/haproxy.cfg:4: timeout client: IPVS does not close idle connections, but forgets them
--- after 15 minutes
+-- after 15 minutes; the built-in proxy closes idle connections only with ipvs.timeouts { tcp = 30
+-- }, which applies to all virtual servers (docs/migration/haproxy.md)
 virtual_server "10.0.5.1:80" {
   name = "web",
   scheduler = "wlc",
@@ -126,5 +127,7 @@ virtual_server "10.0.5.1:7000" {
 }
 
 -- testdata/haproxy.cfg:1: global: left out; these are settings of HAProxy itself
+-- testdata/haproxy.cfg:2: maxconn: LuaVS neither limits nor queues clients, so the servers must
+-- limit their connections
 -- testdata/haproxy.cfg:41: listen stats: left out; in place of HAProxy's own pages, use luavs
 -- status, the dashboard and the metrics

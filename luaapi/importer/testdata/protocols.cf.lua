@@ -1,3 +1,5 @@
+-- testdata/protocols.cf:2: maintenancedir: LuaVS does not look up the host name of an IP; if your
+-- files are named after hosts, give each real_server that name
 virtual_server "10.0.4.1:443" {
   scheduler = "wrr",
   forward = "dr",

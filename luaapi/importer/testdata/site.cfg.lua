@@ -1,5 +1,8 @@
 -- servers register themselves
 -- testdata/site.cfg:2: mode http: all requests on a connection now go to the same server
+-- testdata/site.cfg:3: timeout server: IPVS does not close idle connections, but forgets them after
+-- 15 minutes; the built-in proxy closes idle connections only with ipvs.timeouts { tcp = 900 },
+-- which applies to all virtual servers (docs/migration/haproxy.md)
 virtual_server "10.0.6.1:80" {
   name = "shop",
   scheduler = "wrr",
