@@ -1,21 +1,29 @@
 package cli
 
 import (
-	"github.com/urfave/cli/v3"
+	"strconv"
 
 	"luavs/engine"
 )
 
 func addCommand() command {
 	o := newOrder(engine.DoAdd)
-	o.order.Weight = new(int)
+	o.order.Weight = new(1)
+	setWeight := func(text string) error {
+		weight, err := strconv.ParseInt(text, 10, 0) // A leading zero does not mean octal.
+		if err != nil {
+			weight, err = strconv.ParseInt(text, 0, 0) // Released versions accept forms such as 0x10.
+		}
+		*o.order.Weight = int(weight)
+		return err
+	}
 	return command{
 		name:     "add",
 		operands: operands{syntax: "ADDR", min: 1, max: 1, noun: "server"},
 		summary:  "Add a server to a virtual server; it inherits the health checks",
 		example:  "luavs add 192.168.0.4:80 --service web --name web4",
 		flags: o.flags(
-			&cli.IntFlag{Name: "weight", Value: 1, Destination: o.order.Weight, Usage: "`WEIGHT` of the server"},
+			funcFlag("weight", "`WEIGHT` of the server (default: 1)", setWeight),
 			stringFlag("name", &o.order.Name, "`NAME` of the server"),
 		),
 		run: func(args []string, env Env) error {

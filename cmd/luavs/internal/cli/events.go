@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/urfave/cli/v3"
@@ -88,25 +87,26 @@ func (o *eventsOptions) run(client *admin.Client, _ []string, env Env) error {
 	isFiltered := q.Server != "" || q.Service != ""
 	switch {
 	case o.follow:
-		keepFollowing(next, env.Err)
+		keepFollowing(next, env)
 	case shown == 0 && isFiltered && !o.asJSON: // Silence after a misspelt name would suggest that nothing has happened.
 		fmt.Fprintln(env.Err, "no events match; --server and --service need a whole name or address, as luavs status shows it")
 	}
 	return nil
 }
 
-// keepFollowing calls next until Ctrl-C. It tells when next begins to fail, and goes on: the daemon may restart.
-func keepFollowing(next func(context.Context) error, w io.Writer) {
+// keepFollowing calls next until Ctrl-C, or until output is lost. It tells when next begins to fail, and goes on:
+// the daemon may restart.
+func keepFollowing(next func(context.Context) error, env Env) {
 	ctx, stop := untilSignal()
 	defer stop()
 	failed := false
-	_ = poll.Until(ctx, followEvery, func() (bool, error) { // only the end of ctx ends it
+	_ = poll.Until(ctx, followEvery, func() (bool, error) { // Its only error is the end of ctx.
 		err := next(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
-			fmt.Fprintln(w, "luavs:", err)
+			fmt.Fprintln(env.Err, "luavs:", err)
 		}
 		failed = err != nil
-		return false, nil
+		return env.output.loss() != nil, nil
 	})
 }
 

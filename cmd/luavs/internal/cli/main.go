@@ -39,6 +39,9 @@ type Env struct {
 
 	// hintsGoToErr makes luavs check print its hints with its warnings, for a caller that discards Out.
 	hintsGoToErr bool
+
+	// output is what Out writes to while [Main] runs a command.
+	output *checkedOutput
 }
 
 // SystemEnv returns the environment of this process.
@@ -65,7 +68,12 @@ func Main(args []string, env Env) int {
 		return exitCode(daemon.RunWorker(env.In, env.Out), io.Discard) // the daemon logs that its worker has exited
 	}
 	defer program.AwaitCleanups()
+	env.output = &checkedOutput{target: env.Out}
+	env.Out = env.output
 	err := dispatch(args, env)
+	if err == nil || errors.Is(err, exitStatus(ExitOK)) {
+		err = env.output.loss()
+	}
 	if isPluginCall(args) {
 		err = asPluginResult(err, env.Out)
 	}

@@ -38,6 +38,9 @@ func normalize(args []string, env Env) ([]string, error) {
 			return nil, err
 		}
 	}
+	if slices.Contains(line.flags, "--service=") { // A script's variable may be unset. To refuse it could break others.
+		fmt.Fprintln(env.Err, "warning: --service is empty, so the command is not limited to one virtual server")
+	}
 	var inherited []string
 	if c.likeDaemon {
 		inherited, err = daemonFlagsFor(c, env.DaemonFlagsFile)

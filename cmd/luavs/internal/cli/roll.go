@@ -59,7 +59,8 @@ func (o *rollOptions) setBatch(text string) error {
 }
 
 func (o *rollOptions) run(args []string, env Env) error {
-	program := roll.Command{Args: args[1:], Out: env.Out, Err: env.Err}
+	// The program inherits the file itself, so that it sees a terminal, and its children can outlive the roll.
+	program := roll.Command{Args: args[1:], Out: env.output.target, Err: env.Err}
 	if err := program.Validate(); err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -75,7 +74,19 @@ func (o *statusOptions) run(args []string, env Env) error {
 	}
 	out := bufio.NewWriterSize(env.Out, 64<<10)
 	err = o.print(context.Background(), out, client, q)
-	return cmp.Or(err, out.Flush()) // The buffer remembers the first write that has failed.
+	out.Flush() // Main reports a write that has failed.
+	if err == nil && q.Trouble && q.Find != "" {
+		warnOfUnknownName(client, q.Find, env.Err)
+	}
+	return err
+}
+
+// warnOfUnknownName keeps a misspelt name from passing for a virtual server without trouble.
+func warnOfUnknownName(client *admin.Client, name string, w io.Writer) {
+	_, _, err := selectedStatus(context.Background(), client, outlook.Query{Find: name})
+	if err != nil {
+		fmt.Fprintln(w, "warning:", err)
+	}
 }
 
 // print prints the status in the form that the flags ask for.

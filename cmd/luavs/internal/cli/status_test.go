@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"os"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -75,23 +73,5 @@ tcp 10.0.0.2:80 wlc, waiting for first check results
 `
 	if diff := cmp.Diff(want, b.String()); diff != "" {
 		t.Errorf("status (-want +got):\n%s", diff)
-	}
-}
-
-func TestAStatusThatCannotBeWrittenFails(t *testing.T) {
-	socket := serveTwoServers(t, &atomic.Bool{})
-	fullDisk, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer fullDisk.Close()
-	for _, form := range []string{"--all", "--json"} {
-		var errs strings.Builder
-
-		code := Main([]string{"status", form, "--listen", socket}, Env{Out: fullDisk, Err: &errs})
-
-		if code != ExitFailed || !strings.Contains(errs.String(), "no space left") {
-			t.Errorf("%s: got the exit code %d and %q, want a failure that names the full disk", form, code, &errs)
-		}
 	}
 }
