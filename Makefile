@@ -288,7 +288,7 @@ chaos: ## SEEDS new simulated sites, and ten minutes of chaos on a kernel with I
 kills: ## the daemon killed at 100 moments by chance, and what is there afterwards (make test-all: 30, with the same seed each time)
 	LUAVS_KILLS=100 LUAVS_KERNEL_TIMEOUT=2400 go test -count=1 -tags kernel -run KernelKill9 -v -timeout 45m -exec '"$(KERNELEXEC)"' $(E2E)
 
-drill: go-found ## break examples/production in many ways, and let real clients judge the pager (ONLY=REGEXP: some situations)
+drill: go-found ## break examples/production in many ways, and let real clients judge the pager (DATAPLANE=proxy, ONLY=REGEXP: a part)
 	go test -vet=off -c -tags kernel -o build/drill.test $(E2E)
 	@.ci/drill build/drill.test
 

@@ -59,7 +59,8 @@ func (e *exampleText) edit(pattern, replacement string) {
 func (d *drill) writePolicy() {
 	policy := exampleText{d.t, d.exampleFile("policy.lua")}
 	policy.edit(`(  { name = "web.*\n)+`, d.declaredServers())
-	policy.edit(`{ name = server.name }`, "{ tags = { spare = server.spare } }")
+	policy.edit(`{ name = server.name }`, "{ tags = { spare = server.spare }, "+d.site.serverFields+" }")
+	policy.edit(`vrrp "pair" {`, "$0 "+d.site.vrrpFields)
 	policy.edit(`local fields = {`, "$0 "+d.siteFields())
 	policy.edit(`/etc/luavs`, filepath.Join(d.dir, "policies"))
 	policy.edit(`"ssh"`, `"/bin/true"`) // Only the drill ends a fault.
@@ -72,6 +73,14 @@ func (d *drill) writePolicy() {
 	if !d.site.patient {
 		policy.edit(`fail_open = true,`, "")
 		policy.edit(`every = "3s", timeout = "5s"`, `every = "5s", fastinter = "1s"`)
+	}
+	if d.site.proxied {
+		policy.edit(`{ gateway, .*`, "")
+		policy.edit(`sync = .*`, "")
+		policy.edit(`(?ms)^  track = .*?^  },`, "")
+	}
+	if len(d.fault.promises) > 0 {
+		policy.edit(`("note" then return) false`, `$1 { event_action = "note", payload = { summary = message.subject } }`)
 	}
 	if d.site.direct {
 		policy.edit(`"nat"`, `"dr"`)
@@ -166,9 +175,17 @@ func (d *drill) boot(host string) {
 		"--allow-address", d.inFamily("10.0.0.1"), "--allow-address", d.inFamily("192.168.0.254"),
 		"--allow-exec", "--allow-files", "/proc/sys/net", filepath.Join(d.dir, "policies"),
 	}
+	if d.site.proxied {
+		args = append(args, "--dataplane", "proxy", "--proxy-vips")
+	}
 	cmd := luavsOn(host, args...)
 	if binary := os.Getenv("LUAVS_DRILL_" + strings.ToUpper(host)); binary != "" {
 		cmd = exec.Command("ip", append([]string{"netns", "exec", host, binary}, args...)...)
+	}
+	if d.site.maxFiles > 0 {
+		limited := exec.Command("prlimit", append([]string{fmt.Sprint("--nofile=", d.site.maxFiles)}, cmd.Args...)...)
+		limited.Env = cmd.Env
+		cmd = limited
 	}
 	d.daemons[host] = d.watch(cmd, socket)
 }

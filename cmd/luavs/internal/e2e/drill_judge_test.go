@@ -19,10 +19,24 @@ const (
 type drillVerdict string
 
 const (
-	missedOutage drillVerdict = "missed"
-	missedRepeat drillVerdict = "not-rung-again"
-	falsePage    drillVerdict = "false-page"
-	leftOpen     drillVerdict = "left-open"
+	missedOutage  drillVerdict = "missed"
+	missedRepeat  drillVerdict = "not-rung-again"
+	falsePage     drillVerdict = "false-page"
+	leftOpen      drillVerdict = "left-open"
+	clientsFailed drillVerdict = "clients-failed"
+	unreported    drillVerdict = "unreported"
+)
+
+// A drillPromise is a further rule for a fault that LuaVS should overcome by itself.
+type drillPromise struct {
+	isKept    func(drillRecord) bool
+	otherwise drillVerdict
+}
+
+var (
+	nobodyFails        = drillPromise{func(r drillRecord) bool { return r.servedFor(r.end) == r.end }, clientsFailed}
+	backupServes       = drillPromise{drillRecord.isHarmless, clientsFailed}
+	failoverIsReported = drillPromise{drillRecord.isReportedBeforeRepair, unreported}
 )
 
 // A drillRecord is what the clients and the pager have seen, in order. The verdicts depend on nothing else.
@@ -30,6 +44,10 @@ type drillRecord struct {
 	visits []drillVisit
 	pages  []drillPage
 	end    time.Duration
+
+	// notes has the moments at which the pager's notifier got a note, which does not ring. It ignores planned failovers.
+	notes    []time.Duration
+	repaired time.Duration // The fault has last been repaired then.
 }
 
 // A drillVisit is the result of one client's request.
@@ -46,7 +64,7 @@ type drillPage struct {
 }
 
 // verdicts returns the rules that were broken at any moment.
-func (r drillRecord) verdicts() (broken []drillVerdict) {
+func (r drillRecord) verdicts(promises ...drillPromise) (broken []drillVerdict) {
 	var hadOutage bool
 	var ringsDue int
 	for now := time.Duration(0); now <= r.end; now += time.Second {
@@ -67,6 +85,11 @@ func (r drillRecord) verdicts() (broken []drillVerdict) {
 	}
 	if _, rings := r.pagerAt(r.end); rings > 0 && r.isHarmless() {
 		broken = append(broken, falsePage)
+	}
+	for _, promise := range promises {
+		if !promise.isKept(r) {
+			broken = append(broken, promise.otherwise)
+		}
 	}
 	slices.Sort(broken)
 	return slices.Compact(broken)
@@ -145,6 +168,11 @@ func (r drillRecord) isHarmless() bool {
 	return true
 }
 
+// isReportedBeforeRepair does not count what a faulty director says once it works again.
+func (r drillRecord) isReportedBeforeRepair() bool {
+	return len(r.notes) > 0 && r.notes[0] < r.repaired
+}
+
 func TestDrillVerdicts(t *testing.T) {
 	// A character is ten seconds. The clients are all served (.), half served (h) or not served (x). A capital letter
 	// opens the alert with that key, and a small one resolves it.
@@ -181,6 +209,26 @@ func TestDrillVerdicts(t *testing.T) {
 		}
 		if got := r.verdicts(); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestDrillPromises(t *testing.T) {
+	const repaired = time.Minute
+	early, late := []time.Duration{repaired / 2}, []time.Duration{repaired + time.Second}
+	blip := []drillVisit{{at: time.Second}}
+	spell := []drillVisit{{at: time.Second}, {at: failoverTime + 2*time.Second}}
+	for i, tt := range []struct {
+		promise      drillPromise
+		kept, broken drillRecord
+	}{
+		{nobodyFails, drillRecord{end: repaired}, drillRecord{visits: blip, end: repaired}},
+		{backupServes, drillRecord{visits: blip}, drillRecord{visits: spell}},
+		{failoverIsReported, drillRecord{notes: early, repaired: repaired}, drillRecord{notes: late, repaired: repaired}},
+	} {
+		kept, broken := tt.kept.verdicts(tt.promise), tt.broken.verdicts(tt.promise)
+		if len(kept) > 0 || !slices.Contains(broken, tt.promise.otherwise) {
+			t.Errorf("row %d: got %v if the promise is kept, and %v if it is broken", i, kept, broken)
 		}
 	}
 }

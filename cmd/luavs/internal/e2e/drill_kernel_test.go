@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -21,7 +22,7 @@ import (
 )
 
 // drillSample selects the situations of make test: an outage, a failover, and a fault that must not ring.
-const drillSample = `ejection.all-killed|production.master-dead.nothing|discovered.one-killed`
+const drillSample = `^(ejection.all-killed|production.master-dead.nothing|discovered.one-killed)`
 
 // TestKernelDrill breaks examples/production, and lets its clients judge the pager. .ci/drill sets the variables.
 func TestKernelDrill(t *testing.T) {
@@ -32,9 +33,14 @@ func TestKernelDrill(t *testing.T) {
 	if err != nil {
 		t.Fatalf("select the situations: %v", err)
 	}
-	situations := slices.DeleteFunc(drillSituations(), func(s drillSituation) bool { return !selected.MatchString(s.String()) })
+	dataPlane := os.Getenv("LUAVS_DRILL_DATAPLANE")
+	all := drillSituations(dataPlane)
+	if len(all) == 0 {
+		t.Fatalf("DATAPLANE is %q; expected kernel or proxy", dataPlane)
+	}
+	situations := slices.DeleteFunc(slices.Clone(all), func(s drillSituation) bool { return !selected.MatchString(s.String()) })
 	if len(situations) == 0 {
-		t.Fatalf("%s matches none of %v", selected, drillSituations())
+		t.Fatalf("%s matches none of %v", selected, all)
 	}
 	relaxTimers(t)
 	results := cmp.Or(os.Getenv("LUAVS_DRILL_RESULTS"), t.TempDir())
@@ -75,6 +81,8 @@ type drill struct {
 	tls     *tls.Config // It is nil unless the site has HTTPS.
 	listed  []int       // The directors are told of these servers.
 	repairs []func()    // They end the fault.
+
+	lastServers sync.Map // It has the name of a server for the IP of each client.
 }
 
 func newDrill(t *testing.T, situation drillSituation) *drill {
@@ -106,7 +114,7 @@ func (d *drill) open() {
 		d.issueCertificate()
 	}
 	for _, n := range wholeFarm {
-		d.farm[n] = &drillServer{ports: map[int][]io.Closer{}, page: d.site.page}
+		d.farm[n] = &drillServer{name: farmHost(n), ports: map[int][]io.Closer{}, page: d.site.page}
 		d.openPorts(n, drillWebPort, drillHealthPort)
 	}
 	for _, host := range d.directorHosts() {
@@ -162,7 +170,7 @@ func (d *drill) cause(event drillEvent) {
 func (d *drill) onRepair(repair func()) { d.repairs = append(d.repairs, repair) }
 
 func (d *drill) repair() {
-	d.log.note("EVENT repair")
+	d.log.repair()
 	for _, repair := range d.repairs {
 		repair()
 	}
@@ -196,7 +204,7 @@ func (d *drill) elapse(span time.Duration) { time.Sleep(span) }
 
 // report saves the result, the timeline and the daemons' logs in a directory. The test fails for an unexpected result.
 func (d *drill) report(dir string) {
-	verdicts := d.log.soFar().verdicts()
+	verdicts := d.log.soFar().verdicts(d.fault.promises...)
 	limits, known := d.listedVerdicts("limit"), d.listedVerdicts("known")
 	if d.site.witnessed {
 		limits = nil // They are limits of directors.
@@ -215,7 +223,7 @@ func (d *drill) report(dir string) {
 	case len(verdicts) > 0:
 		result = "limit"
 	}
-	text := fmt.Sprintf("%s %s %v\n%sIt began at %s. To repeat it: make drill ONLY=%[2]s\n",
+	text := fmt.Sprintf("%s %s %v\n%sIt began at %s. To repeat it: make drill ONLY=^%[2]s\n",
 		result, d.drillSituation, verdicts, d.log.timeline(), d.log.began.Format(time.TimeOnly))
 	if d.t.Failed() || !slices.Equal(wrong, known) {
 		d.t.Errorf("%s expects %v, but got: %s", drillExpectations, known, text)

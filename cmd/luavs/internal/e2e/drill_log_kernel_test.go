@@ -30,6 +30,13 @@ func (l *drillLog) visit(served bool) {
 	l.record.visits = append(l.record.visits, drillVisit{time.Since(l.began), served})
 }
 
+func (l *drillLog) repair() {
+	l.note("EVENT repair")
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.record.repaired = time.Since(l.began)
+}
+
 // ServeHTTP plays PagerDuty and Slack.
 func (l *drillLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var message struct {
@@ -51,6 +58,10 @@ func (l *drillLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	l.note("PAGER %s %s: %s", message.Action, message.Key, message.Payload.Summary)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if message.Action == "note" {
+		l.record.notes = append(l.record.notes, time.Since(l.began))
+		return
+	}
 	l.record.pages = append(l.record.pages, drillPage{time.Since(l.began), message.Key, message.Action == "trigger"})
 }
 

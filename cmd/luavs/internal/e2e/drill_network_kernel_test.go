@@ -41,18 +41,23 @@ func (d *drill) connect() {
 	d.setSysctl("client", "net.ipv6.ip_nonlocal_bind", "1")
 	configure("client", "addr add 10.0.0.101/24 dev eth0", "route add local 198.51.100.0/24 dev lo", "route add local 203.0.113.0/24 dev lo")
 	for _, host := range d.directorHosts() {
-		d.applySysctlFile(host)
+		if !d.site.proxied {
+			d.applySysctlFile(host)
+		}
 		configure(host, "route add default via 10.0.0.254 metric 100")
 	}
 	if d.site.alone {
 		d.ipOn("lb1", addStaticVIP, "addr add 192.168.0.254/24 dev eth1 preferred_lft 0")
 	}
 	for _, host := range farmHosts(wholeFarm) {
-		if d.site.direct {
+		switch {
+		case d.site.proxied:
+			configure(host, "route add default via 192.168.0.253")
+		case d.site.direct:
 			d.setSysctl(host, "net.ipv4.conf.all.arp_ignore", "1")
 			d.setSysctl(host, "net.ipv4.conf.all.arp_announce", "2")
 			configure(host, "addr add 10.0.0.1 dev lo", "route add default via 192.168.0.253")
-		} else {
+		default:
 			configure(host, "route add default via 192.168.0.254")
 		}
 	}

@@ -20,6 +20,13 @@ type drillSite struct {
 	clients drillCrowd
 	noise   []drillCrowd
 
+	serverFields string // It has further fields of each real server.
+	vrrpFields   string // It has further fields of the vrrp.
+	maxFiles     int    // It limits each daemon's file descriptors.
+
+	proxied    bool // The directors run the built-in proxy.
+	needsIPVS  bool // With the proxy, it would be the same as another site.
+	sessions   bool // A client fails if it reaches another server than before.
 	alone      bool // There is one director, with static addresses.
 	direct     bool // It uses direct routing.
 	ipv6       bool
@@ -79,6 +86,8 @@ type drillEvent struct {
 	name      string
 	happen    func(*drill)
 	needsPair bool
+	needsIPVS bool // It concerns the kernel's table, forwarding, or the clients' addresses at the servers.
+	promises  []drillPromise
 }
 
 var drillFaults = []drillEvent{
@@ -96,16 +105,16 @@ var drillFaults = []drillEvent{
 		d.elapse(5 * time.Second)
 		d.closePorts(mostOfFarm, drillWebPort, drillHealthPort)
 	}},
-	{name: "return-route-lost", happen: func(d *drill) { d.addRoute(farmHosts(wholeFarm), "blackhole 198.51.100.0/24") }},
+	{name: "return-route-lost", needsIPVS: true, happen: func(d *drill) { d.addRoute(farmHosts(wholeFarm), "blackhole 198.51.100.0/24") }},
 	{name: "gateway-dead", happen: func(d *drill) { d.addRoute(d.directorHosts(), "default via 10.0.0.99 metric 1") }},
 	{name: "front-switch-dead", happen: func(d *drill) { d.unplug("front", d.directorHosts()...) }},
 	{name: "back-link-lost", happen: func(d *drill) { d.unplug("back", d.master()) }},
 	{name: "vip-deleted", happen: (*drill).deleteVIP},
-	{name: "forwarding-off", happen: (*drill).stopForwarding},
+	{name: "forwarding-off", needsIPVS: true, happen: (*drill).stopForwarding},
 	{name: "master-dead", happen: (*drill).cutPower, needsPair: true},
 	{name: "planned-failover", happen: (*drill).yield, needsPair: true},
 	{name: "port-scan", happen: func(d *drill) { d.onRepair(d.sendCrowd(portScanners, ignoreVisit)) }},
-	{name: "banned-clients", happen: func(d *drill) {
+	{name: "banned-clients", needsIPVS: true, happen: func(d *drill) {
 		d.addRoute(farmHosts(wholeFarm), "blackhole 203.0.113.0/24")
 		d.onRepair(d.sendCrowd(bannedClients, ignoreVisit))
 	}},
@@ -132,7 +141,7 @@ var drillFaults = []drillEvent{
 	}},
 	// Another program flushes the IPVS table when it starts. The operator reloads.
 	// https://github.com/kubernetes/kubernetes/issues/55857
-	{name: "table-flushed", happen: func(d *drill) {
+	{name: "table-flushed", needsIPVS: true, happen: func(d *drill) {
 		d.sh("ip netns exec %s ipvsadm -C", d.master())
 		d.onRepair(d.writePolicy)
 	}},
@@ -149,12 +158,12 @@ var drillFaults = []drillEvent{
 	}},
 	// The servers reply through another gateway than the director. It is harmless under direct routing.
 	// https://github.com/acassen/keepalived/issues/2243
-	{name: "replies-bypass-director", happen: func(d *drill) {
+	{name: "replies-bypass-director", needsIPVS: true, happen: func(d *drill) {
 		d.addRoute(farmHosts(wholeFarm), "198.51.100.0/24 via 192.168.0.253")
 	}},
 	// Checks cannot connect, though the servers serve clients. The report names no cause; routes imitate a firewall.
 	// https://github.com/haproxy/haproxy/issues/363
-	{name: "checks-blocked", happen: func(d *drill) {
+	{name: "checks-blocked", needsIPVS: true, happen: func(d *drill) {
 		d.addRoute(farmHosts(wholeFarm), "blackhole 192.168.0.251")
 		d.addRoute(farmHosts(wholeFarm), "blackhole 192.168.0.252")
 	}},
@@ -205,7 +214,7 @@ var drillFaults = []drillEvent{
 		d.boot(standby)
 	}},
 	// The servers' firewall rejects clients with an ICMP error, as firewalld does.
-	{name: "clients-rejected", happen: func(d *drill) { d.filter(farmHosts(wholeFarm), "INPUT -s 198.51.100.0/24 -j REJECT") }},
+	{name: "clients-rejected", needsIPVS: true, happen: func(d *drill) { d.filter(farmHosts(wholeFarm), "INPUT -s 198.51.100.0/24 -j REJECT") }},
 }
 
 var drillMeanwhiles = []drillEvent{
@@ -222,15 +231,15 @@ var drillMeanwhiles = []drillEvent{
 // quietSites are public sites with more noise than clients. They meet only quietFaults, which concern their traffic.
 var quietSites = []drillSite{
 	{name: "quiet-nat", clients: rareClients, alone: true, noise: []drillCrowd{straySYNs}},
-	{name: "quiet-direct", clients: rareClients, alone: true, noise: []drillCrowd{straySYNs}, direct: true},
+	{name: "quiet-direct", clients: rareClients, alone: true, noise: []drillCrowd{straySYNs}, direct: true, needsIPVS: true},
 	{name: "idle-nat", clients: loneClient, alone: true, noise: servedScanners},
-	{name: "idle-direct", clients: loneClient, alone: true, noise: servedScanners, direct: true},
+	{name: "idle-direct", clients: loneClient, alone: true, noise: servedScanners, direct: true, needsIPVS: true},
 }
 
 var quietFaults = []drillEvent{
 	{name: "only-noise", happen: func(d *drill) { d.elapse(time.Minute) }},
 	// The rush ends with the repair, so that the noise outnumbers the clients that prove the recovery.
-	{name: "rush-dropped", happen: func(d *drill) {
+	{name: "rush-dropped", needsIPVS: true, happen: func(d *drill) {
 		d.filter(farmHosts(wholeFarm), "INPUT ! -s 192.168.0.0/24 -j DROP")
 		d.onRepair(d.sendCrowd(manyClients, d.log.visit))
 	}},
@@ -247,7 +256,7 @@ var httpsFaults = []drillEvent{
 	{name: "all-503", happen: func(d *drill) { d.respond(wholeFarm, drillReplies{page: 503, health: 503}) }},
 	// A container runtime makes the firewall drop forwarded packets.
 	// https://github.com/moby/moby/issues/39439
-	{name: "forward-dropped", happen: func(d *drill) { d.filter(d.directorHosts(), "FORWARD -j DROP") }},
+	{name: "forward-dropped", needsIPVS: true, happen: func(d *drill) { d.filter(d.directorHosts(), "FORWARD -j DROP") }},
 	// A deploy restarts one server after another, without a drain.
 	// https://github.com/kubernetes/kubernetes/issues/71514
 	{name: "rolling-restart", happen: func(d *drill) {
@@ -318,24 +327,32 @@ func (s drillSituation) String() string {
 	return s.site.name + "." + s.fault.name + "." + s.meanwhile.name
 }
 
-// drillSituations returns the fewest situations in which every possible pair of rows occurs. Each fault meets each site
+// drillSituations returns the situations of a data plane, or of both for "".
+func drillSituations(dataPlane string) []drillSituation {
+	withIPVS := ipvsSituations()
+	withProxy := onProxies(slices.Concat(proxySituations(), withIPVS))
+	return map[string][]drillSituation{"kernel": withIPVS, "proxy": withProxy, "": slices.Concat(withIPVS, withProxy)}[dataPlane]
+}
+
+// ipvsSituations returns the fewest situations in which every possible pair of rows occurs. Each fault meets each site
 // and each meanwhile, and the meanwhiles shift by one from fault to fault, so that they meet each site too.
-func drillSituations() (all []drillSituation) {
+func ipvsSituations() (all []drillSituation) {
 	for shift, fault := range drillFaults {
 		sites := slices.DeleteFunc(slices.Clone(drillSites), func(s drillSite) bool { return s.alone && fault.needsPair })
 		for i := range max(len(sites), len(drillMeanwhiles)) {
 			all = append(all, drillSituation{sites[i%len(sites)], fault, drillMeanwhiles[(i+shift)%len(drillMeanwhiles)]})
 		}
 	}
-	return slices.Concat(all, meetings(quietFaults, quietSites...), meetings(httpsFaults, httpsSite), meetings(witnessFaults, witnessSite))
+	for _, site := range quietSites {
+		all = append(all, site.meets(quietFaults...)...)
+	}
+	return slices.Concat(all, httpsSite.meets(httpsFaults...), witnessSite.meets(witnessFaults...))
 }
 
-// meetings lets each site meet each fault, while the operator does nothing.
-func meetings(faults []drillEvent, sites ...drillSite) (all []drillSituation) {
-	for _, site := range sites {
-		for _, fault := range faults {
-			all = append(all, drillSituation{site, fault, drillMeanwhiles[0]})
-		}
+// meets lets the site meet each fault, while the operator does nothing.
+func (s drillSite) meets(faults ...drillEvent) (all []drillSituation) {
+	for _, fault := range faults {
+		all = append(all, drillSituation{s, fault, drillMeanwhiles[0]})
 	}
 	return all
 }

@@ -43,6 +43,7 @@ const neverReplies = 0
 
 // A drillServer is the program on a real server.
 type drillServer struct {
+	name   string
 	page   string
 	ports  map[int][]io.Closer
 	faulty atomic.Pointer[drillReplies] // It is nil while the program is healthy.
@@ -58,6 +59,7 @@ func (s *drillServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()
 		return
 	}
+	w.Header().Set("Server", s.name)
 	w.WriteHeader(status)
 	io.WriteString(w, body)
 }
@@ -170,7 +172,7 @@ func (d *drill) sendCrowd(crowd drillCrowd, report func(served bool)) (stop func
 			return
 		}
 		defer conn.Close()
-		crowd.useConnection(ctx, conn, report)
+		d.useConnection(ctx, crowd, conn, report)
 	}
 	visitors.Go(func() {
 		turns := time.Tick(crowd.every)
@@ -193,11 +195,11 @@ func (d *drill) sendNoise() {
 }
 
 // useConnection reports a second request only if it fails. Otherwise each served client would outweigh two that cannot connect.
-func (c drillCrowd) useConnection(ctx context.Context, conn net.Conn, report func(served bool)) {
+func (d *drill) useConnection(ctx context.Context, c drillCrowd, conn net.Conn, report func(served bool)) {
 	if c.scans {
 		return
 	}
-	served := getsPage(conn)
+	served := d.getsPage(conn)
 	report(served)
 	if !served || c.stay == 0 {
 		return
@@ -205,7 +207,7 @@ func (c drillCrowd) useConnection(ctx context.Context, conn net.Conn, report fun
 	select {
 	case <-ctx.Done():
 	case <-time.After(c.stay):
-		served = getsPage(conn)
+		served = d.getsPage(conn)
 	}
 	if !served {
 		report(false)
@@ -213,7 +215,7 @@ func (c drillCrowd) useConnection(ctx context.Context, conn net.Conn, report fun
 }
 
 // getsPage sends a request, and reports whether it succeeds. A sorry page is a failure.
-func getsPage(conn net.Conn) bool {
+func (d *drill) getsPage(conn net.Conn) bool {
 	const headerBytes = 300 // A browser's request is much larger than a SYN, which shows in the kernel's counters.
 	conn.SetDeadline(time.Now().Add(drillPatience))
 	fmt.Fprintf(conn, "GET / HTTP/1.1\r\nHost: www\r\nCookie: %0*d\r\n\r\n", headerBytes, 0)
@@ -222,5 +224,11 @@ func getsPage(conn net.Conn) bool {
 		return false
 	}
 	_, err = io.Copy(io.Discard, response.Body)
-	return err == nil && response.StatusCode == http.StatusOK
+	if err != nil || response.StatusCode != http.StatusOK {
+		return false
+	}
+	client, server := conn.LocalAddr().(*net.TCPAddr).IP.String(), response.Header.Get("Server")
+	lastServer, isBack := d.lastServers.Swap(client, server)
+	hasLostSession := d.site.sessions && isBack && lastServer != server
+	return !hasLostSession
 }
