@@ -39,11 +39,10 @@ func (w *worker) resetLost() {
 	}
 
 	w.acceptBacklogs()
-	for _, s := range w.sides {
-		isClient := s != nil && s == &s.connection.client
+	for c := range w.connections {
 		// A listener on all addresses has clients at other IPs too, so only the socket knows.
-		if isClient && slices.Contains(lost, nameOf(s.fd).Addr()) {
-			w.reset(s.connection)
+		if slices.Contains(lost, nameOf(c.client.fd).Addr()) {
+			w.reset(c)
 		}
 	}
 	for _, f := range w.flows.byKey {

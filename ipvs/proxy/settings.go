@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"iter"
 	"syscall"
 
 	"luavs/ipvs"
@@ -10,7 +9,7 @@ import (
 // Info returns what a kernel would.
 func (p *Proxy) Info() (ipvs.Info, error) { return p.table.Info() }
 
-// Timeouts returns the defaults of the kernel.
+// Timeouts returns what was set, or else the defaults of the kernel.
 func (p *Proxy) Timeouts() (ipvs.Timeouts, error) { return p.table.Timeouts() }
 
 // Sysctl returns the value that describes the proxy best.
@@ -27,21 +26,26 @@ func (p *Proxy) StartDaemon(ipvs.Daemon) error {
 	return refuse("start a sync daemon", "connections end with this process")
 }
 
-// SetTimeouts returns an error: connections end when the client or the server ends them.
-func (p *Proxy) SetTimeouts(ipvs.Timeouts) error {
-	return refuse("set timeouts", "it closes no idle connections")
+// SetTimeouts makes the proxy reset TCP connections that move no data for t.TCP. Until then, it has no idle timeout.
+// The other timeouts cannot be changed.
+func (p *Proxy) SetTimeouts(t ipvs.Timeouts) error {
+	if t.TCP == 0 || t.TCPFIN != 0 || t.UDP != 0 {
+		return refuse("set timeouts", "only tcp can be set")
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.table.SetTimeouts(t); err != nil {
+		return err
+	}
+	for _, w := range p.workers {
+		w.idleTimeout.Store(int64(t.TCP))
+	}
+	return nil
 }
 
 // SetSysctl returns an error: the variables are the kernel's.
 func (p *Proxy) SetSysctl(name, _ string) error {
 	return refuse("set "+name, "the variables of net.ipv4.vs are for the kernel's IPVS")
-}
-
-// Connections yields an error: the proxy counts connections and does not list them.
-func (p *Proxy) Connections(ipvs.ConnectionFilter) iter.Seq2[ipvs.Connection, error] {
-	return func(yield func(ipvs.Connection, error) bool) {
-		yield(ipvs.Connection{}, refuse("list connections", "it only counts them"))
-	}
 }
 
 func refuse(op, reason string) error {
