@@ -11,9 +11,6 @@ import (
 // The functions of this file never block, so they do not tell the scheduler of Go that they may. That
 // takes a tenth off the cost of a connection.
 
-// maxSYN is how often the kernel repeats an unanswered request to connect. It gives up after 7 seconds.
-const maxSYN = 2
-
 // connectNow begins to connect. connecting is false if that is done already.
 func connectNow(to netip.AddrPort) (fd int32, connecting bool, errno unix.Errno) {
 	r, _, errno := unix.RawSyscall(unix.SYS_SOCKET, uintptr(domain(to)), unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
@@ -21,7 +18,6 @@ func connectNow(to netip.AddrPort) (fd int32, connecting bool, errno unix.Errno)
 		return -1, false, errno
 	}
 	fd = int32(r)
-	setOption(fd, unix.IPPROTO_TCP, unix.TCP_SYNCNT, maxSYN)
 	raw, size := rawAddr(to)
 	_, _, errno = unix.RawSyscall(unix.SYS_CONNECT, r, uintptr(unsafe.Pointer(&raw)), size)
 	if errno != 0 && errno != unix.EINPROGRESS {

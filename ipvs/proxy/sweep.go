@@ -10,6 +10,9 @@ import (
 // nothing here.
 
 const (
+	// maxSYN is how often the kernel repeats an unanswered request to connect. It gives up after 7 seconds.
+	maxSYN = 2
+
 	// keepaliveSeconds is after how much silence the kernel probes a server, and how often it repeats that. The
 	// keepalives of a client cannot find a dead server, because this machine answers them.
 	keepaliveSeconds = 15
@@ -44,7 +47,9 @@ func (w *worker) sweep() {
 	w.sweepAt = time.Time{}
 	for c := range w.connections {
 		w.planSweep()
-		if !c.server.connecting {
+		if c.server.connecting {
+			setOption(c.server.fd, unix.IPPROTO_TCP, unix.TCP_SYNCNT, maxSYN)
+		} else {
 			c.updateKeepalive()
 			w.resetIfIdle(c)
 		}

@@ -110,3 +110,22 @@ func TestDataInEitherDirectionEndsIdleness(t *testing.T) {
 		})
 	}
 }
+
+// Left to itself, the kernel would try for two minutes, which is longer than the client waits.
+func TestAServerThatIgnoresRequestsToConnectIsGivenUp(t *testing.T) {
+	servertest.Slow(t)
+	l := newLab(t, "fo", "127.77.0.1:7063")
+	l.serve(1, named("a"))
+	deaf, err := listenTCP(servertest.Port(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer deaf.close()
+	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET}}
+	if err := unix.SetsockoptSockFprog(deaf.fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll); err != nil {
+		t.Fatal(err)
+	}
+	l.set(ipvs.AddDestination, ipvs.Destination{Addr: deaf.addr, Weight: 2})
+
+	expectText(t, l.dial(), "a")
+}
