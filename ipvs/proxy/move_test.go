@@ -53,7 +53,9 @@ func passUrgentData(t *testing.T, from string, longReads uint8, before string, c
 	}
 	checktest.AwaitAcknowledged(t, sender)
 
-	r.serve(source, unix.EPOLLIN) // The worker may still be handling an earlier event.
+	if longReads > 0 { // A long transfer can meet the urgent data before the event that announces it.
+		r.serve(source, unix.EPOLLIN)
+	}
 	r.start()
 
 	expectText(t, reader, before+"after")
