@@ -39,6 +39,7 @@ func (s *Set) removeConflicts(d *draft) {
 // apply makes the changes of a draft. Until the last step, the engine holds on to the services that a policy drops, so
 // that another policy can take them over.
 func (s *Set) apply(ctx context.Context, d *draft) {
+	s.withdrawVIPs(ctx, d)
 	s.engine.Hold()
 	s.passOnTracks(d)
 	for _, file := range d.removed {
@@ -53,6 +54,8 @@ func (s *Set) apply(ctx context.Context, d *draft) {
 		for _, p := range next {
 			d.failed[p.src.path] = err
 		}
+		// The policies that stay active get their withdrawn VIPs back.
+		s.declareVIPs()
 		return
 	}
 

@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,11 +17,37 @@ func (s *Set) declareVIPs() {
 	if s.options.VIPs == nil {
 		return
 	}
-	var all []vrrp.Spec
-	for _, file := range slices.Sorted(maps.Keys(s.active)) {
-		all = append(all, s.active[file].Config().VIPs...)
+	s.options.VIPs.Declare(vipsOf(s.active))
+}
+
+// withdrawVIPs gives up the VIPs that a draft deletes. Their handlers of the event backup may be deleted with them, so
+// those run before the policies are replaced, and get as long as the handlers of the event stop.
+func (s *Set) withdrawVIPs(ctx context.Context, d *draft) {
+	if s.options.VIPs == nil {
+		return
 	}
-	s.options.VIPs.Declare(all)
+	policies := maps.Clone(s.active)
+	for _, file := range d.removed {
+		delete(policies, file)
+	}
+	for _, p := range d.nextPolicies() {
+		policies[p.src.path] = p
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	for _, vip := range s.options.VIPs.Withdraw(vipsOf(policies)) {
+		for _, p := range s.active {
+			p.work().AwaitVIP(ctx, vip.Name)
+		}
+	}
+}
+
+func vipsOf(policies map[string]*Policy) (all []vrrp.Spec) {
+	for _, file := range slices.Sorted(maps.Keys(policies)) {
+		all = append(all, policies[file].Config().VIPs...)
+	}
+	return all
 }
 
 // vips returns the vrrp declarations of the plan's result.

@@ -24,9 +24,10 @@ type Stop struct {
 }
 
 // Await requests the stop, and returns when no work delays it or ctx is cancelled. It calls onWait if it has to wait.
+// A further call has only the rest of the time that the first one had.
 func (s *Stop) Await(ctx context.Context, onWait func()) {
-	requested := time.Now()
-	s.requested.Store(&requested)
+	s.requested.CompareAndSwap(nil, new(time.Now()))
+	requested := *s.requested.Load()
 	announce := sync.OnceFunc(onWait)
 	for ctx.Err() == nil && len(s.delaying(requested)) > 0 {
 		announce()

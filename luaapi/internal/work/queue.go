@@ -142,9 +142,30 @@ func (o *owner) passOnEvents() {
 func (r *Registry) HasDropped(vip string) bool {
 	o := r.lock()
 	defer o.unlock()
+	return o.hasLaneOf(vip) && o.active().isClosed
+}
+
+// AwaitVIP returns when all events of a VIP have been handled, or ctx is cancelled.
+func (r *Registry) AwaitVIP(ctx context.Context, vip string) {
+	const pollInterval = 10 * time.Millisecond
+	isBusy := func() bool {
+		o := r.lock()
+		defer o.unlock()
+		return o.hasLaneOf(vip)
+	}
+	for isBusy() {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+func (o *owner) hasLaneOf(vip string) bool {
 	for l := range o.lanes {
 		if l.VIP == vip {
-			return o.active().isClosed
+			return true
 		}
 	}
 	return false

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -35,13 +36,16 @@ func startTasks(ctx context.Context, group *errgroup.Group, tasks ...task) {
 func (p *process) run(ctx context.Context) error {
 	stopSaving := startSaving(p.store, p.log)
 
+	// isOrderly is true once a stop has waited for running work, and no second signal has ended that wait.
+	var isOrderly atomic.Bool
 	var vips sync.WaitGroup
 	vipCtx, releaseVIPs := context.WithCancelCause(context.WithoutCancel(ctx))
 	vips.Go(func() {
 		select {
 		case <-ctx.Done():
 			p.isStopping.Store(true)
-			p.finishWork(vipCtx)
+			wasInterrupted := p.finishWork(vipCtx)
+			isOrderly.Store(!wasInterrupted)
 			releaseVIPs(context.Cause(ctx))
 		case <-vipCtx.Done():
 		}
@@ -52,6 +56,10 @@ func (p *process) run(ctx context.Context) error {
 		p.awaitTakeOver(vipCtx)
 		p.vips.Run(vipCtx)
 		p.vipFollower.finish()
+		if isOrderly.Load() {
+			// Releasing the VIPs has started the handlers of the event backup.
+			p.finishWork(workCtx)
+		}
 		stopWork(context.Cause(vipCtx))
 	})
 	stopVIPs := func(cause error) {

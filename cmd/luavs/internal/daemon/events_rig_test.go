@@ -1,0 +1,143 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"luavs/engine"
+	"luavs/engine/admin"
+	"luavs/engine/checkpath"
+	"luavs/engine/logtest"
+	"luavs/ipvs"
+	"luavs/luaapi/host"
+	"luavs/luaapi/scripttest"
+)
+
+// An eventRig is a whole daemon in virtual time, whose policies report their events by calling tell.
+type eventRig struct {
+	*testing.T
+	policyDir, stateDir string
+
+	kernel *ipvs.Memory
+	admin  *admin.Server
+	logged logtest.Text
+	stop   func()
+
+	// flushes gives the next start the flag --on-exit flush.
+	flushes bool
+
+	// checked counts the reports that [eventRig.news] has returned.
+	checked int
+}
+
+const (
+	sitePolicy  = "site.lua"
+	tellPrelude = `function tell(...) log.info("<<" .. table.concat({ ... }, " ") .. ">>") end `
+)
+
+var toldText = regexp.MustCompile(`<<(.*)>>`)
+
+// withEventRig runs a subtest with a daemon that has had ten seconds to start.
+func withEventRig(t *testing.T, name, policy string, test func(*eventRig)) {
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			r := &eventRig{T: t, policyDir: t.TempDir(), stateDir: t.TempDir(), kernel: ipvs.NewMemory()}
+			r.write(sitePolicy, policy)
+			r.start()
+			defer func() { r.stop() }()
+			advance(10 * time.Second)
+			test(r)
+		})
+	})
+}
+
+func (r *eventRig) start() {
+	config := Config{
+		Policies: []string{r.policyDir}, StateDir: r.stateDir, NoWatch: true, Allow: scripttest.Everything,
+		Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second,
+	}
+	if r.flushes {
+		config.OnExit = Flush
+	}
+	log := slog.New(slog.NewTextHandler(&r.logged, nil))
+	server, run, err := Simulate(config, Surroundings{World: &host.World{}}, r.kernel, log)
+	must(r.T, err)
+
+	ctx, cancel := context.WithCancel(r.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		err := run(ctx)
+		if ctx.Err() == nil {
+			r.Errorf("the daemon has stopped: %v", err)
+		}
+	})
+	r.admin = server
+	r.stop = func() {
+		cancel()
+		running.Wait()
+	}
+	synctest.Wait()
+}
+
+func (r *eventRig) write(file, policy string) {
+	must(r.T, os.WriteFile(filepath.Join(r.policyDir, file), []byte(tellPrelude+policy), 0o600))
+}
+
+func (r *eventRig) reload() { must(r.T, r.admin.Reload(r.Context())) }
+
+func (r *eventRig) restart() {
+	r.stop()
+	r.start()
+}
+
+func (r *eventRig) reboot() {
+	r.kernel = ipvs.NewMemory()
+	r.restart()
+}
+
+func (r *eventRig) eval(code string) {
+	r.Helper()
+	result, err := r.admin.Eval(r.Context(), engine.EvalRequest{Code: code}, func(string) {})
+	if err != nil || result.Error != "" {
+		r.Fatalf("%s: %v %s\n%s", code, err, result.Error, &r.logged)
+	}
+}
+
+// connectClients gives every destination a connection that never ends.
+func (r *eventRig) connectClients() {
+	table, err := r.kernel.Table()
+	must(r.T, err)
+	for _, entry := range table {
+		for _, d := range entry.Destinations {
+			must(r.T, r.kernel.SetConnections(entry.ServiceKey, d.Addr, 1, 0))
+		}
+	}
+}
+
+// news returns what the policies have told since the last call.
+func (r *eventRig) news() (told []string) {
+	for _, match := range toldText.FindAllStringSubmatch(r.logged.String(), -1)[r.checked:] {
+		told = append(told, match[1])
+	}
+	r.checked += len(told)
+	return told
+}
+
+// expectNews ignores the order, because handlers run concurrently.
+func (r *eventRig) expectNews(want ...string) {
+	r.Helper()
+	anyOrder := cmpopts.SortSlices(func(a, b string) bool { return a < b })
+	if diff := cmp.Diff(want, r.news(), anyOrder, cmpopts.EquateEmpty()); diff != "" {
+		r.Errorf("events (-want +got):\n%s\nthe log:\n%s", diff, &r.logged)
+	}
+}

@@ -1,0 +1,89 @@
+package daemon
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// workerPolicy has a handler in its vrrp and one for the whole file, each of which takes some time.
+const workerPolicy = `
+if grace then limits { reload_grace = grace } end
+local function handler(scope)
+  return function(ev)
+    local state = ev.vip.state
+    sleep(takes)
+    tell(scope, ev.kind, state)
+  end
+end
+if anycast then
+  announce "10.0.0.1" { on = { backup = handler "own" } }
+elseif not deleted then
+  vrrp(renamed or "web") { interface = "eth0", id = 5, on = { backup = handler "own" } }
+end
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+on({ "master", "backup" }, handler "file")
+`
+
+// The handlers of the event backup run when a master gives up its VIPs, and only then.
+func TestEventsOfAMasterThatLeaves(t *testing.T) {
+	const quick, slow, tooSlow = `takes = "300ms" `, `takes, grace = "5s", "20s" `, `takes, grace = "25s", "20s" `
+	// A lone director gives up only an announced address at a stop, and only if it flushes its table.
+	const anycast = "anycast = true "
+	edit := func(assignments ...string) func(*eventRig) {
+		return func(r *eventRig) {
+			for _, text := range assignments {
+				r.write(sitePolicy, text+workerPolicy)
+				r.reload()
+				advance(time.Second)
+			}
+		}
+	}
+	replaceFile := func(policy string) func(*eventRig) {
+		return func(r *eventRig) {
+			must(r.T, os.Remove(filepath.Join(r.policyDir, sitePolicy)))
+			r.write("other.lua", policy)
+			r.reload()
+		}
+	}
+	stop := func(r *eventRig) { r.stop() }
+	stopDuringWork := func(r *eventRig) {
+		r.write(sitePolicy, anycast+slow+workerPolicy+`every("1s", { timeout = "1m" }, function() sleep "15s" end)`)
+		r.reload()
+		advance(2 * time.Second)
+		r.stop()
+	}
+	both := []string{"own backup backup", "file backup backup"}
+
+	for name, tt := range map[string]struct {
+		settings string
+		leave    func(*eventRig)
+		want     []string
+	}{
+		"stop":                     {anycast + slow, stop, both},
+		"stop without grace":       {anycast + quick, stop, nil},
+		"stop beyond the grace":    {anycast + tooSlow, stop, nil},
+		"stop with part of it":     {anycast + slow, stopDuringWork, both[:1]},
+		"stop without a successor": {slow, stop, nil},
+		"deleted":                  {slow, edit(slow + "deleted = true"), both},
+		"deleted without grace":    {quick, edit(quick + "deleted = true"), both},
+		"deleted with its file":    {quick, replaceFile(quick + "deleted = true" + workerPolicy), both},
+		"renamed and then deleted": {quick, edit(quick+`renamed = "www"`, quick+"deleted = true"), both},
+		"renamed":                  {quick, edit(quick + `renamed = "www"`), nil},
+		"reloaded":                 {quick, edit(quick), nil},
+		"moved to another file":    {quick, replaceFile(quick + workerPolicy), nil},
+	} {
+		withEventRig(t, name, tt.settings+workerPolicy, func(r *eventRig) {
+			r.flushes = true
+			r.restart()
+			advance(2 * time.Minute)
+			r.news()
+
+			tt.leave(r)
+			advance(time.Minute)
+
+			r.expectNews(tt.want...)
+		})
+	}
+}
