@@ -48,10 +48,10 @@ func (c *control) Start(ctx context.Context, j model.Job) (cancel func(), err er
 
 func (c *control) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
-		srv := s.server(addr)
-		if srv == nil {
-			return model.ErrNotInForce
+		if err := s.checkHasServer(addr); err != nil {
+			return err
 		}
+		srv := s.server(addr)
 		switch {
 		case srv.Weight() == weight:
 		case c.isWeightEdited(s, addr):

@@ -11,6 +11,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
+	"luavs/engine/sorrypage"
 	"luavs/ipvs"
 )
 
@@ -245,12 +246,25 @@ func (l *loop) finishDrains(s *service) {
 		if srv != nil && srv.IsMarked() {
 			l.recordDrained(s, srv)
 		}
-		e := event{kind: model.EventDrained, service: s, server: s.server(addr), reason: dr.Reason()}
-		if e.server == nil {
-			e.view = &model.ServerView{Service: s.key(), Name: addr.String(), Destination: dr.Destination}
-		}
-		l.events.record(e)
+		l.raiseDrained(s, dr.Destination, dr.Reason())
 	}
+}
+
+// raiseDrained records the event for the end of a drain. The sorry page has none, because a handler would take the
+// director's own address for that of a server.
+func (l *loop) raiseDrained(s *service, d ipvs.Destination, reason string) {
+	e := event{kind: model.EventDrained, service: s, server: s.server(d.Addr), reason: reason}
+	if e.server == nil {
+		id, wasServer := l.registry.departed.Find(s.key(), d.Addr)
+		// The declaration cannot tell, because an edit may have deleted the page.
+		isSorryPage := !wasServer && d.Addr == sorrypage.Destination(s.key()).Addr
+		if isSorryPage {
+			return
+		}
+		e.view = departedView(id)
+		e.view.Destination = d
+	}
+	l.events.record(e)
 }
 
 // hasDoubtfulDrain reports whether a destination that is being removed may be in the kernel, although the known entry

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/engine/internal/commands"
+	"luavs/engine/internal/departed"
 	"luavs/engine/internal/joblog"
 	"luavs/engine/internal/jobs"
 	"luavs/engine/internal/problems"
@@ -34,6 +35,7 @@ type registry struct {
 	stop      running.Stop
 	elections jobs.Elections
 	commands  *commands.Store
+	departed  departed.Register
 
 	// problems tracks the open problems, and eventSignal brings their next survey forward; see status_survey.go.
 	problems    problems.Tracker

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/internal/departed"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
+	"luavs/ipvs"
 )
 
 func TestAServerTakesLittleMemory(t *testing.T) {
@@ -44,6 +46,8 @@ func TestServersThatHaveComeAndGoneTakeNoMemory(t *testing.T) {
 				p.loop.runCycle()
 				advance(time.Second)
 			}
+			advance(departed.Retention)
+			p.loop.registry.departed.Expire(func(ipvs.ServiceKey) bool { return false })
 			// The event history has a limit of its own, which so few servers do not reach.
 			p.loop.registry.journal = journal.Journal{}
 		}

@@ -148,7 +148,7 @@ func (l *loop) restoreSettings(s *service, srv *server.Server, k *model.KeptServ
 
 // restoreDrains continues the saved drains of a service with their deadlines, if the kernel still has the destination
 // at weight 0. If the server no longer belongs to the service, nobody can resume it, so a drain without a deadline is
-// given one.
+// given one. A drain whose destination has vanished, as at a reboot, is reported as finished.
 func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
 	if saved == nil {
 		return
@@ -156,6 +156,11 @@ func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
 	for _, savedDrain := range saved.Drains {
 		addr := savedDrain.Addr
 		inKernel := plan.DestinationAt(s.actual, addr)
+		// The drain of a marked server starts again, and reports its own end.
+		isMarked := s.roster.Find(addr) != nil && s.markOf(addr).Kind != ""
+		if inKernel == nil && !isMarked {
+			l.raiseDrained(s, ipvs.Destination{Addr: addr, Weight: savedDrain.Weight}, "no longer in the IPVS table")
+		}
 		if inKernel == nil || inKernel.Weight > 0 {
 			continue
 		}

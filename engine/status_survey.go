@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"time"
@@ -47,6 +48,7 @@ func (e *Engine) trackProblems(ctx context.Context) {
 		}
 		changes := e.registry.problems.Update(found, began)
 		e.reportProblems(ctx, changes)
+		e.expireDeparted(ctx)
 
 		delay = max(surveyAfterEvent, surveyDelayFactor*time.Since(began))
 		delay = min(delay, surveyInterval)
@@ -156,15 +158,30 @@ func (e *Engine) reportProblems(ctx context.Context, changes []problems.Change) 
 }
 
 // problemEvent returns the event for a problem that has opened or closed. It refers to the problem's service and server
-// if they still exist.
+// even if they are gone.
 func (l policyLoop) problemEvent(c problems.Change) event {
 	e := event{kind: c.Kind, reason: c.Reason(), problem: &c.Problem}
 	// A problem without a service gives the zero key, which no service has.
 	key, _ := ipvs.ParseServiceKey(c.Problem.Service)
 	e.service = l.services.declared[key]
+	if e.service == nil && c.Problem.Policy == l.name && key != (ipvs.ServiceKey{}) {
+		decl := &model.Service{Name: c.Problem.ServiceName, Spec: ipvs.Service{ServiceKey: key}}
+		e.service = &service{policy: l.name, decl: decl, removing: true}
+	}
 	addr, err := netip.ParseAddrPort(c.Problem.Addr)
-	if err == nil && e.service != nil && l.events.hasHandler(e.kind, key) {
-		e.server = e.service.server(addr)
+	if err != nil || e.service == nil || !l.events.hasHandler(e.kind, key) {
+		return e
+	}
+
+	listed := e.service.server(addr)
+	id, hasDeparted := l.registry.departed.Find(key, addr)
+	// A new server may have taken the address of the one that had the problem.
+	isSuccessor := listed != nil && hasDeparted && id.Name == c.Problem.Server && id.Name != listed.Name()
+	if listed != nil && !isSuccessor {
+		e.server = listed
+	} else if hasDeparted || c.Problem.Server != "" {
+		id.Name = cmp.Or(id.Name, c.Problem.Server)
+		e.view = departedView(id)
 	}
 	return e
 }

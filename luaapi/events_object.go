@@ -96,7 +96,7 @@ func eventClass() *object.Class[*eventObject] {
 func optionalEventFields() map[string]eventField {
 	return map[string]eventField{
 		"service":  func(L *lua.LState, o *eventObject) lua.LValue { return o.service().object(L) },
-		"server":   func(L *lua.LState, o *eventObject) lua.LValue { return o.service().server(L, o.event.Server) },
+		"server":   func(L *lua.LState, o *eventObject) lua.LValue { return o.server(L) },
 		"vip":      func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.vipObject(L, o.event.VIP) },
 		"name":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Name) },
 		"severity": func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Severity) },
@@ -167,6 +167,31 @@ func (o *eventObject) service() *virtualServer {
 	return vs
 }
 
+// server returns the real server that the event concerns. A server that has gone keeps its last tags.
+func (o *eventObject) server(L *lua.LState) lua.LValue {
+	vs, sv := o.service(), o.event.Server
+	addr := sv.Destination.Addr
+	listed := o.event.Service.Server(addr)
+	wasListed := listed != nil && listed.Name == sv.Name
+	if wasListed || vs.view != nil {
+		return vs.server(L, sv)
+	}
+
+	_, successor := o.rt.findServer(L, vs.key, addr)
+	if successor != nil && successor.Name != sv.Name {
+		// The address and its shared object belong to another server by now.
+		rs := vs.newServer(sv)
+		rs.isSnapshot = true
+		rs.tags = L.CreateTable(0, 1)
+		(&serverTags{table: rs.tags}).update(sv.Tags)
+		return o.rt.objects.servers.Object(L, rs)
+	}
+	if tags := o.rt.tagsIn(vs.key).servers[addr]; tags != nil && successor == nil {
+		tags.update(sv.Tags)
+	}
+	return vs.server(L, sv)
+}
+
 // result returns the check result that has changed the state of the server.
 func (o *eventObject) result(L *lua.LState) lua.LValue {
 	r := o.event.Result
@@ -191,6 +216,14 @@ type eventResult struct {
 	Took float64
 	// Advice is the weight that the check suggests, such as "weight 50 %". It is empty if there is none.
 	Advice string
+}
+
+// String is what print shows, as in "fail: status 503, want 200".
+func (r eventResult) String() string {
+	if r.Reason == "" {
+		return r.Outcome
+	}
+	return r.Outcome + ": " + r.Reason
 }
 
 // A difference is an item of event.drift: one change that something other than LuaVS has made to the IPVS table.

@@ -39,6 +39,9 @@ type realServer struct {
 	// listedTagsAtCreation are the tags that the server had from a source or vs:add when this object was created.
 	listedTagsAtCreation model.Tags
 
+	// originAtCreation is rs.origin at the same time. It is empty unless the object was created from the server's state.
+	originAtCreation string
+
 	// These fields cache the Lua values of the address and the name. Each is nil until Lua first reads it.
 	addrValue, ipValue, portValue, nameValue lua.LValue
 
@@ -133,6 +136,8 @@ func assessmentField(read func(model.Assessment) bool) serverField {
 		return lua.LBool(read(assessment))
 	}
 }
+
+func originOf(sv *model.ServerView) string { return cmp.Or(sv.Origin, "declared") }
 
 // wasSelected implements rs.selected.
 func wasSelected(L *lua.LState, rs *realServer) lua.LValue {
@@ -249,9 +254,12 @@ func realServerFields() map[string]serverField {
 		"since": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LNumber(time.Since(sv.Since).Seconds())
 		}),
-		"origin": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
-			return lua.LString(cmp.Or(sv.Origin, "declared"))
-		}),
+		"origin": func(L *lua.LState, rs *realServer) lua.LValue {
+			if sv := rs.current(L); sv != nil {
+				return lua.LString(originOf(sv))
+			}
+			return textOrNil(rs.originAtCreation)
+		},
 		"reason": stateField(lua.LString("not declared"), func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return textOrNil(sv.Reason)
 		}),

@@ -102,15 +102,7 @@ func (vs *virtualServer) server(L *lua.LState, sv *model.ServerView) lua.LValue 
 	if known := vs.servers[sv]; known != nil {
 		return known
 	}
-	rs := &realServer{
-		rt:                   vs.rt,
-		hasService:           true,
-		service:              vs.key,
-		name:                 sv.Name,
-		dest:                 sv.Destination,
-		listedTagsAtCreation: sv.Tags,
-		serviceView:          vs.view,
-	}
+	rs := vs.newServer(sv)
 	if vs.view == nil {
 		return rs.object(L)
 	}
@@ -121,6 +113,19 @@ func (vs *virtualServer) server(L *lua.LState, sv *model.ServerView) lua.LValue 
 	}
 	vs.servers[sv] = rs.object(L)
 	return vs.servers[sv]
+}
+
+func (vs *virtualServer) newServer(sv *model.ServerView) *realServer {
+	return &realServer{
+		rt:                   vs.rt,
+		hasService:           true,
+		service:              vs.key,
+		name:                 sv.Name,
+		dest:                 sv.Destination,
+		listedTagsAtCreation: sv.Tags,
+		originAtCreation:     originOf(sv),
+		serviceView:          vs.view,
+	}
 }
 
 // member returns the Lua object for an item of vs.members, which is a destination that the last decision has put in

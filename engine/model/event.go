@@ -87,8 +87,8 @@ type Event struct {
 	// Service is nil if the event concerns the whole policy.
 	Service *ServiceView
 
-	// Server is set if the event concerns a real server. For an [EventDrained], the server may no longer be among those
-	// of Service.
+	// Server is set if the event concerns a real server. It has the name, address, tags and origin even of a server that
+	// is no longer among those of Service.
 	Server *ServerView
 
 	// Old and New are the server's states before and after an [EventUp] or an [EventDown], and Result is the check
@@ -104,7 +104,7 @@ type Event struct {
 	VIP string
 
 	// Problem is set for [EventProblem] and [EventResolved]. Service and Server are then set if the problem concerns
-	// them and they still exist.
+	// them, even if they are gone.
 	Problem *Problem
 
 	// Drift lists what the other program has changed, for an [EventDrift].

@@ -168,6 +168,7 @@ func (p *process) newEngine(kernel luaapi.Kernel) *engine.Engine {
 		e.UseCommandKeeper(p.store.Records("commands"))
 		e.UseJobKeeper(p.store.Records("jobs"))
 		e.UseProblemKeeper(p.store.Records("problems"))
+		e.UseDepartedKeeper(p.store.Records("departed"))
 		recordLosses(p.store, e.Journal())
 	}
 	// The proxy needs no flush, because it closes its services itself.

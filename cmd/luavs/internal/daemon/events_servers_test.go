@@ -1,0 +1,258 @@
+package daemon
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/checks/servertest"
+)
+
+// leavingVariables begins the policy.
+const leavingVariables = "local declared, added, discovered, monitored, backup, sorry, page, deleted, moved, source_id, no_service, port "
+
+// leavingPolicy follows the assignments of a [serverKind] and of an edit. It tells the events of all servers but the
+// neighbour. Its drains last longer than the identity of a server would be kept without them.
+const leavingPolicy = `
+local vm = { "192.168.0.2:80", name = "vm", tags = { zone = "a" } }
+local function declare_vm() return real_server(vm[1]) { name = vm.name, tags = vm.tags } end
+local function inventory(id)
+  return source.lua { id = id, every = "5s", allow_empty = true, function() return store.get "unlisted" and {} or { vm } end }
+end
+
+web = false
+if not no_service then
+  local fields = {
+    real_server "192.168.0.1:80" { name = "neighbour" },
+    check = check.lua { every = "5s", rise = 1, fall = 1, function(rs) return not store.get(rs.name .. " fails") end },
+  }
+  if not deleted then
+    fields[2] = declared and declare_vm() or nil
+    fields.servers_from = discovered and inventory(source_id or "inventory") or nil
+    fields.policy = backup and policy.standard { backups = { vm[1] } } or sorry and policy.standard { sorry_server = vm[1] } or nil
+    fields.sorry_redirect = page and "http://sorry.example.org/" or nil
+  end
+  fields.drain = not monitored and "3m" or nil
+  web = monitored and monitor "web" (fields) or virtual_server("10.0.0.1:" .. (port or 80))(fields)
+end
+virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80" { name = "neighbour" }, servers_from = moved and inventory "inventory" or nil }
+
+on({ "removed", "drained", "down", "problem", "resolved" }, function(ev)
+  if ev.name and ev.name ~= "server-down" then return end
+  local rs = ev.server
+  if rs.ip ~= "192.168.0.1" then tell(ev.kind, rs.name, rs.addr, tostring(rs.tags.zone), tostring(rs.origin)) end
+end)
+`
+
+const (
+	addVM         = `try(web:add("192.168.0.2:80", { name = "vm", tags = { zone = "a" } }))`
+	failVM        = `store.set("vm fails", true)`
+	failNeighbour = `store.set("neighbour fails", true)`
+
+	// These are the name, the address, a tag and the origin.
+	declaredVM   = "vm 192.168.0.2:80 a declared"
+	addedVM      = "vm 192.168.0.2:80 a added"
+	discoveredVM = "vm 192.168.0.2:80 a inventory"
+	namelessVM   = "192.168.0.2:80 192.168.0.2:80 nil declared"
+)
+
+// A serverKind is a way to get an address into a virtual server. Its traits become true variables of the policy.
+type serverKind struct{ traits, setUp, identity string }
+
+var serverKinds = []serverKind{
+	{"declared", "", declaredVM},
+	{"added", addVM, addedVM},
+	{"discovered", "", discoveredVM},
+	{"declared monitored", "", declaredVM},
+	{"discovered monitored", "", discoveredVM},
+	{"declared backup", failNeighbour, declaredVM},
+	{"sorry", failNeighbour, namelessVM},
+	{"page", failNeighbour, ""},
+}
+
+// is reports whether the kind has one of some traits.
+func (k serverKind) is(traits string) bool {
+	return slices.ContainsFunc(strings.Fields(k.traits), func(own string) bool { return strings.Contains(traits, own) })
+}
+
+func (k serverKind) policy(edit string) string {
+	return leavingVariables + strings.ReplaceAll(k.traits+" ", " ", " = true ") + edit + leavingPolicy
+}
+
+// A wayOut is either code that an operator runs or an edit. Its events are those for a healthy server with clients.
+type wayOut struct{ name, traits, code, edit, events string }
+
+const (
+	realServers = "declared added discovered"
+	everyKind   = realServers + " sorry page"
+)
+
+var waysOut = []wayOut{
+	{name: "failure", traits: realServers, code: failVM, events: "down problem"},
+	{name: "drain", traits: realServers, code: `try(web:find("vm"):drain("test"))`, events: "drained"},
+	{name: "not needed", traits: "backup sorry page", code: `store.set("neighbour fails", false)`, events: "drained"},
+	{name: "remove", traits: "added", code: `try(web:remove "vm")`, events: "removed drained"},
+	{name: "unlisted", traits: "discovered", code: `store.set("unlisted", true)`, events: "removed drained"},
+	{name: "deleted", traits: "declared sorry page", edit: "deleted = true", events: "drained"},
+	{name: "source deleted", traits: "discovered", edit: "deleted = true", events: "removed drained"},
+	{name: "source moved", traits: "discovered", edit: "deleted, moved = true, true", events: "drained"},
+	{name: "source replaced", traits: "discovered", edit: `source_id = "other"`},
+	{name: "service deleted", traits: everyKind, edit: "no_service = true", events: "drained"},
+	{name: "another port", traits: everyKind, edit: "port = 81", events: "drained"},
+}
+
+// An interlude follows the way out, before any drain or problem is over.
+type interlude struct {
+	name              string
+	play              func(*eventRig)
+	editsWhileStopped bool
+}
+
+var interludes = []interlude{
+	{name: "undisturbed", play: func(*eventRig) {}},
+	{name: "reload", play: (*eventRig).reload},
+	{name: "restart", play: (*eventRig).restart},
+	{name: "reboot", play: (*eventRig).reboot},
+	{name: "edited while stopped", play: func(*eventRig) {}, editsWhileStopped: true},
+}
+
+// A departure is one cell of the table.
+type departure struct {
+	kind      serverKind
+	way       wayOut
+	interlude interlude
+	wasDead   bool
+}
+
+// An event about a server has its name, address, tags and origin, also after the server has gone. What an event opens,
+// another closes, except where docs/reference/events.md says that it cannot.
+func TestEventsOfServersThatLeave(t *testing.T) {
+	servertest.Slow(t)
+	for _, kind := range serverKinds {
+		for _, way := range waysOut {
+			for _, interlude := range interludes {
+				for past, wasDead := range map[string]bool{"healthy": false, "dead": true} {
+					d := departure{kind, way, interlude, wasDead}
+					if d.isPossible() {
+						name := strings.Join([]string{kind.traits, past, way.name, interlude.name}, ",")
+						withEventRig(t, name, kind.policy(""), d.play)
+					}
+				}
+			}
+		}
+	}
+}
+
+func (d departure) isPossible() bool {
+	// These ways leave a server under the same checks, so they change nothing for a dead one.
+	staysChecked := slices.Contains([]string{"failure", "not needed", "source replaced", "another port"}, d.way.name)
+	switch {
+	case d.wasDead && (staysChecked || !d.kind.is(realServers)):
+		return false
+	case d.interlude.editsWhileStopped && d.way.edit == "":
+		return false
+	}
+	return d.kind.is(d.way.traits)
+}
+
+func (d departure) play(r *eventRig) {
+	r.eval("do " + d.kind.setUp + " end")
+	advance(10 * time.Second)
+	r.connectClients()
+	if d.wasDead {
+		r.eval(failVM)
+		advance(20 * time.Second)
+		r.expectNews("down "+d.kind.identity, "problem "+d.kind.identity)
+	}
+
+	r.write(sitePolicy, d.kind.policy(d.way.edit))
+	switch {
+	case d.way.edit == "":
+		r.eval(d.way.code)
+	case d.interlude.editsWhileStopped:
+		r.restart()
+	default:
+		r.reload()
+	}
+	advance(7 * time.Second)
+	d.interlude.play(r)
+	advance(200 * time.Second)
+
+	r.expectNews(d.wantedEvents()...)
+}
+
+func (d departure) wantedEvents() (events []string) {
+	kinds := strings.Fields(d.way.events)
+	// A drain does not end the problem of a server that is still listed and dead.
+	if d.wasDead && d.way.name != "drain" {
+		kinds = append(kinds, "resolved")
+	}
+	// Checks start without a state if the kernel lacks their service, and it never has a monitor.
+	restartsMonitor := d.kind.is("monitored") && d.interlude.name == "restart"
+	losesHealth := restartsMonitor || d.interlude.name == "reboot"
+	if d.way.name == "failure" && losesHealth {
+		kinds = append(kinds, "down")
+	}
+
+	// Only a command starts a drain if there are no connections to wait for.
+	hasClients := !d.wasDead && !d.kind.is("monitored")
+	hasDrain := hasClients || d.way.name == "drain"
+	// The name and the tags of a declared server are not saved until it is removed, but a problem has the name.
+	isForgotten := d.kind.is("declared") && d.interlude.editsWhileStopped
+	for _, kind := range kinds {
+		switch {
+		case d.kind.is("page"), kind == "drained" && !hasDrain:
+		case isForgotten && kind == "resolved":
+			events = append(events, "resolved vm 192.168.0.2:80 nil declared")
+		case isForgotten:
+			events = append(events, kind+" "+namelessVM)
+		default:
+			events = append(events, kind+" "+d.kind.identity)
+		}
+	}
+	return events
+}
+
+func TestEventsTellAServerFromTheNextOneAtItsAddress(t *testing.T) {
+	policy := leavingVariables + `successor = false on("removed", function() sleep "5s" end)` + leavingPolicy
+	withEventRig(t, "dead and replaced", policy, func(r *eventRig) {
+		r.eval(addVM)
+		advance(10 * time.Second)
+		r.eval(failVM)
+		advance(20 * time.Second)
+		r.expectNews("down "+addedVM, "problem "+addedVM)
+
+		r.eval(`web:remove "vm" successor = web:add("192.168.0.2:80", { name = "next", tags = { zone = "b" } })`)
+		advance(time.Minute)
+		r.eval(`tell(successor.name, successor.tags.zone)`)
+
+		r.expectNews("removed "+addedVM, "resolved "+addedVM, "next b")
+	})
+}
+
+func TestEventsOfARemovedServerShareItsObject(t *testing.T) {
+	policy := leavingVariables + leavingPolicy + `notes = {}
+	on("removed", function(ev)
+	  local _, err = pcall(function() ev.server.weight = 2 end)
+	  tell(notes[ev.server], ev.server.tags.written, tostring(err):match "is not a server")
+	end)`
+	withEventRig(t, "retagged and removed", policy, func(r *eventRig) {
+		r.eval(`local rs = web:add("192.168.0.2:80", { tags = { zone = "old" } }) rs.tags.written = "tag" notes = { [rs] = "note" }`)
+		r.eval(addVM)
+		advance(10 * time.Second)
+
+		r.eval(`web:remove "vm"`)
+		advance(10 * time.Second)
+
+		r.expectNews("removed "+addedVM, "drained "+addedVM, "note tag is not a server")
+	})
+}
+
+func TestEventsPrintTheirResult(t *testing.T) {
+	const policy = `virtual_server "10.0.0.1:80" {
+	  real_server "192.168.0.1:80", check = check.lua { fall = 1, function() return false, "disk full" end },
+	  on = { down = function(ev) tell(tostring(ev.result)) end },
+	}`
+	withEventRig(t, "down", policy, func(r *eventRig) { r.expectNews("fail: disk full") })
+}
