@@ -201,7 +201,7 @@ func TestAnEventHasTheResultThatChangedTheServer(t *testing.T) {
 		l.ExpectLua("reason", `return down_result.reason`, "told so")
 		l.ExpectLua("it has a duration", `return down_result.took >= 0`, "true")
 		l.ExpectLua("advice", `return down_result.advice`, "")
-		l.ExpectLua("as a string", `return tostring(down_result)`, "result")
+		l.ExpectLua("as a string", `return tostring(down_result)`, "fail: told so")
 		l.ExpectLua("result of the event start", `return start_result`, "nil")
 	})
 }

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,7 +21,6 @@ import (
 	"luavs/engine/logtest"
 	"luavs/ipvs"
 	"luavs/luaapi/host"
-	"luavs/luaapi/scripttest"
 )
 
 // An eventRig is a whole daemon in virtual time, whose policies report their events by calling tell.
@@ -63,9 +63,10 @@ func withEventRig(t *testing.T, name, policy string, test func(*eventRig)) {
 
 func (r *eventRig) start() {
 	config := Config{
-		Policies: []string{r.policyDir}, StateDir: r.stateDir, NoWatch: true, Allow: scripttest.Everything,
+		Policies: []string{r.policyDir}, StateDir: r.stateDir, NoWatch: true,
 		Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second,
 	}
+	config.Allow.Networks = []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}
 	if r.flushes {
 		config.OnExit = Flush
 	}

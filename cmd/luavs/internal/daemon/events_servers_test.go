@@ -248,11 +248,3 @@ func TestEventsOfARemovedServerShareItsObject(t *testing.T) {
 		r.expectNews("removed "+addedVM, "drained "+addedVM, "note tag is not a server")
 	})
 }
-
-func TestEventsPrintTheirResult(t *testing.T) {
-	const policy = `virtual_server "10.0.0.1:80" {
-	  real_server "192.168.0.1:80", check = check.lua { fall = 1, function() return false, "disk full" end },
-	  on = { down = function(ev) tell(tostring(ev.result)) end },
-	}`
-	withEventRig(t, "down", policy, func(r *eventRig) { r.expectNews("fail: disk full") })
-}
