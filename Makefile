@@ -261,7 +261,7 @@ test-nftables: root ## luavs doctor with nftables, firewalld and ufw on Linux 6.
 	cd $(E2E) && go test -vet=off -v -count=1 -timeout 1h -tags kernel,nftables -run KernelDoctor -skip 'Advice|GlobalSettings$(SKIP:%=|%)' \
 		-exec '"$(CURDIR)/cmd/luavs/packaging/boottest/exec" "$(CURDIR)/build/kernel" "$(CURDIR)/build/firewalls"'
 
-lua51: ## 40,000 random programs here and in lua5.1, which must do the same (make test-all: 2,000)
+lua51: ## 40,000 random programs of each kind here and in lua5.1 or luajit, which must do the same (make test-all: 2,000)
 	LUAVS_TEST_EXTENDED=1 go test -count=1 -timeout 30m -run MoreRandomProgramsDoWhatLua51Does ./luaapi/syntax -programs 40000
 
 editor: ## what editors show and mark in policies (needs lua-language-server in PATH, which Debian does not have)

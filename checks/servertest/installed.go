@@ -35,6 +35,7 @@ func programs() map[string]string {
 		"keepalived":          "/usr/sbin/keepalived",
 		"lintian":             "/usr/bin/lintian",
 		"lua5.1":              "/usr/bin/lua5.1",
+		"luajit":              "/usr/bin/luajit",
 		"make":                "/usr/bin/make",
 		"mariadb-server-core": "/usr/sbin/mariadbd",
 		"memcached":           "/usr/bin/memcached",

@@ -144,3 +144,18 @@ t:expect_error "undone"
 t:file("/etc/routes", "good") t:wait "2s"
 t:expect_no_problem()`)
 }
+
+func TestAMockedSOARecordHasItsFields(t *testing.T) {
+	runStory(t, `on("start", function() store.set("soa", try(dns.lookup("example", { type = "SOA" }))[1]) end)`, `
+t:answer("dns.lookup", {}, { records = { "ns.example. admin.example. 4000000000 2 3 4 5" } })
+t:load "p.lua" t:wait "1s"
+local soa = t:stored "soa"
+assert(soa.host == "ns.example" and soa.serial == 4000000000 and soa.minimum == 5)`)
+}
+
+func TestIsdstSelectsOneOfTwoEqualHours(t *testing.T) {
+	runStory(t, `on("start", function()
+  for at = os.time(), os.time() + 5 * 3600, 900 do assert(os.time(os.date("*t", at)) == at, os.date("%c %Z", at)) end
+  print("until " .. os.date("%Z", os.time() + 5 * 3600))
+end)`, `t:clock("2026-10-25 00:00", "Europe/Berlin") t:load "p.lua" t:wait "1s" t:expect_logged "until CET"`)
+}

@@ -25,6 +25,9 @@ var differences = []struct{ name, src, lua51, here string }{
 	{"hexadecimal escapes", `P("\x41\x301", '\\x41', [[\x41]])`, `x41x301 \x41 \x41`, `A01 \x41 \x41`},
 	{"goto", "goto out P(1) ::out:: P(2)", "", "2"},
 	{"functions that are not there", "P(loadstring ~= nil, setfenv ~= nil, io ~= nil, debug ~= nil, module ~= nil, newproxy ~= nil)", "true true true true true true", "false false false false false false"},
+	{"deprecated functions", "P(table.foreach ~= nil, table.foreachi ~= nil, string.gfind ~= nil)", "true true true", "false false false"},
+	{"a key that its value changes", "local t, n = {}, 1 local function f() n = 2 return 0 end t[n] = f() P((next(t)))", "2", "1"},
+	{"a form feed", "\fP(1)", "1", ""},
 	{"weak tables", "local t = setmetatable({}, {__mode = 'k'}) t[{}] = 1 collectgarbage() P(next(t) == nil)", "true", "false"},
 	{"a contradictory order", "E(table.sort, {1, 2, 3, 4, 5, 6}, function() return true end)", "error", ""},
 	{"many results at once", "E(function() return select('#', ('x'):rep(5000):byte(1, -1)) end)", "5000", "error"},
@@ -45,7 +48,7 @@ func TestExtendedKnownDifferencesInLua51(t *testing.T) {
 		texts[i] = "reset() " + d.src
 	}
 
-	theirs := reference(t, texts)
+	theirs := lua51.run(t, texts)
 
 	for i, d := range differences {
 		if got := plain(theirs[i]); got != d.lua51 {
@@ -66,7 +69,8 @@ func plain(text string) string {
 func TestKnownDifferencesAreDocumented(t *testing.T) {
 	section := docs.Snippet(t, "reference/lua.md", "lua-differences")
 	for _, word := range []string{"`#`", "bounds of a loop", "`%`", "tonumber(\"inf\")", "tonumber(\"-3\", 8)", "%s", "%c", "recursion", "`pcall`", "1 MiB",
-		"goto", "loadstring", "setfenv", "__mode", "table.sort", "string.byte", "xpcall", "2^53", "integer key", "data.load", "math.randomseed", "collectgarbage"} {
+		"goto", "loadstring", "setfenv", "__mode", "table.sort", "string.byte", "xpcall", "2^53", "integer key", "data.load", "math.randomseed", "collectgarbage",
+		"table.foreach", "string.gfind", "t[n] = f()", "form feed", "isdst"} {
 		if !strings.Contains(section, word) {
 			t.Errorf("%s is not in the section", word)
 		}

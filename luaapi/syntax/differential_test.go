@@ -17,7 +17,7 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// recordedPrograms is the number of random programs for which the output of lua5.1 is recorded.
+// recordedPrograms is the number of random programs of each family for which the output of the reference is recorded.
 const recordedPrograms = 500
 
 var programs = flag.Int("programs", 2000, "how many random programs the extended test compares; 40000 take some minutes")
@@ -36,10 +36,32 @@ for i, file in ipairs(arg) do
 end
 `
 
-// reference runs the programs with Debian's Lua.
-func reference(t *testing.T, texts []string) []string {
+// An interpreter is the command line of a reference implementation.
+type interpreter []string
+
+var (
+	lua51  = interpreter{"lua5.1"}
+	luaJIT = interpreter{"luajit", "-joff"} // Lua 5.1 has no goto.
+)
+
+// A family is a kind of random program.
+type family struct {
+	name      string
+	reference interpreter
+	generate  func(i int) string
+}
+
+var families = []family{
+	{"lua51-random-programs", lua51, generate},
+	{"lua51-breaks", lua51, func(i int) string { return generateJumps(i, false) }},
+	{"luajit-gotos", luaJIT, func(i int) string { return generateJumps(i, true) }},
+}
+
+// run returns the output of each program.
+func (command interpreter) run(t *testing.T, texts []string) []string {
 	t.Helper()
-	servertest.Installed(t, "lua5.1")
+	name, options := command[0], command[1:]
+	servertest.Installed(t, name)
 	dir := t.TempDir()
 	script, data := filepath.Join(dir, "harness.lua"), filepath.Join(dir, "programs")
 	if err := os.WriteFile(script, []byte(prelude+more+protectedPrelude+harness), 0o600); err != nil {
@@ -48,13 +70,13 @@ func reference(t *testing.T, texts []string) []string {
 	if err := os.WriteFile(data, []byte(strings.Join(texts, "\x00")+"\x00"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.CommandContext(t.Context(), "lua5.1", script, data).Output()
+	out, err := exec.CommandContext(t.Context(), name, append(options, script, data)...).Output()
 	if err != nil {
-		t.Fatalf("lua5.1: %v", err)
+		t.Fatalf("%s: %v", name, err)
 	}
 	outputs := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00")
 	if len(outputs) != len(texts) {
-		t.Fatalf("lua5.1 answered %d of %d programs", len(outputs), len(texts))
+		t.Fatalf("%s answered %d of %d programs", name, len(outputs), len(texts))
 	}
 	return outputs
 }
@@ -96,30 +118,42 @@ func ours(t *testing.T, text string) string {
 //   - # of a table with nil inside: either answer is right by the manual;
 //   - messages, and how deep functions may call each other.
 func TestRandomProgramsDoWhatLua51Does(t *testing.T) {
+	for _, f := range families {
+		t.Run(f.name, f.compareWithRecording)
+	}
+}
+
+func (f family) compareWithRecording(t *testing.T) {
 	var texts, outputs []string
 	for i := range recordedPrograms {
-		texts = append(texts, generate(i))
+		texts = append(texts, f.generate(i))
 		outputs = append(outputs, ours(t, texts[i]))
 	}
-	ask := func(t *testing.T) []string { return reference(t, texts) }
-	lua51 := recorded.Program{Name: "lua51-random-programs", Ask: ask}
+	ask := func(t *testing.T) []string { return f.reference.run(t, texts) }
+	reference := recorded.Program{Name: f.name, Ask: ask}
 
-	lua51.Expect(t, outputs, func(i int) string { return texts[i] })
+	reference.Expect(t, outputs, func(i int) string { return texts[i] })
 }
 
 func TestExtendedMoreRandomProgramsDoWhatLua51Does(t *testing.T) {
 	servertest.Extended(t)
+	for _, f := range families {
+		t.Run(f.name, f.compareWithReference)
+	}
+}
+
+func (f family) compareWithReference(t *testing.T) {
 	texts := make([]string, *programs)
 	for i := range texts {
-		texts[i] = generate(i)
+		texts[i] = f.generate(i)
 	}
-	want := reference(t, texts)
+	want := f.reference.run(t, texts)
 	var bad []int
 	shortest := ""
 	for i, text := range texts {
 		if got := ours(t, text); got != want[i] {
 			bad = append(bad, i)
-			report := fmt.Sprintf("program %d\n%s\n--- lua5.1:\n%s\n--- here:\n%s", i, text, want[i], got)
+			report := fmt.Sprintf("program %d\n%s\n--- reference:\n%s\n--- here:\n%s", i, text, want[i], got)
 			if shortest == "" || len(report) < len(shortest) {
 				shortest = report
 			}

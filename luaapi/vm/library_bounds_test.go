@@ -24,6 +24,8 @@ func TestLibraryFunctionsAtTheirBounds(t *testing.T) {
 		`("/09:@AFGafg"):gsub("%x", "")`:                                     "/:@Gg 6",
 		`("\31a\127"):gsub("%c", "")`:                                        "a 2",
 		`"5" % 3, "-5" % 3, "5" % -3, "-5" % -3`:                             "2 1 -1 -2",
+		`os.date("!%k|%l|%P", 13 * 3600) .. os.date("!|%k|%l|%P", 0)`:        "13| 1|pm| 0|12|am",
+		`(function(t) table.insert(t, "1", "a") return t[1] end) { "b" }`:    "a",
 		`os.date("!%Y-%m-%d %", 86400)`:                                      "1970-01-02 %",
 		`os.date("%d %H", os.time { year = 2026, month = 1, day = 5 })`:      "05 12",
 		`(pcall(os.time, { year = 2026 }))`:                                  "false",
