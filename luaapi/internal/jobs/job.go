@@ -29,6 +29,7 @@ import (
 type Scheduler struct {
 	env   *script.Env
 	class *object.Class[*Job]
+	log   *siblingLog // for the jobs without tracking
 
 	// These number the jobs of every and cron.
 	ids, names, titles numbering
@@ -42,7 +43,7 @@ type Scheduler struct {
 
 // NewScheduler returns a scheduler without jobs.
 func NewScheduler(env *script.Env) *Scheduler {
-	return &Scheduler{env: env, class: JobClass(), ids: numbering{}, names: numbering{}, titles: numbering{}}
+	return &Scheduler{env: env, class: JobClass(), log: newSiblingLog(env), ids: numbering{}, names: numbering{}, titles: numbering{}}
 }
 
 // A Job is the object that every, cron and after return.
@@ -244,6 +245,10 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		return nil
 	}
 	ctx, item := s.register(ctx, j)
+	var siblings *round
+	if j.tracking == nil {
+		siblings = s.log.join(j.title())
+	}
 	if j.timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, j.timeout, fmt.Errorf("%w after %v", model.ErrJobTimeout, j.timeout))
@@ -268,7 +273,7 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		s.env.LogResult(j.title, err) // the job's record keeps the result across a reload
 		s.env.Work.NoteResult(ctx, err)
 	} else {
-		s.env.LogRunResult(ctx, j.title, err)
+		s.log.leave(ctx, siblings, err, false)
 	}
 	last := item.End()
 	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {

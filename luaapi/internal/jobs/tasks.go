@@ -27,10 +27,13 @@ type Tasks struct {
 	env     *script.Env
 	class   *object.Class[*Task]
 	running sync.WaitGroup
+	log     *siblingLog
 }
 
 // NewTasks returns an empty set of tasks.
-func NewTasks(env *script.Env) *Tasks { return &Tasks{env: env, class: TaskClass()} }
+func NewTasks(env *script.Env) *Tasks {
+	return &Tasks{env: env, class: TaskClass(), log: newSiblingLog(env)}
+}
 
 // Await waits until all tasks have ended, and interrupts them when ctx ends. It closes the VM.
 func (ts *Tasks) Await(ctx context.Context) error {
@@ -152,6 +155,7 @@ func (ts *Tasks) SpawnAs(L *lua.LState, n int, register func() (context.Context,
 	ctx, item := register()
 	ctx, cancel := context.WithCancel(ctx)
 	t.item, t.cancel = item, cancel
+	siblings := ts.log.join(t.name)
 	ts.running.Add(1)
 	err := ts.env.VM.Go(ctx, func(L *lua.LState) (err error) {
 		t.results, err = vm.Call(L, f, given...)
@@ -162,9 +166,12 @@ func (ts *Tasks) SpawnAs(L *lua.LState, n int, register func() (context.Context,
 		ts.env.Work.NoteResult(ctx, err)
 		item.End()
 		ended(err)
-		ts.finish(ctx, t, err)
+		t.err = err
+		ts.log.leave(ctx, siblings, err, t.waiting.Load() > 0)
+		close(t.done)
 	})
 	if err != nil {
+		ts.log.leave(ctx, siblings, err, true)
 		ts.running.Done()
 		item.End()
 		cancel()
@@ -172,16 +179,6 @@ func (ts *Tasks) SpawnAs(L *lua.LState, n int, register func() (context.Context,
 	}
 	L.Push(ts.class.Object(L, t))
 	return 1
-}
-
-// finish records how a task ended. It logs an error only if no other task waits for this
-// one, because wait returns the error.
-func (ts *Tasks) finish(ctx context.Context, t *Task, err error) {
-	t.err = err
-	if err == nil || t.waiting.Load() == 0 {
-		ts.env.LogRunResult(ctx, func() string { return t.name }, err)
-	}
-	close(t.done)
 }
 
 // Wait implements wait(TASK [, TIMEOUT]). It returns true and the results of the task's
@@ -201,8 +198,8 @@ func (ts *Tasks) Wait(L *lua.LState) int {
 	}
 	ended := false
 	t.waiting.Add(1)
+	defer t.waiting.Add(-1) // If the caller is cancelled, idle does not return.
 	idle(L, func(ctx context.Context) { ended = t.await(ctx, timeout) })
-	t.waiting.Add(-1)
 	if ended {
 		t.item.NoteAwaited()
 	}

@@ -61,6 +61,14 @@ func runOf(ctx context.Context) *Run {
 	return run
 }
 
+// JobRunOf returns the run of a job to which a context belongs, or nil.
+func JobRunOf(ctx context.Context) *Run {
+	if run := runOf(ctx); run != nil && run.Origin.IsJob {
+		return run
+	}
+	return nil
+}
+
 // Begin is [Registry.Start] for the first function of a run. The engine cancels its contexts at a reload, so the run
 // follows parent only until then.
 func (r *Registry) Begin(parent context.Context, run Run, w model.Work) (context.Context, *Item) {

@@ -1,0 +1,77 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/work"
+	"luavs/luaapi/vm"
+)
+
+// A siblingLog logs the results of tasks or timers. Those of one line of code share a name, and so one error in the
+// status. Only a later round without a failure clears that error, so that one sibling cannot speak for another.
+type siblingLog struct {
+	env *script.Env
+
+	mu       sync.Mutex
+	open     map[string]*round   // by name; none of their members has ended yet
+	failures map[string]*failure // the last one of each name, until it is cleared
+}
+
+// A round has the siblings that started before any of them ended.
+type round struct {
+	name       string
+	running    int
+	hasSuccess bool
+	follows    *failure // the one that was known when the round began, or nil
+}
+
+// A failure is an error that has been logged.
+type failure struct {
+	// jobRun is nil outside a job. Its other tasks are siblings even if the job starts them one after the other.
+	jobRun *work.Run
+}
+
+func newSiblingLog(env *script.Env) *siblingLog {
+	return &siblingLog{env: env, open: map[string]*round{}, failures: map[string]*failure{}}
+}
+
+// join adds a member to the current round of a name. The caller must pass that round to leave.
+func (l *siblingLog) join(name string) *round {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open[name] == nil {
+		l.open[name] = &round{name: name, follows: l.failures[name]}
+	}
+	l.open[name].running++
+	return l.open[name]
+}
+
+// leave records how a member has ended. The error of an awaited one is not logged, because the policy receives it.
+func (l *siblingLog) leave(ctx context.Context, r *round, err error, isAwaited bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open[r.name] == r {
+		delete(l.open, r.name)
+	}
+	r.running--
+	r.hasSuccess = r.hasSuccess || err == nil
+
+	name, jobRun := func() string { return r.name }, work.JobRunOf(ctx)
+	if err != nil && !isAwaited {
+		l.env.LogRunResult(ctx, name, err)
+		if !errors.Is(err, vm.ErrCanceled) {
+			l.failures[r.name] = &failure{jobRun}
+		}
+	}
+
+	last := l.failures[r.name]
+	hasPassed := r.running == 0 && r.hasSuccess && last == r.follows
+	isSameRun := last != nil && jobRun != nil && last.jobRun == jobRun
+	if hasPassed && !isSameRun {
+		delete(l.failures, r.name)
+		l.env.LogRunResult(ctx, name, nil)
+	}
+}
