@@ -96,14 +96,11 @@ func pauseOrResume(ctx context.Context, env *script.Env, key ipvs.ServiceKey, or
 	if err != nil {
 		return err
 	}
-	var named *model.ServerView
-	for _, srv := range v.Servers {
-		if srv.Origin == origin && srv.Name == strings.TrimSpace(e.Payload) {
-			named = srv
-		}
-	}
+	named := namedMember(v, origin, e.Payload)
 	switch {
 	case named == nil: // it may be a server of other directors
+		env.Log().Info("serf event names no server of this source; ignoring it",
+			"service", v.Name, "event", e.Name, "payload", host.Clip(e.Payload))
 		return nil
 	case e.Name == "resume":
 		return env.Handle.Mark(ctx, key, named.Destination.Addr, model.Mark{Owner: model.OwnerSerf})
@@ -113,6 +110,24 @@ func pauseOrResume(ctx context.Context, env *script.Env, key ipvs.ServiceKey, or
 		return fmt.Errorf("%s stays in %s: more than half of its servers would be taken out", named.Name, v.Name)
 	}
 	return env.Handle.Mark(ctx, key, named.Destination.Addr, model.Mark{Kind: model.MarkDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
+}
+
+// namedMember returns the server that a payload of the form "NAME" or "NAME IP ROLE" names, or nil. A name may itself
+// contain spaces.
+func namedMember(v *model.ServiceView, origin, payload string) *model.ServerView {
+	names := []string{strings.TrimSpace(payload)}
+	if words := strings.Fields(payload); len(words) > 1 {
+		// Without the address, this could be a list of names, of which all but one would be ignored in silence.
+		if _, err := netip.ParseAddr(words[1]); err == nil {
+			names = append(names, words[0])
+		}
+	}
+	for _, srv := range v.Servers {
+		if srv.Origin == origin && slices.Contains(names, srv.Name) {
+			return srv
+		}
+	}
+	return nil
 }
 
 // mayPause reports whether at most half of the servers would be out after a pause. Those that have failed or are

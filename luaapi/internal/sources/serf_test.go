@@ -44,3 +44,21 @@ func TestAPauseLeavesHalfOfTheServers(t *testing.T) {
 		}
 	}
 }
+
+func TestAPayloadNamesOneMember(t *testing.T) {
+	web, spaced := &model.ServerView{Name: "web", Origin: "serf"}, &model.ServerView{Name: "web two", Origin: "serf"}
+	v := &model.ServiceView{Servers: []*model.ServerView{web, spaced, {Name: "declared"}}}
+	for payload, want := range map[string]*model.ServerView{
+		"web\n":                web,
+		"web 192.0.2.1 role":   web,
+		"web\t2001:db8::1\t\n": web,
+		"web two":              spaced,
+		"web three":            nil,
+		"declared":             nil,
+		"":                     nil,
+	} {
+		if got := namedMember(v, "serf", payload); got != want {
+			t.Errorf("%q: got %v, want %v", payload, got, want)
+		}
+	}
+}

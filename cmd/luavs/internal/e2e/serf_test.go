@@ -84,7 +84,8 @@ func TestServersAnnounceThemselvesBySerf(t *testing.T) {
 	until(t, has("a up, b up, 2 in rotation"), log)
 
 	sendUntil(has("a draining, b up, 1 in rotation"), "pause", "a")
-	sendUntil(logs("b stays in pool"), "pause", "b")
+	sendUntil(logs("b stays in pool"), "pause", "b 127.0.0.1 web")
+	sendUntil(logs("serf event names no server"), "pause", "nobody")
 	if err := daemon.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
