@@ -50,7 +50,7 @@ func codecOf(L *lua.LState) *jsonCodec {
 }
 
 // EncodeJSON returns what json.encode returns for a value.
-func EncodeJSON(L *lua.LState, v lua.LValue) (string, error) { return codecOf(L).encode(v, false) }
+func EncodeJSON(L *lua.LState, v lua.LValue) (string, error) { return codecOf(L).encode(L, v, false) }
 
 func newJSONCodec(L *lua.LState) *jsonCodec {
 	c := &jsonCodec{null: L.NewUserData(), array: L.CreateTable(0, 1)}
@@ -80,7 +80,7 @@ func (c *jsonCodec) luaEncode(L *lua.LState) int {
 	f := args.Optional(L, 2, "json.encode")
 	pretty := f.Bool("pretty", false)
 	f.Raise()
-	text, err := c.encode(L.Get(1), pretty)
+	text, err := c.encode(L, L.Get(1), pretty)
 	vm.Work(L, len(text))
 	if err != nil {
 		return misuse.Refuse(L, "json.encode", err)

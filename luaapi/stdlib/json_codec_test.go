@@ -46,7 +46,7 @@ func FuzzJSONDecode(f *testing.F) {
 		if !json.Valid([]byte(text)) {
 			t.Fatalf("decode(%q) = %v, but it is not JSON", text, v)
 		}
-		again, err := codec.encode(v, false)
+		again, err := codec.encode(nil, v, false)
 		if err != nil {
 			t.Fatalf("encode of decode(%q): %v", text, err)
 		}
@@ -57,7 +57,7 @@ func FuzzJSONDecode(f *testing.F) {
 		if err != nil {
 			t.Fatalf("decode(%q), of %q: %v", again, text, err)
 		}
-		if third, _ := codec.encode(second, false); third != again {
+		if third, _ := codec.encode(nil, second, false); third != again {
 			t.Errorf("%q becomes %q and then %q", text, again, third)
 		}
 	})
@@ -74,7 +74,7 @@ func FuzzJSONEncode(f *testing.F) {
 		v := L.NewTable()
 		v.RawSetString(key, lua.LString(text))
 		v.RawSetString(key+"n", lua.LNumber(n))
-		out, err := codec.encode(v, true)
+		out, err := codec.encode(nil, v, true)
 		if err != nil {
 			return
 		}
@@ -109,7 +109,7 @@ func TestStringsAreEscapedAsByTheStandardLibrary(t *testing.T) {
 	encoder.SetEscapeHTML(false)
 	encoder.Encode(texts)
 
-	got, err := newJSONCodec(L).encode(list, false)
+	got, err := newJSONCodec(L).encode(nil, list, false)
 
 	if diff := cmp.Diff(want.String(), got+"\n"); err != nil || diff != "" {
 		t.Errorf("error %v (-want +got):\n%s", err, diff)

@@ -13,6 +13,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/plaindata"
 )
 
 // A jsonWriter converts one value to text.
@@ -20,6 +21,9 @@ type jsonWriter struct {
 	codec *jsonCodec
 	out   []byte
 	open  []*lua.LTable
+
+	// state reads the fields of plain data such as rs.stats. If it is nil, all objects are refused.
+	state *lua.LState
 
 	// fields holds those of all open tables, so that a table needs no list of its own.
 	fields []jsonField
@@ -38,8 +42,8 @@ type jsonField struct {
 }
 
 // encode returns a value as JSON, with sorted names, and with line breaks only if pretty.
-func (c *jsonCodec) encode(v lua.LValue, pretty bool) (string, error) {
-	w := &jsonWriter{codec: c}
+func (c *jsonCodec) encode(L *lua.LState, v lua.LValue, pretty bool) (string, error) {
+	w := &jsonWriter{codec: c, state: L}
 	if err := w.value(v); err != nil {
 		return "", fmt.Errorf("value%s: %w", w.path, err)
 	}
@@ -65,11 +69,24 @@ func (w *jsonWriter) value(v lua.LValue) error {
 		return w.table(v)
 	default:
 		if v != w.codec.null {
-			return fmt.Errorf("%s has no JSON form", args.Show(v))
+			return w.plainData(v)
 		}
 		w.out = append(w.out, "null"...)
 	}
 	return nil
+}
+
+func (w *jsonWriter) plainData(v lua.LValue) error {
+	if w.state != nil {
+		t, err := plaindata.Table(w.state, v)
+		if err != nil {
+			return err
+		}
+		if t != nil {
+			return w.table(t)
+		}
+	}
+	return fmt.Errorf("%s has no JSON form", args.Show(v))
 }
 
 func (w *jsonWriter) tooLong() error {

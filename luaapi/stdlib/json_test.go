@@ -39,7 +39,7 @@ func TestJSON(t *testing.T) {
 func TestJSONReasons(t *testing.T) {
 	for _, c := range []struct{ script, want string }{
 		{`json.encode { a = { b = { 1, print } } }`, `value.a.b[2]: a function has no JSON form`},
-		{`json.encode { ipvs.dest { addr = "10.0.0.1:80" } }`, `value[1]: an object has no JSON form`},
+		{`json.encode { ipvs.dest { addr = "10.0.0.1:80" } }`, `value[1]: this destination is an object, not a table; name the fields that you need, as in { active_connections = x.active_connections }`},
 		{`json.encode(0/0)`, `value: NaN has no JSON form`},
 		{`json.encode("\255")`, `value: the string "\xff" is not UTF-8`},
 		{`json.encode { ["\255"] = 1 }`, `value: the string "\xff" is not UTF-8`},

@@ -113,7 +113,8 @@ func logValue(L *lua.LState, v lua.LValue) any {
 func Describe(L *lua.LState, v lua.LValue) string {
 	text := ""
 	if t, ok := plainTable(L, v); ok {
-		text, _ = EncodeJSON(L, t) // a table without a JSON form is described
+		// A table without a JSON form is described. So is one with objects, whose text may be secret.
+		text, _ = codecOf(L).encode(nil, t, false)
 	}
 	if text == "" {
 		text = describe(L, v)

@@ -77,7 +77,8 @@ func (e *exporter) value(v lua.LValue) any {
 	if isTable && e.state.GetMetaField(t, "__tostring") == lua.LNil {
 		return e.table(t)
 	}
-	if !isTable {
+	isObject := v.Type() == lua.LTUserData && !stdlib.IsJSONNull(v) // Its description leaves out what may be secret.
+	if !isTable && !isObject {
 		if text, err := stdlib.EncodeJSON(e.state, v); err == nil {
 			e.size += len(text)
 			return json.RawMessage(text)
