@@ -21,6 +21,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/checkpath"
 	"luavs/engine/hint"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
@@ -102,10 +103,29 @@ func withSecret(t *testing.T, file string) string {
 	return policy
 }
 
+// withoutHint is a policy function that fails the test if it gets a hint.
+type withoutHint struct {
+	model.Decider
+	t *testing.T
+}
+
+func (w withoutHint) Decide(ctx context.Context, v *model.ServiceView) (model.Decision, error) {
+	d, err := w.Decider.Decide(ctx, v)
+	if d.Hint != "" {
+		w.t.Errorf("%s: %s", v.Name, d.Hint)
+	}
+	return d, err
+}
+
 // planOf returns the steps of a policy on an empty kernel with all servers up.
 func planOf(t *testing.T, file string) string {
 	t.Helper()
 	config := loadExample(t, file).Config()
+	for i, s := range config.Services {
+		if s.Decider != nil {
+			config.Services[i].Decider = withoutHint{s.Decider, t}
+		}
+	}
 	steps, err := engine.Preview(t.Context(), config, nil, false)
 	if err != nil {
 		t.Fatal(err)

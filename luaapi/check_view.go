@@ -24,11 +24,11 @@ type checkState struct {
 	// Reason describes the last result in one line.
 	Reason string
 	// Took is the duration of the last run in seconds.
-	Took float64
+	Took float64 `lua:"unwatched"`
 	// Age is the number of seconds since the last run finished, or -1 before the first run.
-	Age float64
+	Age float64 `lua:"unwatched"`
 	// Streak counts the consecutive results that contradict State.
-	Streak int
+	Streak int `lua:"unwatched"`
 	// Fall is the number of consecutive failures after which the check is down.
 	Fall int
 	// Runs counts all runs, and Errors those with the outcome "unknown".

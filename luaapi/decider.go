@@ -14,6 +14,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/unwatched"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
 )
@@ -27,6 +28,9 @@ type decider struct {
 	// base holds the default weight and forwarding settings. They apply if the function returns an address that is not
 	// among the servers of the virtual server.
 	base ipvs.Destination
+
+	// isPeriodic is true if the policy has the field every.
+	isPeriodic bool
 }
 
 // readPolicy reads the field policy of a virtual server, and returns nil if there is none. The field is either the
@@ -82,7 +86,9 @@ func (ld *loader) readPolicyTable(
 	if check != nil && !slices.ContainsFunc(d.servers, hasInvalidAddr) {
 		callPolicyValidator(L, ld.rt, f, check, view)
 	}
-	return newDecider(ld.rt, decide, base)
+	result := newDecider(ld.rt, decide, base)
+	result.isPeriodic = d.decisionInterval > 0
+	return result
 }
 
 // newDecider returns the decider for a policy function, and counts that function towards the memory limit.
@@ -126,10 +132,14 @@ func (d *decider) Decide(ctx context.Context, v *model.ServiceView) (model.Decis
 		return []lua.LValue{vs.object(L)}
 	}
 
+	ctx, reads := unwatched.Record(ctx, vs.key)
 	var decision model.Decision
 	readResults := func(L *lua.LState, results []lua.LValue) (err error) {
 		decision, err = d.readDecision(L, results, v)
 		decision.Problem = joinProblems(decision.Problem, vs.failures)
+		if !d.isPeriodic && !d.rt.objects.decidedOnRequest[vs.key] {
+			decision.Hint = reads.Hint()
+		}
 		return err
 	}
 

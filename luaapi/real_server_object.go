@@ -11,6 +11,7 @@ import (
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/unwatched"
 	"luavs/luaapi/object"
 )
 
@@ -278,10 +279,12 @@ func realServerFields() map[string]serverField {
 		"replaced": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LBool(sv.Replaced)
 		}),
-		"active_connections": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+		"active_connections": stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
+			unwatched.Note(L, "active_connections")
 			return lua.LNumber(sv.Active)
 		}),
-		"inactive_connections": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+		"inactive_connections": stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
+			unwatched.Note(L, "inactive_connections")
 			return lua.LNumber(sv.Inactive)
 		}),
 		"flaps": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {

@@ -26,6 +26,9 @@ type objects struct {
 	liveServices identity.Map[ipvs.ServiceKey]
 	liveServers  map[ipvs.ServiceKey]*identity.Map[netip.AddrPort]
 	liveVIPs     identity.Map[string]
+
+	// decidedOnRequest has the virtual servers on whose objects Lua has called decide.
+	decidedOnRequest map[ipvs.ServiceKey]bool
 }
 
 // serversOf returns the objects for the real servers of a virtual server.
@@ -58,7 +61,8 @@ func newObjects() objects {
 		vips:     failover.Class(),
 		events:   new(*eventTemplate),
 
-		liveServers: map[ipvs.ServiceKey]*identity.Map[netip.AddrPort]{},
+		liveServers:      map[ipvs.ServiceKey]*identity.Map[netip.AddrPort]{},
+		decidedOnRequest: map[ipvs.ServiceKey]bool{},
 	}
 }
 

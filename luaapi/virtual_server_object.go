@@ -10,6 +10,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/internal/simhooks"
 	"luavs/luaapi/internal/sources"
+	"luavs/luaapi/internal/unwatched"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -86,6 +87,7 @@ func (vs *virtualServer) lookUp(L *lua.LState) *model.ServiceView {
 // the VM lock, so that no other task runs while Lua code merely reads a field. The wait does not count against the CPU
 // budget of the task.
 func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *model.ServiceView, err error) {
+	unwatched.NoteService(L, key)
 	// AtHand returns a snapshot only if the engine already has a current one.
 	v = rt.Handle.AtHand(key)
 	if v == nil {
@@ -253,6 +255,7 @@ func (vs *virtualServer) addressesOf(L *lua.LState, method string) []netip.AddrP
 // decideAgain implements vs:decide(), which makes the engine call the policy function of the virtual server again.
 func decideAgain(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "decide")
+	vs.rt.objects.decidedOnRequest[vs.key] = true
 	var err error
 	vm.Wait(L, func(ctx context.Context) { err = vs.rt.Handle.Decide(ctx, vs.key) })
 	if err != nil {

@@ -30,6 +30,9 @@ type Decision struct {
 	// raises no problem.
 	Reason string
 
+	// Hint is advice for the author of the policy function, or empty. The status shows it.
+	Hint string
+
 	// Standby lists healthy servers that are left out on purpose. They are not reported as failed even if their checks
 	// fail, as a check for the primary does on a replica.
 	Standby []netip.AddrPort

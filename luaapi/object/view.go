@@ -13,11 +13,13 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/surplus"
+	"luavs/luaapi/internal/unwatched"
 )
 
 // View returns a read-only Lua value with the exported fields and methods of a Go struct,
 // in snake case: InPackets is in_packets. Reading an unknown field raises an error, in
-// which name stands for the object.
+// which name stands for the object. A field with the tag `lua:"unwatched"` is one whose
+// changes call no policy function.
 func View(L *lua.LState, name string, v any) lua.LValue {
 	config := luar.GetConfig(L)
 	if config.FieldNames == nil {
@@ -27,7 +29,7 @@ func View(L *lua.LState, name string, v any) lua.LValue {
 	ud := luar.New(L, v).(*lua.LUserData)
 	meta := ud.Metatable.(*lua.LTable)
 	if meta.RawGetString("__newindex") == lua.LNil {
-		closeView(L, meta, name)
+		closeView(L, meta, name, unwatchedFields(v))
 		guardMethods(L, meta, name)
 	}
 	return ud
@@ -54,8 +56,17 @@ func Snake(name string) string {
 	return b.String()
 }
 
+func unwatchedFields(v any) (names []string) {
+	for f := range reflect.Indirect(reflect.ValueOf(v)).Type().Fields() {
+		if f.Tag.Get("lua") == "unwatched" {
+			names = append(names, Snake(f.Name))
+		}
+	}
+	return names
+}
+
 // closeView makes a view read-only, and unknown fields an error.
-func closeView(L *lua.LState, meta *lua.LTable, name string) {
+func closeView(L *lua.LState, meta *lua.LTable, name string, unwatchedNames []string) {
 	names := append(Keys(meta, "fields"), Keys(meta, "methods")...)
 	index := meta.RawGetString("__index").(*lua.LFunction)
 	known := map[string]bool{}
@@ -66,6 +77,9 @@ func closeView(L *lua.LState, meta *lua.LTable, name string) {
 		field := L.Get(2)
 		if !known[lua.LVAsString(field)] {
 			L.RaiseError("%s has no field %s%s", name, args.Show(field), args.Hint(lua.LVAsString(field), names))
+		}
+		if slices.Contains(unwatchedNames, field.String()) {
+			unwatched.Note(L, field.String())
 		}
 		return index.GFunction(L)
 	}))
@@ -117,4 +131,7 @@ func Keys(meta *lua.LTable, part string) []string {
 }
 
 // StatsView returns the kernel's counters of a service or destination for Lua.
-func StatsView(L *lua.LState, s ipvs.Stats) lua.LValue { return View(L, "stats", s) }
+func StatsView(L *lua.LState, s ipvs.Stats) lua.LValue {
+	unwatched.Note(L, "stats")
+	return View(L, "stats", s)
+}
