@@ -1,0 +1,74 @@
+package rehearse
+
+import (
+	"testing"
+
+	"luavs/docs"
+)
+
+// recipeSite is for the recipes that declare no servers.
+const recipeSite = `
+web = virtual_server "10.0.0.1:80" {
+  name = "web", check = check.http {}, drain = "10s",
+  policy = policy.standard { backups = { "192.168.0.2:80" }, sorry_server = "192.168.0.9:80" },
+  real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+}
+cron("0 0 1 1 *", { name = "own" }, function() web.servers[1]:drain "own" end)`
+
+// recipePrelude begins each story on a Sunday at 01:50 in Berlin.
+const recipePrelude = `t:clock("2026-06-07 01:50", "Europe/Berlin")
+t:answer("exec.run", {}, {})
+t:load "p.lua" t:wait "1m"
+local A, B, C = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"
+local a, b = t:server "192.168.0.1", t:server "192.168.0.2"
+local function restarts(n, ip) t:expect_called("exec.run", { command = ip }, n) end
+`
+
+func TestRecipesActOnTheRightServers(t *testing.T) {
+	for _, c := range []struct{ name, page, marker, site, story string }{
+		{"a remedy waits while no server is up", "reference/remedy.md", "restart", recipeSite, `
+			b:drain() a:refuses() t:wait "5m" restarts(0)
+			b:resume() t:wait "30s" restarts(1) restarts(1, "192.168.0.1")`},
+		{"an operator's drain ends in a restart", "how-to/servers.md", "restart-drained", recipeSite, `
+			a:connections(3, 0) t:wait "6s" a:drain() t:wait "3s" restarts(0)
+			a:connections(0, 0) t:wait "1m" restarts(1) restarts(1, "192.168.0.1") t:expect("web", { A })`},
+		{"other drains end in no restart", "how-to/servers.md", "restart-drained", recipeSite, `
+			a:refuses() b:refuses() t:wait "1m" b:recovers() t:wait "1m" a:recovers() t:wait "1m" restarts(0)
+			t:add("web", C) t:wait "1m" t:server(C):remove() t:wait "1m" restarts(0)
+			a:maintenance() t:wait "1m" a:resume() t:wait "1m" restarts(0)
+			a:drain { owner = "disk", duration = "1m" } t:wait "2m" restarts(0)
+			t:run "own" t:wait "1m" restarts(0)
+			t:edit("10.0.0.1:80", "10.0.0.1:81") t:wait "1m" restarts(0)`},
+		{"Redis is restarted only after a promotion", "how-to/databases.md", "redis-remedy", "", `
+			local replica = "role:slave\r\nmaster_link_status:up"
+			b:answers { text = "+PONG\r\n$" .. #replica .. "\r\n" .. replica .. "\r\n-ERR\r\n" }
+			t:wait "1m" a:refuses() t:wait "5m" restarts(0)
+			b:recovers() t:wait "30s" restarts(1) restarts(1, "192.168.0.1")`},
+		{"a roll restarts one server at a time", "how-to/rolling-deploys.md", "nightly-roll", "", `
+			t:answer("exec.run", {}, { after = "50s" })
+			t:run("restart", { wait = false }) t:wait "30s" t:expect("www", { B, C }) restarts(1)
+			t:wait "10m" t:expect("www", { A, B, C })
+			for i = 1, 3 do restarts(1, "192.168.0." .. i) end`},
+		{"a window keeps its server out", "how-to/schedules.md", "backup-window", "", `
+			t:expect("10.0.0.1:80", { A, B }) t:wait "20m" t:restart() t:expect("10.0.0.1:80", { A })
+			t:wait "111m" t:expect("10.0.0.1:80", { A, B })`},
+		{"a backup outlasts a reload", "reference/reload.md", "grace", "", `
+			t:wait "10m" t:reload() t:expect("10.0.0.1:80", { B })
+			t:wait "5m" t:expect("10.0.0.1:80", { A, B })`},
+		{"a full server overflows", "reference/policy-functions.md", "overflow", "", `
+			t:expect("web", { A })
+			a:connections(100, 0) t:expect("web", { B }, { within = "15s" })
+			a:connections(99, 0) t:expect("web", { A }, { within = "15s" })`},
+	} {
+		t.Run(c.name, func(t *testing.T) { runStory(t, docs.Snippet(t, c.page, c.marker)+c.site, recipePrelude+c.story) })
+	}
+}
+
+func TestAChangeHandlerSeesTheNewRotation(t *testing.T) {
+	const handler = `on("change", function(ev)
+		store.set("seen", ("%s %s %s"):format(web.servers[1].serving, web.members[1].ip, web.quorum))
+	end)`
+	runStory(t, recipeSite+handler, recipePrelude+`
+		a:refuses() b:refuses() t:wait "1m" assert(t:stored "seen" == "false 192.168.0.9 lost")
+		a:recovers() t:wait "8s" assert(t:stored "seen" == "true 192.168.0.1 gained")`)
+}
