@@ -8,7 +8,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/model"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/stdlib"
 	"luavs/luaapi/vm"
 )
@@ -22,20 +24,36 @@ func readFunction(f *args.Fields, n *Notifier) (identity string) {
 		f.Mistake("", "want one function, as in notify.call { function(message) print(message.subject) end }")
 		return ""
 	}
-	function := items[0].(*lua.LFunction)
+	call := n.holdFunction(f, items[0].(*lua.LFunction))
+	n.sendToReceiver = func(ctx context.Context, m notification) error {
+		return call(ctx, m, func(_ *lua.LState, results []lua.LValue) error { return failureIn(results) })
+	}
+	return ""
+}
 
+// A luaCaller passes a message to a function of the policy, and the results of that function to read.
+type luaCaller func(ctx context.Context, m notification, read func(*lua.LState, []lua.LValue) error) error
+
+// holdFunction returns a caller whose calls count as running work, so that reload_grace lets them finish. They are not
+// listed, because an interrupted delivery is repeated and needs no warning.
+func (n *Notifier) holdFunction(f *args.Fields, function *lua.LFunction) luaCaller {
 	policy := vm.Of(f.State())
 	policy.Hold(n, function)
-	n.sendToReceiver = func(ctx context.Context, m notification) error {
+	return func(delivery context.Context, m notification, read func(*lua.LState, []lua.LValue) error) error {
+		ctx, item := n.host.Work.Begin(delivery, work.Run{Origin: model.WorkOrigin{ID: n.String()}}, work.Unlisted())
+		defer item.End()
+		// A run stops following its parent at a reload, but the timeout of the delivery still applies.
+		stopFollowing := context.AfterFunc(delivery, func() { item.End() })
+		defer stopFollowing()
+
 		return policy.Do(ctx, func(L *lua.LState) error {
 			results, err := vm.Call(L, function, m.table(L))
 			if err != nil {
 				return err
 			}
-			return failureIn(results)
+			return read(L, results)
 		})
 	}
-	return ""
 }
 
 // firstTwo returns the first two results of a Lua function. As in Lua, a missing result is nil.

@@ -30,13 +30,12 @@ func (r *report) addOpen(t *tracker, p model.Problem, election string) {
 	}
 	t.after[id] = current
 
-	isNew := !wasReported || current.Reach > previous.Reach
+	isNew := !wasReported || previous.Undelivered || previous.Unconfirmed || current.Reach > previous.Reach
 	isUrgentAndNew := isNew && isUrgent(p, r.urgentAge)
 	if isUrgentAndNew {
 		r.urgent = append(r.urgent, urgentKey{id: id, reach: current.Reach})
 	}
-	isRepeat := !isNew && !previous.Undelivered
-	if isRepeat && !r.isRefresh {
+	if !isNew && !r.isRefresh {
 		return
 	}
 
@@ -48,14 +47,14 @@ func (r *report) addOpen(t *tracker, p model.Problem, election string) {
 	withhold := func() {
 		switch {
 		case mustBeSaved:
-			t.after[id] = reportedProblem{alert: current.alert, Reach: current.Reach, Undelivered: true}
+			t.after[id] = reportedProblem{alert: current.alert, Reach: current.Reach, Undelivered: true, Unconfirmed: previous.Unconfirmed}
 		case wasReported:
 			t.after[id] = previous
 		default:
 			delete(t.after, id)
 		}
 	}
-	opening := change{alert: current.alert, statement: r.opening(p), isOpen: true, isRepeat: isRepeat, withhold: withhold}
+	opening := change{alert: current.alert, statement: r.opening(p), isOpen: true, isRepeat: !isNew, withhold: withhold}
 	opening.problem = problemRef{Scope: t.scope, ID: id, Reach: current.Reach, Election: election}
 	opening.problem.WasBelowQuorum = current.WasBelowQuorum
 	opening.problem.WasFailingOpen = current.WasFailingOpen
@@ -81,8 +80,8 @@ func (r *report) addAbsent(t *tracker, resolver *resolver) {
 			r.addUndecided(t, id, a)
 			continue
 		}
-		// The receiver has never heard of an undelivered problem, so its start must precede its resolution.
-		if t.before[id].Undelivered && !resolver.stillOpen[id] {
+		// The receiver must hear of each critical problem, so an undelivered start precedes the resolution.
+		if t.before[id].Undelivered && a.Severity == critical && !resolver.stillOpen[id] {
 			r.addMissed(t, id, a)
 		}
 		ending := resolver.ending(id, a)

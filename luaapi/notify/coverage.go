@@ -151,7 +151,8 @@ func (c *coverage) excludesService(name string) bool { return !c.names[name] && 
 // problemList returns the problems of the director, or nil if they are not known yet. The daemon includes its findings
 // in that list. A program that embeds the engine supplies them through the host instead, so they are added here.
 func (n *Notifier) problemList() *model.ProblemList {
-	list := n.host.Handle.Problems()
+	// A reload disconnects the old version from the engine, although it may still be delivering.
+	list := n.newest.Load().host.Handle.Problems()
 	if list == nil || n.host.Diagnosis == nil {
 		return list
 	}

@@ -70,6 +70,9 @@ type delivery struct {
 	// failure is an error that would hit any message, such as a timeout. It stops the delivery.
 	failure error
 
+	// unconfirmed has the changes of the message that has failed, if it may have arrived nevertheless.
+	unconfirmed []change
+
 	// rejection is the receiver's answer to the last change that it rejected even on its own.
 	rejection error
 
@@ -102,6 +105,7 @@ func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	for batch := range slices.Chunk(criticalFirst(changes), batchSize) {
 		d.sendOrSplit(ctx, sortedChanges(batch))
 	}
+	r.markUnconfirmed(d.unconfirmed)
 	return d
 }
 
@@ -140,14 +144,14 @@ func (d *delivery) unsettled() []change {
 func (d *delivery) sendOrRequestRelay(ctx context.Context, m notification) error {
 	n := d.notifier
 	if n.peers == nil {
-		return n.sendPreemptibly(ctx, d.report, m)
+		return d.sendWatched(ctx, m)
 	}
 	requested := make(chan struct{})
 	timer := time.AfterFunc(minResponseWait, func() {
 		n.peers.requestRelay(d.unsettled(), 0)
 		close(requested)
 	})
-	err := n.sendPreemptibly(ctx, d.report, m)
+	err := d.sendWatched(ctx, m)
 	hasFired := !timer.Stop()
 	if hasFired {
 		<-requested
@@ -236,6 +240,9 @@ func (d *delivery) sendOnce(ctx context.Context, changes []change) error {
 	if isContentRejection(err) && d.rejectedInARow < maxRejectionsInARow {
 		d.rejectedInARow++
 		return err
+	}
+	if mayHaveArrived(err) {
+		d.unconfirmed = changes
 	}
 	d.failure = err
 	d.stoppedEarly = true

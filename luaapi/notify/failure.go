@@ -3,7 +3,9 @@ package notify
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
+	"net/textproto"
 	"strconv"
 	"time"
 
@@ -96,6 +98,20 @@ func isContentRejection(err error) bool {
 		return true
 	}
 	return false
+}
+
+// mayHaveArrived reports whether a receiver may have acted on a message whose delivery has failed. It has not if there
+// was no connection, or if it has refused the message. A status from 500 on may come from a gateway that has given up.
+func mayHaveArrived(err error) bool {
+	if response, ok := errors.AsType[*statusError](err); ok {
+		return response.status >= http.StatusInternalServerError
+	}
+	if network, ok := errors.AsType[*net.OpError](err); ok {
+		return network.Op != "dial"
+	}
+	_, isMailReply := errors.AsType[*textproto.Error](err)
+	_, isRefusal := errors.AsType[*refusedError](err)
+	return !isMailReply && !isRefusal
 }
 
 // isTransient reports whether a receiver has responded that it is overloaded or broken for now.

@@ -171,7 +171,7 @@ func TestAnOutageThatCouldNotBeDeliveredIsReportedAfterItsEnd(t *testing.T) {
 }
 
 func TestRunReturnsAFailureUntilAMessageOrATestIsDelivered(t *testing.T) {
-	withNotifier(t, "", func(t *testing.T, r *rig) {
+	withNotifier(t, "resolved = false", func(t *testing.T, r *rig) {
 		r.respond = hang
 
 		r.setOpen(serverDown("shop", 1))

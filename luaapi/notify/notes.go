@@ -22,13 +22,19 @@ import (
 // duplicateNoteWindow is the time within which equal notes of several directors count as one.
 const duplicateNoteWindow = time.Minute
 
-// reportedEvents are the kinds of events that a notifier reports by itself. A note about one would be a duplicate.
-var reportedEvents = []model.EventKind{
-	model.EventUp, model.EventDown,
-	model.EventQuorumLost, model.EventQuorumGained,
-	model.EventIsolated, model.EventConnected,
-	model.EventProblem, model.EventResolved,
-	model.EventKind(journal.Master), model.EventKind(journal.Unfit),
+// reportsEvent is true for the kinds of events that a notifier reports by itself. A note about one would be a duplicate.
+func (c *coverage) reportsEvent(kind model.EventKind) bool {
+	switch kind {
+	case model.EventUp, model.EventDown:
+		return c.wants(model.NewProblem(model.ProblemServerDown, ""))
+	case model.EventQuorumLost, model.EventQuorumGained:
+		return !c.ignores(model.ProblemServiceAffected)
+	case model.EventIsolated, model.EventConnected:
+		return !c.ignores(model.ProblemIsolated)
+	case model.EventProblem, model.EventResolved, model.EventKind(journal.Master), model.EventKind(journal.Unfit):
+		return true
+	}
+	return false
 }
 
 // luaAddNote is the Lua function that a call such as notify.mail {...} returns. It takes a string or an event.
@@ -40,7 +46,7 @@ func (n *Notifier) luaAddNote(L *lua.LState) int {
 		return 0
 	}
 	kind := model.EventKind(L.GetField(event, "kind").String())
-	if !slices.Contains(reportedEvents, kind) {
+	if !n.coverage.reportsEvent(kind) {
 		n.addOnce(L, describeEvent(L, kind, event))
 	}
 	return 0
@@ -97,14 +103,18 @@ func (n *Notifier) Add(line string) {
 	line = checks.Printable(line, maxSummary)
 	index := slices.Index(n.notes, line)
 	isAlreadyLast := index >= 0 && index == len(n.notes)-1
+	limit := maxLines
+	if n.batchSize > 0 {
+		limit = maxAlerts
+	}
 	// The first line beyond the limit becomes a marker that lines are missing, and all later ones are dropped.
 	switch {
-	case len(n.notes) > maxLines, isAlreadyLast:
+	case len(n.notes) > limit, isAlreadyLast:
 		return
 	case index >= 0:
 		n.notes = slices.Delete(n.notes, index, index+1)
 		n.movedNotes[line] = true
-	case len(n.notes) == maxLines:
+	case len(n.notes) == limit:
 		line = "and more"
 	}
 	n.notes = append(n.notes, line)
@@ -128,6 +138,7 @@ func (n *Notifier) forgetDeliveredNotes(delivered []string) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.loadNotesLocked()
 	return n.forgetNotesLocked(func(note string) bool { return slices.Contains(delivered, note) && !n.movedNotes[note] })
 }
 

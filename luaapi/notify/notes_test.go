@@ -64,6 +64,12 @@ func TestEachNoteIsSentOnce(t *testing.T) {
 			want:   []string{"10s drained web1: why"},
 		},
 		{
+			rule:   "so does an event whose problem the notifier leaves out",
+			fields: `min_severity = "critical"`,
+			script: func(r *rig) { r.noteEvent("down") },
+			want:   []string{"10s down web1: why"},
+		},
+		{
 			rule:   "an event that the notifier reports by itself becomes no note",
 			script: func(r *rig) { r.noteEvent("down") },
 			want:   nil,
@@ -139,5 +145,16 @@ func TestNotesBeyondTheTwentiethAreCutOff(t *testing.T) {
 		if want := "note 20\nand more"; !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want it to end in %q", got, want)
 		}
+	})
+}
+
+func TestANotifierWithBatchesKeepsMoreNotes(t *testing.T) {
+	withNotifier(t, "batch = 1", func(_ *testing.T, r *rig) {
+		for number := range maxAlerts {
+			r.notifier.Add(fmt.Sprint("note ", number))
+		}
+		r.runUntil(time.Minute)
+
+		r.mustHaveAccepted(maxAlerts)
 	})
 }

@@ -78,7 +78,7 @@ func TestFrequentReloadsHoldBackNeitherAWarningNorItsEnd(t *testing.T) {
 		chat.wantAlerts(t, "problem server-down")
 
 		d.repair("web1")
-		reloadFor(30 * time.Second)
+		reloadFor(time.Minute)
 		chat.wantAlerts(t, "resolved server-down")
 	})
 }
@@ -142,5 +142,43 @@ func TestTheSubjectOfAMailLeavesTheDetailsToItsText(t *testing.T) {
 		}
 		details := "(tcp 10.0.0.1:80, since TIME): 0 of 1 server up; 1 server down: " + hostileReason
 		wantContains(t, withoutTimes(mail["text"]), details)
+	})
+}
+
+func TestReloadGraceLetsADeliveryInLuaFinish(t *testing.T) {
+	for _, notifier := range []string{
+		`notify.call { function(m) sleep "8s" return http.post("http://chat/", { json = m }) end }`,
+		`notify.call { function(m) spawn(function() sleep "8s" http.post("http://chat/", { json = m }) end) end }`,
+		`notify.webhook { url = "http://chat/", body = function(m) sleep "8s" return m end }`,
+	} {
+		source := `limits { reload_grace = "1m" } ` + shop("web1") + notifier
+		synctest.Test(t, func(t *testing.T) {
+			chat := &receiver{}
+			d := startDirector(t, chat.world(), source)
+			d.fail("web1")
+			for range 20 {
+				advance(3 * time.Second)
+				d.reload(source)
+			}
+
+			chat.wantAlerts(t, "problem server-down")
+		})
+	}
+}
+
+func TestADeliveryInAnOldVersionStillTimesOut(t *testing.T) {
+	source := `limits { reload_grace = "1h" } ` + shop("web1") + `notify.call { function(m)
+		if not store.get "hung" then store.set("hung", true) sleep "1h" end
+		return http.post("http://chat/", { json = m })
+	end }`
+	synctest.Test(t, func(t *testing.T) {
+		chat := &receiver{}
+		d := startDirector(t, chat.world(), source)
+		d.fail("web1")
+		advance(20 * time.Second)
+		d.reload(source)
+		advance(time.Minute)
+
+		chat.wantAlerts(t, "problem server-down")
 	})
 }

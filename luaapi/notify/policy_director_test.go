@@ -149,7 +149,7 @@ func (d *director) reload(source string) {
 	d.activate(next)
 
 	if d.policy != nil {
-		d.policy.Close(d.t.Context())
+		d.policy.Retire(d.t.Context())
 	}
 	d.policy = next
 }

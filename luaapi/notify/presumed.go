@@ -17,6 +17,9 @@ type presumption struct {
 
 	// ended is when this director saw the problem end. It is zero while the problem is open or undecided.
 	ended time.Time
+
+	// hasReturned is true if the problem has ended and begun again, even if that happened between two runs.
+	hasReturned bool
 }
 
 // updatePresumed tracks the problems that this director leaves to the master. It forgets a problem that has been over
@@ -25,10 +28,10 @@ func (resp *responsibility) updatePresumed(covered []model.Problem, list *model.
 	if resp.presumed == nil {
 		resp.presumed = map[problemID]presumption{}
 	}
-	open := map[problemID]bool{}
+	openSince := map[problemID]time.Time{}
 	for _, p := range covered {
 		id := idOf(p.Key())
-		open[id] = true
+		openSince[id] = p.Since
 		reporter := resp.whoReports(p)
 		if reporter.Location == leadership.Elsewhere && reporter.Basis == leadership.VRRP {
 			resp.presumed[id] = presumption{problem: p}
@@ -38,8 +41,11 @@ func (resp *responsibility) updatePresumed(covered []model.Problem, list *model.
 	for id, presumed := range resp.presumed {
 		p := presumed.problem
 		masterHasResolved := time.Since(presumed.ended) > masterDelay && !resp.isResponsibleFor(p)
+		since, isOpen := openSince[id]
 		switch {
-		case open[id], mayPersist(p, list):
+		case isOpen:
+			resp.presumed[id] = presumption{problem: p, hasReturned: since.After(p.Since)}
+		case mayPersist(p, list):
 			resp.presumed[id] = presumption{problem: p}
 		case presumed.ended.IsZero():
 			resp.presumed[id] = presumption{problem: p, ended: time.Now()}
@@ -49,22 +55,27 @@ func (resp *responsibility) updatePresumed(covered []model.Problem, list *model.
 	}
 }
 
-// inherit takes over the former master's problems that have ended. It enters them in the report as already reported, so
-// that the report resolves them. Open problems need no such entry, because the report treats them as new.
+// inherit enters the former master's problems in a report as unconfirmed, so that it repeats or resolves them. Each
+// becomes unconfirmed again when it ends, because the former master may then resolve it too.
 func (resp *responsibility) inherit(r *report) {
 	for id, presumed := range resp.presumed {
-		// A problem that is on record as reported will be resolved in the normal way.
-		if r.pair.wasReported(id) || r.shared.wasReported(id) {
+		if r.shared.wasReported(id) {
 			delete(resp.presumed, id)
 			continue
 		}
-		if presumed.ended.IsZero() || !resp.isResponsibleFor(presumed.problem) {
+		isOnRecord := r.pair.wasReported(id)
+		if !isOnRecord && !resp.isResponsibleFor(presumed.problem) {
 			continue
 		}
-		a := r.pair.origin.alertFor(presumed.problem)
-		a.Summary = r.summaryOf(presumed.problem)
-		r.pair.before[id] = reportedProblem{alert: a}
-		r.hasInherited = true
-		delete(resp.presumed, id)
+		inherited := r.pair.before[id]
+		if !isOnRecord {
+			inherited = reportedProblem{alert: r.pair.origin.alertFor(presumed.problem), Unconfirmed: true}
+			inherited.Summary = r.summaryOf(presumed.problem)
+		}
+		if presumed.hasReturned || !presumed.ended.IsZero() {
+			inherited.Unconfirmed = true
+			delete(resp.presumed, id)
+		}
+		r.pair.before[id] = inherited
 	}
 }

@@ -24,7 +24,7 @@ type watchedProblem struct {
 // after returns the watch for the critical problems that a report leaves open.
 func (w recoveryWatch) after(r *report) recoveryWatch {
 	next := recoveryWatch{}
-	for _, t := range []*tracker{r.own, r.shared, r.pair} {
+	for _, t := range r.trackers() {
 		for id, reported := range t.after {
 			if reported.Severity != critical {
 				continue

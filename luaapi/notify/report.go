@@ -44,6 +44,8 @@ const (
 // A report is the difference between the problems that are open now and those that the receiver knows of. It is built
 // when a message is due, and discarded after one delivery.
 type report struct {
+	director string
+
 	// own tracks the problems of this director itself. The problems of servers are in pair if this director reports
 	// them as a VRRP master, and otherwise in shared.
 	own, shared, pair *tracker
@@ -59,11 +61,11 @@ type report struct {
 	// urgentAge is how long a critical problem must have been open to be urgent; see [isUrgent].
 	urgentAge time.Duration
 
-	// urgent has the urgent problems that were not reported before.
+	// urgent has the urgent problems that the receiver may not know of.
 	urgent []urgentKey
 
-	// hasInherited is true if the report resolves a problem that the former master has presumably reported.
-	hasInherited bool
+	// hasInterimRecord is true if a slow delivery has saved its progress, which the outcome must replace.
+	hasInterimRecord bool
 
 	// critical has the critical problems that were open when the report was built, even those that the notifier
 	// suppresses. Only a critical problem that is not among them can interrupt the delivery.
@@ -75,6 +77,8 @@ type report struct {
 	// rows is [model.ProblemList.Rows].
 	rows map[string]model.RowSummary
 }
+
+func (r *report) trackers() []*tracker { return []*tracker{r.own, r.shared, r.pair} }
 
 // opening returns a problem as a statement for a summary.
 func (r *report) opening(p model.Problem) outlook.Statement {

@@ -1,11 +1,9 @@
 package notify
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"luavs/engine/model"
@@ -51,21 +49,6 @@ func (n *Notifier) Observe(kind model.EventKind) {
 		n.startGathering()
 	} else if Hears(kind) {
 		n.extendGathering()
-	}
-}
-
-// TakeOver continues the gather period of the same notifier in the previous version of the policy. A reload is no change
-// of the problems, so even frequent ones delay no message. TakeOver does not block.
-func (n *Notifier) TakeOver(previous *Notifier) {
-	previous.mu.Lock()
-	first, last, covered := previous.firstChange, previous.lastChange, previous.coveredChecksum
-	previous.mu.Unlock()
-
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.coveredChecksum = covered
-	if !first.IsZero() {
-		n.firstChange, n.lastChange = first, last
 	}
 }
 
@@ -234,32 +217,6 @@ func (n *Notifier) pollRecoveries() bool {
 	}
 	n.recoveries.observe(list)
 	return n.recoveries.hasSettled(list)
-}
-
-// untilPreempted returns a context that is cancelled once [Notifier.isPreempted] is true, but not before
-// minResponseWait has passed. Without it, a message that hangs would delay the report of a new outage until
-// sendTimeout, and an outage that ended in that time would never be reported. The caller must call stop.
-func (n *Notifier) untilPreempted(ctx context.Context, r *report) (_ context.Context, stop func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	var watcher sync.WaitGroup
-	watcher.Go(func() {
-		wait := minResponseWait
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(wait):
-				wait = n.Interval()
-			}
-			if n.isPreempted(r) {
-				cancel(errPreempted)
-			}
-		}
-	})
-	return ctx, func() {
-		cancel(nil)
-		watcher.Wait()
-	}
 }
 
 // reschedule decides when the next message may follow a delivery.

@@ -49,9 +49,12 @@ type reportedProblem struct {
 	WasBelowQuorum bool `json:"below_quorum,omitempty"`
 	WasFailingOpen bool `json:"failing_open,omitempty"`
 
-	// Undelivered is true for a critical problem whose message was due but has not been delivered. Such a problem is
-	// reported even if it ends in the meantime.
+	// Undelivered is true if the message of a problem was due, and is not known to have arrived. A critical problem is
+	// then reported even if it ends in the meantime. A warning is recorded like this only if it is also Unconfirmed.
 	Undelivered bool `json:"owed,omitempty"`
+
+	// Unconfirmed is true if a message about the start or the end of the problem may have arrived without a response.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 type problemSet map[problemID]reportedProblem
@@ -107,6 +110,8 @@ func (t *tracker) keyOf(id problemID) string {
 func (t *tracker) refOf(id problemID) problemRef {
 	return problemRef{Scope: t.scope, ID: id, Reach: t.before[id].Reach}
 }
+
+func (t *tracker) hasChanged() bool { return !maps.Equal(t.saved, t.after) }
 
 func (t *tracker) wasReported(id problemID) bool {
 	_, reported := t.before[id]

@@ -16,7 +16,6 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/stdlib"
-	"luavs/luaapi/vm"
 )
 
 // ErrSkipped says that the body function of a webhook has skipped a message. That is no failure, but it does not show
@@ -33,9 +32,7 @@ func readWebhook(f *args.Fields, n *Notifier) (identity string) {
 	if function == nil {
 		return readPost(f, n, jsonBody)
 	}
-	policy := vm.Of(f.State())
-	policy.Hold(n, function)
-	return readPost(f, n, luaBody(policy, function))
+	return readPost(f, n, luaBody(n.holdFunction(f, function)))
 }
 
 // readSlack reads notify.slack {...}. It is a [receiverReader].
@@ -53,14 +50,10 @@ func slackBody(_ context.Context, m notification) ([]byte, error) {
 }
 
 // luaBody returns a bodyMaker that calls a function of the policy.
-func luaBody(policy *vm.VM, function *lua.LFunction) bodyMaker {
+func luaBody(call luaCaller) bodyMaker {
 	return func(ctx context.Context, m notification) ([]byte, error) {
 		var body []byte
-		err := policy.Do(ctx, func(L *lua.LState) error {
-			results, err := vm.Call(L, function, m.table(L))
-			if err != nil {
-				return err
-			}
+		err := call(ctx, m, func(L *lua.LState, results []lua.LValue) (err error) {
 			body, err = encodeBody(L, results)
 			return err
 		})

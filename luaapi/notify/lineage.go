@@ -1,0 +1,79 @@
+package notify
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// A lineage is what all versions of a notifier share, from one reload to the next. A delivery outlasts a reload, so the
+// versions take turns, and none loads the saved problems while an earlier one can still change them.
+type lineage struct {
+	newest atomic.Pointer[Notifier]
+
+	// turn is full during a run. It guards the fields below.
+	turn chan struct{}
+
+	// pausedUntil is when minInterval has passed since the last delivered message.
+	pausedUntil time.Time
+
+	// retries delays the next attempt after a failure that would hit any message, such as a timeout.
+	retries backoff
+
+	// recoveries makes the end of a critical problem urgent.
+	recoveries recoveryWatch
+
+	// responsibility decides which problems this director reports, and which it leaves to another director.
+	responsibility responsibility
+}
+
+func newLineage(first *Notifier) *lineage {
+	l := &lineage{turn: make(chan struct{}, 1)}
+	l.newest.Store(first)
+	return l
+}
+
+// TakeOver continues the same notifier in the previous version of the policy. A reload is no change of the problems, so
+// even frequent ones delay no message. TakeOver must precede the first [Notifier.Run], and does not block.
+func (n *Notifier) TakeOver(previous *Notifier) {
+	previous.mu.Lock()
+	first, last, covered := previous.firstChange, previous.lastChange, previous.coveredChecksum
+	notes, moved := slices.Clone(previous.notes), maps.Clone(previous.movedNotes)
+	previous.mu.Unlock()
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lineage = previous.lineage
+	n.newest.Store(n)
+	n.coveredChecksum = covered
+	if n.notes == nil {
+		n.notes, n.movedNotes = notes, moved
+	}
+	if !first.IsZero() {
+		n.firstChange, n.lastChange = first, last
+	}
+}
+
+// awaitTurn waits until no other version runs. Unless it returns false, the caller must call [lineage.endTurn].
+func (n *Notifier) awaitTurn(ctx context.Context) bool {
+	select {
+	case n.turn <- struct{}{}:
+	case <-ctx.Done():
+		return false
+	}
+	if n.newest.Load() != n {
+		n.endTurn()
+		return false
+	}
+	if !n.hasRun {
+		// The edit may have corrected the notifier, or shortened its pause.
+		n.hasRun = true
+		n.retries.expedite()
+		n.pausedUntil = time.Now().Add(min(time.Until(n.pausedUntil), n.minInterval))
+	}
+	return true
+}
+
+func (l *lineage) endTurn() { <-l.turn }

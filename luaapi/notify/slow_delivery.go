@@ -1,0 +1,76 @@
+package notify
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"luavs/luaapi/vm"
+)
+
+// slowMessage is the time after which a delivery saves its progress. Most messages are faster, and cause no such write.
+const slowMessage = time.Second
+
+// sendWatched sends one message of a report, and keeps following the problems while the receiver is slow.
+func (d *delivery) sendWatched(ctx context.Context, m notification) error {
+	if ctx.Err() != nil {
+		// The policy was replaced, and its next version delivers the message.
+		return vm.ErrCanceled
+	}
+	ctx, cancel := sendContext(ctx)
+	defer cancel()
+	ctx, abandon := context.WithCancelCause(ctx)
+
+	// Only the watcher uses the report until the message has ended.
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer abandon(nil)
+	watcher.Go(func() { abandon(d.watch(ctx, m)) })
+	return d.notifier.sendWithSender(ctx, m)
+}
+
+// watch returns when ctx ends, or with errPreempted if a message must make way for a new urgent problem. A message that
+// itself announces a critical problem is never abandoned, and no other is before minResponseWait has passed.
+func (d *delivery) watch(ctx context.Context, m notification) error {
+	isSlow, nextLook := time.After(slowMessage), time.After(minResponseWait)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-isSlow:
+			d.saveProgress()
+		case <-nextLook:
+			nextLook = time.After(d.notifier.Interval())
+			if !d.notifier.isPreempted(d.report) {
+				continue
+			}
+			if !m.beginsCriticalProblem() {
+				return errPreempted
+			}
+			d.keepUrgentProblems()
+		}
+	}
+}
+
+// keepUrgentProblems records the urgent problems that the report lacks as undelivered, because they may end before the
+// next report.
+func (d *delivery) keepUrgentProblems() {
+	n, r := d.notifier, d.report
+	list := n.problemList()
+	if list == nil {
+		return
+	}
+	list = n.withoutInhibited(n.coverage.withoutNoise(list))
+	list = n.withoutRelieved(n.coverage.withoutIgnoredQuorums(list))
+	r.rows = list.Rows
+	for _, p := range n.coverage.covered(n.urgentProblems(list), n.host.Name) {
+		t, id := n.responsibility.trackerFor(r, p), idOf(p.Key())
+		if t == nil || r.critical[id] || t.wasReported(id) || t.staysReported(id) {
+			continue
+		}
+		a := t.origin.alertFor(p)
+		a.Summary = r.summaryOf(p)
+		t.after[id] = reportedProblem{alert: a, Undelivered: true}
+	}
+	d.saveProgress()
+}
