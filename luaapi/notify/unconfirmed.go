@@ -67,7 +67,11 @@ func (ps *peers) applyTo(t *tracker, reportsFor func(election string) bool) {
 	// Any director may have tried an open request, and its owner may be gone.
 	for _, state := range ps.states.values {
 		for _, request := range state.RelayRequests {
-			if !ps.log.covers(request) && reportsFor(request.Problem.Election) {
+			id := request.Problem.ID
+			hasOtherKey := t.wasReported(id) && t.keyOf(id) != request.Alert.Key
+			if !ps.log.covers(request) && !hasOtherKey && reportsFor(request.Problem.Election) {
+				// The next log entry must cover the request, even if the clock of its owner is ahead.
+				ps.lastStamp = max(ps.lastStamp, request.Stamp)
 				t.markUnconfirmed(t.before, request.Alert, request.Problem)
 			}
 		}

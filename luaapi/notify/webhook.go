@@ -14,6 +14,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/simhooks"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/stdlib"
 )
@@ -21,6 +22,9 @@ import (
 // ErrSkipped says that the body function of a webhook has skipped a message. That is no failure, but it does not show
 // that the receiver works either.
 var ErrSkipped = errors.New("skipped, because its body function returned false")
+
+// ErrInvalidBody says that the body function of a webhook has returned something that cannot be posted.
+var ErrInvalidBody = errors.New("want a table, a string, or false to skip the message")
 
 // A bodyMaker returns the body of the request for a message, or nil if there is nothing to post.
 type bodyMaker func(context.Context, notification) ([]byte, error)
@@ -78,7 +82,7 @@ func encodeBody(L *lua.LState, results []lua.LValue) ([]byte, error) {
 	if body == lua.LFalse {
 		return nil, nil
 	}
-	return nil, fmt.Errorf("want a table, a string, or false to skip the message, got %s", args.ShowType(body))
+	return nil, fmt.Errorf("%w, got %s", ErrInvalidBody, args.ShowType(body))
 }
 
 // A webhook posts messages to a URL.
@@ -100,6 +104,9 @@ func readPost(f *args.Fields, n *Notifier, makeBody bodyMaker) (identity string)
 	transport := readTransport(f)
 	if simulation := n.host.World; simulation != nil {
 		transport = simulation.HTTP
+		if f.Value("verify") == lua.LFalse {
+			transport = simhooks.Unverified{Next: transport}
+		}
 	}
 	w.client = &http.Client{
 		Transport: authTransport{auth: settings.ReadStrictAuth(f), next: transport},
@@ -118,6 +125,7 @@ func (w *webhook) send(ctx context.Context, m notification) error {
 	if body == nil {
 		return ErrSkipped
 	}
+	ctx = context.WithValue(ctx, deliveryKey{}, m.Text)
 	if err := w.post(ctx, body); err != nil {
 		return fmt.Errorf("post the message: %w", err)
 	}
@@ -127,7 +135,7 @@ func (w *webhook) send(ctx context.Context, m notification) error {
 // post sends one request. The error for a response other than 2xx is a [statusError].
 func (w *webhook) post(ctx context.Context, body []byte) error {
 	request := resty.NewWithClient(w.client).R()
-	request.SetContext(context.WithValue(ctx, deliveryKey{}, true))
+	request.SetContext(ctx)
 	request.SetHeader("User-Agent", "luavs")
 	request.SetHeader("Content-Type", "application/json")
 	request.SetHeaders(w.headers)
@@ -174,3 +182,9 @@ type deliveryKey struct{}
 // IsDelivery reports whether ctx belongs to a request that posts a notifier's message. The simulation of luavs test
 // accepts such a request without a mocked response, whereas other requests need one.
 func IsDelivery(ctx context.Context) bool { return ctx.Value(deliveryKey{}) != nil }
+
+// DeliveredText returns the text of the message that such a request posts. Unlike the body, it has no credentials.
+func DeliveredText(ctx context.Context) string {
+	text, _ := ctx.Value(deliveryKey{}).(string)
+	return text
+}

@@ -18,6 +18,9 @@ type call struct {
 	headers map[string]string
 }
 
+// anyRequest names an HTTP request whose method has no name of its own. As a pattern, it matches every method.
+const anyRequest = "http.request"
+
 // callFields lists the calls that a test can mock, each with its fields. The first field says where the call goes.
 var callFields = map[string][]string{
 	"dns.lookup":   {"name", "type"},
@@ -29,6 +32,7 @@ var callFields = map[string][]string{
 	"http.patch":   {"url", "body"},
 	"http.post":    {"url", "body"},
 	"http.put":     {"url", "body"},
+	anyRequest:     {"url", "body", "method"},
 	"icmp.ping":    {"addr"},
 	"notify.mail":  {"to", "subject", "text"},
 	"tcp.connect":  {"addr"},
@@ -80,6 +84,9 @@ func (c call) matches(pattern call) bool {
 		if value, sent := c.headers[name]; !sent || !strings.Contains(value, part) {
 			return false
 		}
+	}
+	if pattern.name == anyRequest {
+		return strings.HasPrefix(c.name, "http.")
 	}
 	return c.name == pattern.name
 }

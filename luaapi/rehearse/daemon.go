@@ -24,6 +24,7 @@ import (
 	"luavs/luaapi/beside"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/follow"
+	"luavs/luaapi/notify"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -51,9 +52,10 @@ type daemon struct {
 	reporting sync.Map // by reporter
 }
 
-func newDaemon(root string) *daemon {
+func newDaemon(lifetime context.Context, root string) *daemon {
 	d := &daemon{root: root, texts: map[string][]byte{}, data: map[string][]byte{}, followed: map[string]follow.Values{}}
 	d.behaviours, d.serverNames, d.env = map[netip.AddrPort]behaviour{}, map[netip.AddrPort]string{}, map[string]string{}
+	d.lifetime, d.uses = lifetime, map[netip.AddrPort]addressUse{}
 	d.tracks.checks = map[string][]string{}
 	d.kernel = &kernel{Memory: ipvs.NewMemory(), timeline: &d.timeline}
 	d.options = luaapi.Options{
@@ -70,6 +72,8 @@ func newDaemon(root string) *daemon {
 			isNotifier := strings.HasPrefix(what, "notify.")
 			if isLuaError || !isNotifier {
 				d.failure(what + ": " + err.Error())
+			} else if errors.Is(err, notify.ErrInvalidBody) {
+				d.remark("%s has sent nothing: %v", what, err)
 			}
 		},
 	}

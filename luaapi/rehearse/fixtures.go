@@ -56,6 +56,7 @@ func replaceFile(path string, text []byte) error {
 func (d *daemon) replaceData(name string, text []byte) error {
 	d.data[name] = text
 	if readers := d.readersOf(name); len(readers) > 0 {
+		d.remarkOnBlankList(name, text)
 		return d.load(readers...)
 	}
 	return nil

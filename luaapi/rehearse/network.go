@@ -11,6 +11,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/simhooks"
 )
 
 // RoundTrip answers a request of the module http.
@@ -23,19 +24,25 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	to := net.JoinHostPort(r.URL.Hostname(), cmp.Or(r.URL.Port(), map[string]string{"http": "80", "https": "443"}[r.URL.Scheme]))
 	c := call{
 		name:    "http." + strings.ToLower(r.Method),
-		fields:  map[string]string{"url": r.URL.String(), "body": string(body), "addr": to},
+		fields:  map[string]string{"url": r.URL.String(), "body": string(body), "addr": to, "method": r.Method},
 		headers: map[string]string{"host": cmp.Or(r.Host, r.URL.Host)},
+	}
+	if callFields[c.name] == nil {
+		c.name = anyRequest
 	}
 	for name, values := range r.Header {
 		c.headers[strings.ToLower(name)] = strings.Join(values, ", ")
 	}
 	a, err := w.await(r.Context(), c)
 	host.SetContact(r.Context(), a.Contact())
-	if err == nil && r.URL.Scheme == "https" {
+	if err == nil && r.URL.Scheme == "https" && !simhooks.IsUnverified(r) {
 		err = a.Expired()
 	}
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+	}
+	if r.Method == http.MethodHead {
+		a.Body = nil
 	}
 	text := strings.NewReader(*cmp.Or(a.Body, new("")))
 	return &http.Response{StatusCode: cmp.Or(a.Status, http.StatusOK), Header: a.Header, Body: io.NopCloser(text), Request: r}, nil

@@ -56,9 +56,13 @@ func (d *daemon) simulate(c model.Config) model.Config {
 
 func (d *daemon) simulateServer(s model.Server, of *model.Service) model.Server {
 	d.locked(func() { d.serverNames[s.Destination.Addr] = s.Name })
+	addr := s.Destination.Addr
+	d.noteUse(addr, addr, "")
 	s.Checks = slices.Clone(s.Checks)
 	for i := range s.Checks {
 		c := &s.Checks[i]
+		d.noteUse(addr, addr, c.ID)
+		d.noteUse(c.Target(addr), addr, c.ID)
 		c.Jitter = 0 // a story has the same end each time
 		switch real := c.Probe.(type) {
 		case checks.TTL:
@@ -109,7 +113,7 @@ func (p *probe) Check(ctx context.Context, t checks.Target) checks.Result {
 	if p.real.ViaService {
 		addr = t.Addr
 	}
-	return p.checkWith(ctx, t, p.world.behaviourAt(addr))
+	return p.checkWith(ctx, t, p.world.behaviourForCheck(t.Addr, addr))
 }
 
 // checkWith returns the result for a server that behaves in a way.
@@ -125,7 +129,7 @@ func (p *probe) checkWith(ctx context.Context, t checks.Target, b behaviour) che
 		defer cancel()
 	}
 	if luaapi.IsScript(p.real.Probe) {
-		run, giveUp := context.WithCancel(ctx)
+		run, giveUp := context.WithCancel(context.WithValue(ctx, checkedServerKey{}, t.Addr))
 		defer giveUp()
 		unanswered := func(c call) {
 			if own := luaapi.OwnScript(p.real.Probe); own != "" {

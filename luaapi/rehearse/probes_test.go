@@ -35,6 +35,7 @@ func TestEachKindOfCheckIsSimulated(t *testing.T) {
 func TestACheckWithoutASimulationFailsTheTest(t *testing.T) {
 	var d daemon
 	d.serverNames = map[netip.AddrPort]string{}
+	d.uses = map[netip.AddrPort]addressUse{}
 	d.simulateServer(model.Server{Checks: []model.Check{{ID: "mqtt port=1883", Probe: checks.Func(nil)}}}, nil)
 	if !d.excuse("the check mqtt port=1883 has no simulation") {
 		t.Errorf("the faults are %q", d.faults)

@@ -3,6 +3,7 @@ package rehearse
 import (
 	"fmt"
 	"html"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -33,8 +34,8 @@ func JUnit(results []Result) []byte {
 			first, _, _ := strings.Cut(r.Err.Error(), "\n")
 			fmt.Fprintf(&cases, `<failure message="%s">%s</failure>`, xmlText(first), xmlText(r.Report(false)))
 		}
-		if len(r.Gaps) > 0 {
-			fmt.Fprintf(&cases, "<system-out>%s</system-out>", xmlText(strings.Join(r.Gaps, "\n")))
+		if notes := slices.Concat(r.Gaps, r.Remarks); len(notes) > 0 {
+			fmt.Fprintf(&cases, "<system-out>%s</system-out>", xmlText(strings.Join(notes, "\n")))
 		}
 		cases.WriteString("</testcase>\n")
 	}

@@ -138,6 +138,7 @@ func readOrder(L *lua.LState, order engine.Order) engine.Order {
 
 func (s simulated) become(what string, b behaviour) int {
 	s.add("test: %s %s", s.name, what)
+	s.serverSteps = appendRecent(s.serverSteps, serverStep{s, b.failingChecks})
 	for _, addr := range s.addrs {
 		s.setBehaviour(addr, b)
 	}

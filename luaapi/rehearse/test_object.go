@@ -34,6 +34,8 @@ type test struct {
 	labels   expectedLabels
 	served   map[place]bool // the servers that were in rotation at the end of a t:wait
 
+	serverSteps []serverStep
+
 	recorder *recorder // nil unless a search for faults collects the test's mocks
 }
 

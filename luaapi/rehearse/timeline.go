@@ -26,11 +26,12 @@ func appendRecent[T any](items []T, item T) []T {
 
 // A timeline has what happened in a story. It is the log of the daemon, too. Any goroutine may use it.
 type timeline struct {
-	mu     sync.Mutex
-	began  time.Time
-	lines  []timelineLine
-	faults []string // that fail the test, unless it expects them
-	gaps   []string // where the story says less about the daemon than it seems to
+	mu      sync.Mutex
+	began   time.Time
+	lines   []timelineLine
+	faults  []string // that fail the test, unless it expects them
+	gaps    []string // where the story says less about the daemon than it seems to
+	remarks []string // see [Result.Remarks]
 
 	allowsRaised bool // see t:allow_raised_errors
 }
@@ -99,11 +100,16 @@ func (t *timeline) failure(text string) {
 const maxGaps = 20
 
 // gap records that something is not as in the daemon, or was not tested.
-func (t *timeline) gap(format string, args ...any) {
+func (t *timeline) gap(format string, args ...any) { t.addNote(&t.gaps, format, args...) }
+
+// remark records one of [Result.Remarks].
+func (t *timeline) remark(format string, args ...any) { t.addNote(&t.remarks, format, args...) }
+
+func (t *timeline) addNote(notes *[]string, format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if text := checks.OneLine(fmt.Sprintf(format, args...)); len(t.gaps) < maxGaps && !slices.Contains(t.gaps, text) {
-		t.gaps = append(t.gaps, text)
+	if text := checks.OneLine(fmt.Sprintf(format, args...)); len(*notes) < maxGaps && !slices.Contains(*notes, text) {
+		*notes = append(*notes, text)
 	}
 }
 

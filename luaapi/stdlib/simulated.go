@@ -32,6 +32,9 @@ func runCommand(ctx context.Context, w *host.World, c checks.Command) (checks.Ou
 		err = checks.ErrStopped
 	}
 	out := checks.Output{Stdout: []byte(a.Text), ExitCode: a.Code}
+	if excess := len(out.Stdout) - c.OutputLimit; c.OutputLimit > 0 && excess > 0 {
+		out.Stdout, out.Truncated = out.Stdout[:c.OutputLimit], int64(excess)
+	}
 	if a.Code != 0 {
 		out.Stderr = out.Stdout
 	}
@@ -60,6 +63,13 @@ func lookUp(ctx context.Context, w *host.World, q dnsQuestion) (dnsAnswer, error
 	if w == nil {
 		return q.ask(ctx)
 	}
+	ip, _ := netip.ParseAddr(q.name)
+	if ip.IsValid() && q.kind != "PTR" && !q.server.IsValid() {
+		// An address stands for itself, so this reads no file.
+		if itself, _ := q.localAnswer(); len(itself) > 0 {
+			return dnsAnswer{records: itself}, nil
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, q.timeout)
 	defer cancel()
 	a, err := w.Call(ctx, "dns.lookup", map[string]string{"name": q.name, "type": q.kind})
@@ -67,10 +77,13 @@ func lookUp(ctx context.Context, w *host.World, q dnsQuestion) (dnsAnswer, error
 		return dnsAnswer{}, netFailure(err, q.timeout)
 	}
 	if len(a.Records) == 0 {
+		if !slices.Contains([]string{"", "NOERROR", "NXDOMAIN"}, a.Text) {
+			return dnsAnswer{}, q.failure(errors.New("answered " + a.Text))
+		}
 		return dnsAnswer{}, q.noRecords()
 	}
 	found := dnsAnswer{ttl: time.Minute}
-	for _, text := range a.Records {
+	for _, text := range inOrderOfPriority(q.kind, a.Records) {
 		record, err := parseRecord(q.kind, text)
 		if err != nil {
 			return found, fmt.Errorf("the test's record %q is not as in a zone file: %w", text, err)
@@ -80,16 +93,50 @@ func lookUp(ctx context.Context, w *host.World, q dnsQuestion) (dnsAnswer, error
 	return found, nil
 }
 
+// inOrderOfPriority sorts SRV and MX records, which begin with their priority. It keeps the order within a priority,
+// which is random in the daemon, so that a test has the same result each time.
+func inOrderOfPriority(kind string, records []string) []string {
+	if kind != "SRV" && kind != "MX" {
+		return records
+	}
+	priority := func(text string) (n int) {
+		// An invalid record is reported by parseRecord.
+		_, _ = fmt.Sscan(text, &n)
+		return n
+	}
+	return slices.SortedStableFunc(slices.Values(records), func(a, b string) int { return priority(a) - priority(b) })
+}
+
+// joinQuoted returns the text of a TXT record that consists of quoted strings, and any other as it is.
+func joinQuoted(record string) (text string) {
+	for rest := strings.NewReader(record); rest.Len() > 0; {
+		var part string
+		if _, err := fmt.Fscanf(rest, "%q", &part); err != nil {
+			return record
+		}
+		text += part
+	}
+	return text
+}
+
 func parseRecord(kind, text string) (any, error) {
 	var priority, weight, port int
 	var name string
 	switch kind {
+	case "AAAA":
+		if ip, err := netip.ParseAddr(text); err == nil {
+			return ip.Unmap().String(), nil
+		}
+	case "TXT":
+		return joinQuoted(text), nil
+	case "PTR", "NS", "CNAME":
+		return strings.TrimSuffix(text, "."), nil
 	case "MX":
 		_, err := fmt.Sscan(text, &priority, &name)
-		return map[string]any{"host": name, "preference": priority}, err
+		return map[string]any{"host": strings.TrimSuffix(name, "."), "preference": priority}, err
 	case "SRV":
 		_, err := fmt.Sscan(text, &priority, &weight, &port, &name)
-		return map[string]any{"host": name, "port": port, "priority": priority, "weight": weight}, err
+		return map[string]any{"host": strings.TrimSuffix(name, "."), "port": port, "priority": priority, "weight": weight}, err
 	case "SOA":
 		var r dnsmessage.SOAResource
 		var mailbox string

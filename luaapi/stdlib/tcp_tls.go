@@ -35,36 +35,45 @@ func luaStartTLS(L *lua.LState, s *stream) int {
 	return 1
 }
 
+// A tlsConfig adds what a simulated handshake needs. InsecureSkipVerify is also set if only the name is not verified.
+type tlsConfig struct {
+	*tls.Config
+	acceptsAny bool
+}
+
 // readTLSConfig reads TLS settings. An empty text counts as a missing one, so that a check can
 // pass its own settings on.
-func readTLSConfig(f *args.Fields, addr string) *tls.Config {
+func readTLSConfig(f *args.Fields, addr string) tlsConfig {
 	set := settings.ReadTrustFields(f)
 	set.ALPN = f.Strings("alpn")
 	client, err := host.Of(f.State()).TLS.Client(set)
 	if settings.NoteSettings(f, err) {
-		return nil
+		return tlsConfig{}
 	}
 	config := client.Config()
 	if config.ServerName == "" {
 		config.ServerName, _, _ = net.SplitHostPort(addr)
 	}
-	return config
+	return tlsConfig{Config: config, acceptsAny: set.InsecureSkipVerify}
 }
 
 // startTLS starts TLS on a plain connection. It fails if there is received data: that
 // would look as if TLS had protected it (CVE-2011-0411).
-func (s *stream) startTLS(ctx context.Context, config *tls.Config, timeout time.Duration) error {
+func (s *stream) startTLS(ctx context.Context, config tlsConfig, timeout time.Duration) error {
 	if len(s.buf) > 0 {
 		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received before the TLS handshake", len(s.buf))}
 	}
 	if c, ok := s.conn.(host.SimulatedConn); ok {
 		s.secure = true
+		if config.acceptsAny {
+			return nil
+		}
 		return netFailure(c.Handshake(), timeout)
 	}
 	host.SetProgress(ctx, func() string { return "connected to " + s.addr + ", no TLS handshake" })
 	done := s.limit(ctx, timeout)
 	defer done()
-	secure := tls.Client(s.conn, config)
+	secure := tls.Client(s.conn, config.Config)
 	if err := secure.Handshake(); err != nil {
 		// The state of the handshake is unknown, and whatever the script sends next would be in plain text.
 		s.close()

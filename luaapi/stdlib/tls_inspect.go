@@ -69,8 +69,8 @@ func (m *tlsModule) inspect(L *lua.LState) int {
 
 // handshake returns the state of the TLS connection once the server has sent its
 // certificate, even if the handshake fails after that.
-func (m *tlsModule) handshake(ctx context.Context, to dialOptions, config *tls.Config) (state *tls.ConnectionState, err error) {
-	config = config.Clone()
+func (m *tlsModule) handshake(ctx context.Context, to dialOptions, config tlsConfig) (state *tls.ConnectionState, err error) {
+	config.Config = config.Clone()
 	config.InsecureSkipVerify = true
 	config.VerifyConnection = func(s tls.ConnectionState) error {
 		state = &s

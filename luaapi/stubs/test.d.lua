@@ -6,7 +6,7 @@
 ---@param story fun(t: luavs.Test)
 function test(name, story) end
 
----@alias luavs.CallName "http.get"|"http.head"|"http.post"|"http.put"|"http.patch"|"http.delete"|"http.options"|"exec.run"|"tcp.connect"|"tcp.send"|"udp.connect"|"udp.send"|"dns.lookup"|"icmp.ping"|"tls.inspect"|"notify.mail"
+---@alias luavs.CallName "http.get"|"http.head"|"http.post"|"http.put"|"http.patch"|"http.delete"|"http.options"|"http.request"|"exec.run"|"tcp.connect"|"tcp.send"|"udp.connect"|"udp.send"|"dns.lookup"|"icmp.ping"|"tls.inspect"|"notify.mail"
 
 ---@alias luavs.CallFields table<string, string|table<string, string>>
 

@@ -137,8 +137,8 @@ func (t *testRun) add(r rehearse.Result) (more bool) {
 		verdict, t.incomplete = "incomplete", t.incomplete+1
 	}
 	fmt.Fprintf(t.out, "%s %s: %s (%v simulated in %v)\n", verdict, r.File, terminal.Line(r.Name), r.Played, r.Took.Round(time.Millisecond))
-	for _, gap := range r.Gaps {
-		fmt.Fprintln(t.out, "    NOTE", terminal.Line(gap))
+	for _, note := range slices.Concat(r.Gaps, r.Remarks) {
+		fmt.Fprintln(t.out, "    NOTE", terminal.Line(note))
 	}
 	if r.Err != nil || t.verbose {
 		fmt.Fprint(t.out, r.Report(t.verbose))
