@@ -50,6 +50,8 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 		s.watchers = append(s.watchers, w)
 	}
 	call := L.NewClosure(func(L *lua.LState) int {
+		// The change counts as seen only now, so that the next version finds it if a reload prevents this call.
+		w.remember(j.begins.Key.FileState)
 		L.Push(f)
 		L.Push(lua.LString(path))
 		L.Call(1, 0)
@@ -58,17 +60,19 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 	run := s.runner(j, call)
 	s.add(L, what, j, call, func(ctx context.Context) {
 		if w.lastState() == "" {
-			w.continueFrom(s.env.Work.OldKeys(work.FileKey), path)
+			w.continueFrom(s.env.Work.OldKeys(work.FileKey))
 		}
-		if !w.changed() {
+		waitErr := s.env.Work.AwaitOld(ctx, key)
+		if waitErr != nil {
+			return
+		}
+		state, hasChanged := w.look()
+		if !hasChanged {
 			return
 		}
 		j.begins.Origin.NeedsWarning = s.env.IsSetUp == nil || !s.env.IsSetUp(f)
-		j.begins.Key.FileState = w.lastState()
-		waitErr := s.env.Work.AwaitOld(ctx, key)
-		if waitErr == nil {
-			run(ctx)
-		}
+		j.begins.Key.FileState = state
+		run(ctx)
 	})
 	L.Push(s.class.Object(L, j))
 	return 1
@@ -91,34 +95,54 @@ func (w *fileWatcher) lastState() string {
 	return ""
 }
 
-// ContinueWatches lets each declared file.watch start from what its predecessor has last seen, so that a reload hides no
+func (w *fileWatcher) remember(state string) { w.last.Store(&state) }
+
+// partlySeen differs from every state of a file.
+const partlySeen = "partly seen"
+
+// inherit starts from the state that a predecessor has seen, if any. If several predecessors disagree, one has yet to
+// handle a change. An edit may have reordered them, so the change then counts as new for all.
+func (w *fileWatcher) inherit(state string) {
+	last := w.lastState()
+	if last == "" {
+		w.remember(state)
+	} else if state != "" && state != last {
+		w.remember(partlySeen)
+	}
+}
+
+// ContinueWatches lets each declared file.watch start from what its predecessors have last seen, so that a reload hides no
 // change. It needs no VM lock.
 func (s *Scheduler) ContinueWatches(previous *Scheduler) {
-	seen := map[string]*string{}
+	seen := map[string][]string{}
 	for _, w := range previous.watchers {
 		if !w.job.canceled.Load() {
-			seen[w.job.file] = w.last.Load()
+			seen[w.job.file] = append(seen[w.job.file], w.lastState())
 		}
 	}
 	for _, w := range s.watchers {
-		w.last.CompareAndSwap(nil, seen[w.job.file])
+		for _, state := range seen[w.job.file] {
+			w.inherit(state)
+		}
 	}
 }
 
 // continueFrom starts from the state that an old version is still handling, so that a change since then is not lost.
-func (w *fileWatcher) continueFrom(old []work.Key, path string) {
+func (w *fileWatcher) continueFrom(old []work.Key) {
 	for _, key := range old {
-		if key.Of == path {
-			w.last.Store(&key.FileState)
+		if key.Of == w.job.file {
+			w.inherit(key.FileState)
 		}
 	}
 }
 
-// changed reports whether the file has changed since the last look; false for the first.
-func (w *fileWatcher) changed() bool {
-	now := w.state()
-	before := w.last.Swap(&now)
-	return before != nil && *before != now
+// look returns the state of the file, and whether the handler has yet to see it. The first look finds no change.
+func (w *fileWatcher) look() (state string, hasChanged bool) {
+	state = w.state()
+	if w.lastState() == "" {
+		w.remember(state)
+	}
+	return state, state != w.lastState()
 }
 
 // state returns a string that differs whenever the file has changed.
