@@ -119,6 +119,7 @@ func (s *Set) replace(ctx context.Context, d *draft, next []*Policy) error {
 			d.opened = append(d.opened, old)
 		}
 		s.active[file] = p
+		s.warnOfEmptiedModules(p)
 		s.saveLastGood(p)
 		s.inbox.prune(file, p.src.followed)
 		s.activations.Add(1)

@@ -39,6 +39,9 @@ type draft struct {
 
 	// opened lists the policies that must be closed after the reload, unless they are active then.
 	opened []*Policy
+
+	// slowLoads has the slow loads that have succeeded, and whose inputs have not changed since.
+	slowLoads []*runningLoad
 }
 
 // newDraft reads the policy files, and finds the active ones that were removed.

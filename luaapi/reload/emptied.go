@@ -2,6 +2,7 @@ package reload
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -14,28 +15,45 @@ import (
 )
 
 // refuseEmptying returns an error if a text file has lost all its text since the last good version, and so leaves a
-// virtual server without servers. That is usually the work of a failed export. An empty file of any other format is an
-// error anyway. The active version may be nil.
-func refuseEmptying(lastGood source, active, next *Policy) error {
-	name, isFound := truncatedText(lastGood, next.src)
-	if !isFound || !losesAllServers(active, next) {
+// virtual server without servers. That is usually the work of a failed export. An empty data file of any other format is
+// an error anyway.
+func (s *Set) refuseEmptying(ctx context.Context, d *draft, next *Policy) error {
+	lastGood := s.lastGood[next.src.path]
+	names := truncatedFiles(lastGood, next.src, ".txt")
+	previous := s.active[next.src.path]
+	if len(names) == 0 || !losesAllServers(previous, next) {
 		return nil
 	}
+	if previous == nil {
+		// At a start, only the saved version knows which virtual servers had servers.
+		saved, err := s.loadSaved(ctx, d, lastGood)
+		if isSlow(err) || !losesAllServers(saved, next) {
+			return err
+		}
+	}
 	text := fmt.Sprintf("%s is empty, which would remove the last server of a virtual server; "+
-		"if you mean that, write a # comment into the file, or run luavs reload", name)
+		"if you mean that, write a # comment into the file, or run luavs reload", names[0])
 	return &luaapi.Mistakes{List: []luaapi.Mistake{{File: next.src.path, Text: text}}, Files: next.Files()}
 }
 
-// truncatedText compares what two versions have read, because the disk may have changed again since.
-func truncatedText(before, after source) (name string, isFound bool) {
+// warnOfEmptiedModules names the required files that have lost all their text since the last good version. That may be
+// the work of a failed generator, but it is also a way to remove a site.
+func (s *Set) warnOfEmptiedModules(next *Policy) {
+	for _, name := range truncatedFiles(s.lastGood[next.src.path], next.src, ".lua") {
+		s.log.Warn("required file has become empty; removing what it declared", "policy", next.src.path, "file", name)
+	}
+}
+
+// truncatedFiles compares what two versions have read, because the disk may have changed again since.
+func truncatedFiles(before, after source, extension string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(after.files)) {
-		isText := strings.EqualFold(filepath.Ext(name), ".txt")
+		hasExtension := strings.EqualFold(filepath.Ext(name), extension)
 		isEmpty := after.files[name] != nil && isBlank(after.files[name]) // A missing file is nil.
-		if isText && isEmpty && !isBlank(before.files[name]) {
-			return name, true
+		if hasExtension && isEmpty && !isBlank(before.files[name]) {
+			names = append(names, name)
 		}
 	}
-	return "", false
+	return names
 }
 
 // isBlank ignores white space, because echo "$(export)" writes a line end even if the export fails.
@@ -44,9 +62,8 @@ func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }
 // losesAllServers reports whether a virtual server does. A file may also list the virtual servers themselves, so one
 // that disappears counts only if all of them do.
 //
-// A start has no active version, so it assumes that each virtual server had servers. If that was wrong, the retry of the
-// rejected file finds out.
-func losesAllServers(active, next *Policy) bool {
+// If the previous version is nil, each virtual server is assumed to have had servers.
+func losesAllServers(previous, next *Policy) bool {
 	after := next.Config().Services
 	isEmpty := map[ipvs.ServiceKey]bool{}
 	for _, service := range after {
@@ -54,10 +71,10 @@ func losesAllServers(active, next *Policy) bool {
 			isEmpty[service.Spec.ServiceKey] = true
 		}
 	}
-	if active == nil {
+	if previous == nil {
 		return len(isEmpty) > 0 || len(after) == 0
 	}
-	return slices.ContainsFunc(active.Config().Services, func(service model.Service) bool {
+	return slices.ContainsFunc(previous.Config().Services, func(service model.Service) bool {
 		endsEmpty := isEmpty[service.Spec.ServiceKey] || len(after) == 0
 		return endsEmpty && hasServers(service) && !service.Spec.IsMonitor()
 	})

@@ -112,22 +112,40 @@ func TestOnlyARequestAppliesATruncatedList(t *testing.T) {
 	})
 }
 
-func TestAStartDelaysAnotherTruncatedFileOnlyBesideAnEmptyPool(t *testing.T) {
-	for policy, delay := range map[string]time.Duration{
-		listedFarm: 0,
-		listedFarm + `virtual_server "10.0.0.2:80" {}`: retryAfter + 2*pollInterval,
-	} {
-		saving := withList.with(files{"web.lua": policy})
-		saving.savesState = true
-		saving.simulate(t, func(t *testing.T, b *testbed) {
-			b.stop()
-			b.write("excluded.txt", "")
+func TestAStartJudgesATruncatedFileByTheLastGoodVersion(t *testing.T) {
+	const emptyPool = `virtual_server "10.0.0.2:80" {}`
+	for _, load := range []time.Duration{0, 2 * time.Second} {
+		for name, want := range map[string]string{"excluded.txt": "", "web.txt": withList.files["web.txt"]} {
+			saving := withList.with(files{"web.lua": takes(load) + listedFarm + emptyPool})
+			saving.savesState = true
+			saving.print = withSlowLoads.print
+			saving.simulate(t, func(t *testing.T, b *testbed) {
+				b.stop()
+				b.write(name, "")
 
-			b.start()
-			pass(delay)
+				b.start()
 
-			expect(t, "active exclusions", string(b.active("web.lua").src.files["excluded.txt"]), "")
-		})
+				expect(t, "active "+name, string(b.active("web.lua").src.files[name]), want)
+			})
+		}
+	}
+}
+
+func TestAnEmptiedModuleIsAppliedWithAWarning(t *testing.T) {
+	s := oneFile.with(files{"web.lua": service(1, 1) + `require "sites.shop"`, "sites/shop.lua": service(2, 1)})
+	s.savesState = true
+	for text, warnings := range map[string]int{"": 1, "\n": 1, "-- closed": 0} {
+		for _, apply := range []func(*testbed){func(*testbed) {}, (*testbed).reload, (*testbed).reboot} {
+			s.simulate(t, func(t *testing.T, b *testbed) {
+				b.write("sites/shop.lua", text)
+
+				apply(b)
+
+				b.awaitTable("1=1")
+				b.reload()
+				b.expectLogged("file=sites/shop.lua", warnings)
+			})
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"luavs/luaapi"
@@ -51,6 +52,9 @@ type loadKey struct {
 
 type runningLoad struct {
 	cancel context.CancelFunc
+
+	// src has the inputs with which the load has begun.
+	src source
 
 	// isSlow is true once get has given up waiting for this load.
 	isSlow bool
@@ -100,6 +104,12 @@ func (l *loads) get(ctx context.Context, src source) (*Policy, error) {
 	}
 }
 
+// putBack lets the next reload collect the result of a load again.
+func (l *loads) putBack(r *runningLoad) {
+	r.isWanted = false
+	l.running[r.src.key()] = r
+}
+
 // awaitBriefly waits until a load has finished or counts as slow.
 func (l *loads) awaitBriefly(r *runningLoad) {
 	select {
@@ -130,7 +140,7 @@ func (l *loads) start(ctx context.Context, src source) *runningLoad {
 		return r
 	}
 	ctx, cancel := context.WithTimeout(ctx, src.timeout())
-	r := &runningLoad{cancel: cancel, done: make(chan struct{})}
+	r := &runningLoad{cancel: cancel, src: src, done: make(chan struct{})}
 	l.running[src.key()] = r
 	go func() {
 		defer close(r.done)
@@ -184,6 +194,14 @@ func (l *loads) abandonUnwanted(closePolicy func(*Policy)) {
 		}
 		r.isWanted = false
 	}
+}
+
+// isOutdated reports whether an input of a finished load has changed since it was read.
+func (r *runningLoad) isOutdated(current source) bool {
+	if mistakes, isRejected := errors.AsType[*luaapi.Mistakes](r.err); isRejected {
+		return !current.followed.Current(r.src.followed) || slices.ContainsFunc(mistakes.Files, beside.File.Changed)
+	}
+	return r.err == nil && !r.policy.isCurrent(current)
 }
 
 // abandon cancels a load, waits for it, and closes its policy if it has succeeded anyway.

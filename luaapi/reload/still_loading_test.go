@@ -176,3 +176,15 @@ func TestADeletedFileIsForgottenAfterASlowStart(t *testing.T) {
 		b.expectTableAfter(time.Minute, "1=1 3=1")
 	})
 }
+
+func TestARequestMovesAVirtualServerBetweenSlowFilesThatAreNotWatched(t *testing.T) {
+	unwatched := withSlowLoads
+	unwatched.configure = (*Set).IgnoreChanges
+	unwatched.simulate(t, func(t *testing.T, b *testbed) {
+		b.writeAll(files{"a.lua": takes(2*time.Second) + service(2, 5), "b.lua": takes(3*time.Second) + service(1, 5)})
+
+		go b.set.Reload(t.Context())
+
+		b.expectTableAfter(10*time.Second, "1=5 2=5")
+	})
+}

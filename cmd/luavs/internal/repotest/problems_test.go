@@ -78,6 +78,7 @@ var otherWarnings = []string{
 	// It may be intended.
 	"virtual address is only simulated",
 	"no server has the canary tag",
+	"required file has become empty",
 	"drain may never finish",
 	"resumed server stays out of rotation",
 	"ignoring invalid job options",
