@@ -180,9 +180,8 @@ function Switch:needs_other(vs, active, other)
   -- Servers that only count as up because of fail_open must not complete a switch.
   if vs.failing_open and not self.o.fall_back then return self:is_pending(vs, active, other) end
   if #active.up >= self.o.minimum_up then return false end
-  local is_other_ready = #other.up >= self.o.minimum_up
-  if self.o.fall_back then return is_other_ready or #active.up == 0 end
-  return is_other_ready and self:is_pending(vs, active, other)
+  if self.o.fall_back then return #other.up >= self.o.minimum_up or #active.up == 0 end
+  return #other.up > 0 and #other.up >= #active.up and self:is_pending(vs, active, other)
 end
 
 ---@param vs luavs.VirtualServer

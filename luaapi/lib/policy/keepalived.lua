@@ -22,7 +22,13 @@ local function with_sorry_at_zero(list, sorry)
   for _, item in ipairs(list) do
     if parts.normal_address(item) == parts.normal_address(sorry) then return list end
   end
-  list[#list + 1] = { parts.normal_address(sorry), weight = 0 }
+  local resting = {}
+  if type(sorry) == "table" then
+    for name, value in pairs(sorry) do resting[name] = value end
+  end
+  resting[1] = parts.normal_address(sorry)
+  resting.weight = 0
+  list[#list + 1] = resting
   return list
 end
 

@@ -221,6 +221,9 @@ func TestBlueGreenPolicySwitchesOnlyToAGroupThatCanServe(t *testing.T) {
 	})
 	expectDecisions(t, blueGreenWith(`active = "green", minimum_up = 2`), []decisionCase{
 		{"blue stays while green is below the minimum", "a1 b1 c1 d1- e1-", "a1 b1", "a1 b1"},
+		{"the rest of blue stays while green is down", "a1 b1- c1- d1- e1-", "a1 b1", "a1"},
+		{"the rest of blue stays while green is no larger", "a1 b1- c1 d1- e1-", "a1 b1", "a1"},
+		{"blue does not return after the switch", "a1 b1- c1- d1- e1-", "c1 d1", ""},
 		{"green takes over at the minimum", "a1 b1 c1 d1 e1-", "a1 b1", "c1 d1"},
 		{"green takes over below the minimum if blue is down", "a1- b1- c1 d1- e1-", "a1 b1", "c1"},
 	})
@@ -315,4 +318,15 @@ virtual_server "10.0.0.1:80" {
 
 		l.ExpectMembers("after the switch", "192.168.0.2:80*7")
 	})
+}
+
+func TestAnInhibitedSorryServerKeepsItsSettings(t *testing.T) {
+	service := loadLetterService(t, `policy = policy.keepalived { sorry_server = { s, forward = "tunnel" }, sorry_server_inhibit = true }`)
+
+	resting := mustDecide(t, service, letterView(t, service, "a1", "")).Members[1]
+	serving := mustDecide(t, service, letterView(t, service, "a1-", "")).Members[0]
+
+	if resting.Forward != serving.Forward || serving.Weight == 0 {
+		t.Errorf("the sorry server rests as %+v, and serves as %+v", resting, serving)
+	}
 }
