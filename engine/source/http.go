@@ -26,7 +26,7 @@ type HTTP struct {
 	auth    checks.Auth
 	client  *resty.Client
 
-	// first is the first page of the last list, if that had an ETag.
+	// first is the first page of the last list, if it is reusable.
 	first page
 }
 
@@ -86,6 +86,13 @@ type page struct {
 	header http.Header
 }
 
+// isReusable reports whether "not modified" would vouch for the whole list. An ETag covers only the body of its page,
+// and that reply need not repeat the headers that announce further pages.
+func (p page) isReusable() bool {
+	isPaged := p.header.Get("Link") != "" || p.header.Get("X-Total-Count") != ""
+	return p.header.Get("ETag") != "" && !isPaged
+}
+
 // List implements [model.Source]. It reads all pages, or fails.
 func (h *HTTP) List(ctx context.Context) (model.Listing, error) {
 	at, err := url.Parse(h.options.URL)
@@ -106,7 +113,7 @@ func (h *HTTP) List(ctx context.Context) (model.Listing, error) {
 			"ask for all of them in the URL", r.items, total)
 	}
 	h.first = page{}
-	if first.header.Get("ETag") != "" {
+	if first.isReusable() {
 		h.first = first
 	}
 	return r.resolve(ctx)

@@ -2,6 +2,7 @@ package source
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -72,6 +73,33 @@ func TestLaterPagesAreReadEvenIfTheFirstIsNotModified(t *testing.T) {
 	source := paged(t, "Link", linkToSecond, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, <-lists) })
 	skipped(t, listed(t, source, "[::1]:0*1 [::2]:0*1"), "entry 3: want")
 	skipped(t, listed(t, source, "[::1]:0*1 [::3]:0*1"))
+}
+
+func TestPagesComeAndGoBehindAnUnchangedFirstOne(t *testing.T) {
+	firstPages := make(chan http.Header, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/2" {
+			fmt.Fprint(w, `["::2"]`)
+			return
+		}
+		header := <-firstPages
+		w.Header().Set("ETag", `"1"`)
+		if r.Header.Get("If-None-Match") != "" {
+			w.WriteHeader(http.StatusNotModified)
+			return
+		}
+		maps.Copy(w.Header(), header)
+		fmt.Fprint(w, `["::1"]`)
+	}))
+	defer server.Close()
+	source := NewHTTP(HTTPOptions{URL: server.URL})
+
+	for range 2 {
+		firstPages <- http.Header{"Link": {linkToSecond}}
+		listed(t, source, "[::1]:0*1 [::2]:0*1")
+		firstPages <- http.Header{"X-Total-Count": {"1"}}
+		listed(t, source, "[::1]:0*1")
+	}
 }
 
 func TestAPartOfAListIsRefused(t *testing.T) {
