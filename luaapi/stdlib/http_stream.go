@@ -102,6 +102,10 @@ func (s *httpStream) open(ctx context.Context, sockets *host.Slots) error {
 		s.close(err)
 		return context.Cause(ctx)
 	}
+	if response.StatusCode == http.StatusSwitchingProtocols {
+		// The body is now the connection itself, which ignores the context of the request.
+		context.AfterFunc(ctx, func() { response.Body.Close() })
+	}
 	s.response = response
 	go s.read()
 	return nil
