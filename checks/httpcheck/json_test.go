@@ -93,6 +93,7 @@ func TestInvalidJSON(t *testing.T) {
 		"":                         "json: the body is not JSON: it ends too early",
 		`{"a":`:                    "json: the body is not JSON: it ends too early",
 		`{"a":1} x`:                "json: the body is not JSON: something comes after its end",
+		"\ufeff{}":                 "json: a is missing or null",
 		"<html>":                   "json: the body is not JSON: invalid character '<' looking for beginning of value",
 		" {} \r\n\t":               "json: a is missing or null",
 		"null":                     "json: a is missing or null",

@@ -46,6 +46,8 @@ func judgeJSON(wants []JSONWant, body []byte) error {
 
 // decodeJSON decodes one JSON text, which only space may follow.
 func decodeJSON(body []byte) (any, error) {
+	const byteOrderMark = "\ufeff"
+	body = bytes.TrimPrefix(body, []byte(byteOrderMark))
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()
 	var document any

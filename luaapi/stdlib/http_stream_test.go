@@ -57,6 +57,38 @@ func TestHTTPStreamEndsWithItsTask(t *testing.T) {
 	<-ended
 }
 
+func TestAnUpgradedConnectionIsClosed(t *testing.T) {
+	for script, want := range map[string]string{
+		`local res = http.get(url) print(res.status, #res.body)`:                                   "101\t0",
+		`local s = http.stream(url) print(s.status, s:line())`:                                     "101\thello",
+		`local s = http.stream(url) s:line() s:close() print(s:line())`:                            "the stream is closed",
+		`local s = http.stream(url, { idle_timeout = "10ms" }) while s:line() do end print "idle"`: "idle",
+	} {
+		closed := make(chan struct{})
+		b := scripttest.New(t)
+		webServer(t, func(w http.ResponseWriter, _ *http.Request) {
+			defer close(closed)
+			conn, _, _ := w.(http.Hijacker).Hijack()
+			defer conn.Close()
+			io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: chat\r\n\r\nhello\n")
+			io.Copy(io.Discard, conn)
+		})(b)
+
+		got := b.Must(t, script)
+
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
+		<-closed
+	}
+}
+
+func TestASpaceInAQueryIsEscaped(t *testing.T) {
+	scripttest.Run(t, webServer(t, streaming), []scripttest.Case{
+		{Name: "beside an escape", Script: `print(http.get(url .. "/?text=a b%21").body)`, Want: "a b!"},
+	})
+}
+
 func TestBearerFileIsReadForEachRequest(t *testing.T) {
 	b, path := scripttest.New(t), filepath.Join(t.TempDir(), "token")
 	webServer(t, echo)(b)

@@ -35,7 +35,7 @@ func TestHTTPTakesNoProxyFromTheEnvironment(t *testing.T) {
 	t.Setenv("http_proxy", "http://127.0.0.1:1")
 	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
 	client := newHTTPClient(transport{}, &tls.Config{})
-	if client.GetClient().Transport.(transcribingTransport).next.(*http.Transport).Proxy != nil {
+	if client.GetClient().Transport.(spaceEscaper).next.(*http.Transport).Proxy != nil {
 		t.Error("the transport asks the environment for a proxy")
 	}
 }

@@ -81,13 +81,16 @@ func timeFormat(L *lua.LState) int {
 func timeParse(L *lua.LState) int {
 	const what = "time.parse"
 	layout, zone := argLayout(L, 2, what), argZone(L, 3, what)
+	text := object.ArgText(L, 1, what)
+	layout = strings.ReplaceAll(layout, "."+goVerb('f'), lenientFraction)
 	switch layout {
 	case httpLayout:
 		zone = time.UTC
 	case time.RFC1123Z:
 		layout = lenientMailLayout
+		text = strings.Replace(text, " GMT", " +0000", 1)
 	}
-	t, err := time.ParseInLocation(layout, object.ArgText(L, 1, what), zone)
+	t, err := time.ParseInLocation(layout, text, zone)
 	if err != nil {
 		return host.ReturnError(L, fmt.Errorf("not a time in the layout %s: %s", object.TextOr(L, 2, what, "rfc3339"), args.Show(L.Get(1))))
 	}

@@ -17,6 +17,9 @@ const httpLayout = http.TimeFormat
 // lenientMailLayout parses the date of a mail, whose day has one or two digits (RFC 5322, 3.3).
 const lenientMailLayout = "Mon, 2 Jan 2006 15:04:05 -0700"
 
+// lenientFraction parses a fraction of a second with any number of digits.
+const lenientFraction = ".999999"
+
 // namedLayout returns Go's layout for a name such as "rfc3339"; empty if there is none.
 func namedLayout(name string) string {
 	switch name {

@@ -25,6 +25,8 @@ func TestTime(t *testing.T) {
 		{Name: "a zone that nobody knows", Script: `print(time.parse("6.11.94 CET", "%e.%m.%y %Z"))`,
 			Want: "nil\ttime zone CET is ambiguous: give its full name as argument 3, or the offset in the text (%z)"},
 		{Name: "the date of a certificate", Script: `print(time.parse("Nov  6 08:49:37 1994 GMT", "%b %e %T %Y %Z", "Asia/Tokyo"))`, Want: "784111777"},
+		{Name: "milliseconds", Script: `print(time.parse("1994-11-06 08:49:37.250", "%F %T.%f"))`, Want: "784111777.25"},
+		{Name: "GMT in a mail", Script: `print(time.parse("Sun, 06 Nov 1994 08:49:37 GMT", "mail", "Asia/Tokyo"))`, Want: "784111777"},
 		{Name: "a zone with its offset", Script: `print(time.parse("1994-11-06 09:49:37 +0100 CET", "%F %T %z %Z"))`, Want: "784111777"},
 		{Name: "a day of one digit in a mail", Script: `print(time.parse("Sun, 6 Nov 1994 09:49:37 +0100", "mail"), time.parse("Sun, 06 Nov 1994 09:49:37 +0100", "mail"))`,
 			Want: "784111777\t784111777"},

@@ -57,7 +57,8 @@ func urlReason(text string, err error) error {
 
 // pushURL returns the parts of a URL to Lua as a table. Missing parts are nil.
 func pushURL(L *lua.LState, u *url.URL) int {
-	query, err := url.ParseQuery(u.RawQuery)
+	// ParseQuery refuses a semicolon, although a query may contain one.
+	query, err := url.ParseQuery(strings.ReplaceAll(u.RawQuery, ";", "%3B"))
 	if err != nil {
 		return host.ReturnError(L, fmt.Errorf("the query: %w", err))
 	}
@@ -105,13 +106,11 @@ func urlBuild(L *lua.LState) int {
 		Host:     readHostPort(f),
 		RawQuery: readValues(f, "query").Encode(),
 	}
-	if user := f.String("user", ""); user != "" {
+	user := f.String("user", "")
+	if f.Has("password") {
+		u.User = url.UserPassword(user, f.String("password", ""))
+	} else if user != "" {
 		u.User = url.User(user)
-		if f.Has("password") {
-			u.User = url.UserPassword(user, f.String("password", ""))
-		}
-	} else if f.Has("password") {
-		f.Mistake("password", "needs user")
 	}
 	if u.Host != "" && u.Path != "" && !strings.HasPrefix(u.Path, "/") {
 		f.Mistake("path", "want a path that begins with a slash when there is a host, got %q", u.Path)
