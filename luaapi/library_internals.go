@@ -35,6 +35,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 
 		"advise":         ld.hints.advise,
 		"tolerate":       ld.tolerate,
+		"tag_text":       tagText,
 		"omit_absent":    ld.checks.omitAbsent,
 		"forbidden":      ld.hints.forbidden,
 		"is_local":       isLocalTo(checks.NewMachine()),

@@ -159,3 +159,13 @@ func isSelectable(tag any) bool {
 	}
 	return false
 }
+
+// tagText implements tag_text(VALUE), which returns [model.TagText] of a number or a boolean, and any other value unchanged.
+func tagText(L *lua.LState) int {
+	value := L.Get(1)
+	if value.Type() == lua.LTNumber || value.Type() == lua.LTBool {
+		value = lua.LString(model.TagText(sources.PlainTags(value)))
+	}
+	L.Push(value)
+	return 1
+}

@@ -36,15 +36,16 @@ func (t Tags) Match(wanted map[string]string) bool {
 	values := t.Values()
 	for name, want := range wanted {
 		value, found := values[name]
-		if !found || formatTagValue(value) != want {
+		if !found || TagText(value) != want {
 			return false
 		}
 	}
 	return true
 }
 
-// formatTagValue formats a decoded value as an operator would type it, which for a number is without an exponent.
-func formatTagValue(value any) string {
+// TagText formats the value of a tag as an operator would type it, which for a number is without an exponent. Commands,
+// sources and policies all consider two values equal if they have the same text.
+func TagText(value any) string {
 	if number, ok := value.(float64); ok {
 		return strconv.FormatFloat(number, 'f', -1, 64)
 	}

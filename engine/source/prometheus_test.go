@@ -46,3 +46,9 @@ func TestSelectionString(t *testing.T) {
 	compare(t, Selection{}.String(), nil, "")
 	compare(t, Selection{Tags: map[string]any{"job": "web", "az": 1}, Port: 1}.String(), nil, " az=1 job=web port 1")
 }
+
+func TestALargeNumberSelectsALabel(t *testing.T) {
+	file := fileWith(t, `[{"targets": ["192.168.0.1:80"], "labels": {"build": "20240101"}}]`, Names{})
+	file.Selection = Selection{Tags: map[string]any{"build": 20240101.0}}
+	listed(t, file, `192.168.0.1:80*1{"build":"20240101"}`)
+}

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"luavs/engine/model"
 )
 
 // A Selection takes a part of a list that serves other purposes too. The zero Selection takes all of it as it is.
@@ -31,7 +33,7 @@ func (s Selection) String() string {
 func (s Selection) matches(tags map[string]any) bool {
 	for name, want := range s.Tags {
 		got, hasTag := tags[name]
-		if !hasTag || fmt.Sprint(got) != fmt.Sprint(want) {
+		if !hasTag || model.TagText(got) != model.TagText(want) {
 			return false
 		}
 	}

@@ -6,6 +6,10 @@ local parts = {}
 ---@type fun(text: string): string
 local respell = loader and loader.address or tostring
 
+---Returns the value of a tag in the form in which sources and commands compare it too.
+---@type fun(value: any): any
+local tag_text = loader and loader.tag_text or tostring
+
 ---Returns the positions at which a list has an item, in order. It skips the gaps, which can be huge.
 ---@param list table
 ---@return integer[]
@@ -189,14 +193,14 @@ function parts.selector_mistake(name, selector)
   end
 end
 
----Reports whether a server has all tags of a selector.
+---Reports whether a server has all tags of a selector. Values are compared as text, because labels have no types.
 ---@param rs luavs.RealServer
 ---@param selector luavs.Selector
 ---@return boolean
 function parts.matches(rs, selector)
   local tags = rs.tags
   for name, value in pairs(selector.tags) do
-    if tags[name] ~= value then return false end
+    if tags[name] == nil or tag_text(tags[name]) ~= tag_text(value) then return false end
   end
   return true
 end

@@ -341,6 +341,9 @@ local function validate(o)
       return 'field "tags": want a list such as { "production" }'
     end
   end
+  for i = 1, #o.tags do
+    if o.tags[i] == nil then return ('field "tags": item %d is nil'):format(i) end
+  end
 end
 
 ---@param fields luavs.ConsulSourceFields
