@@ -15,6 +15,9 @@ type advert struct {
 	from     netip.Addr
 	priority uint8
 	every    time.Duration
+
+	// hasFailed is true for a resignation with the [failedMark].
+	hasFailed bool
 }
 
 var (
@@ -87,7 +90,7 @@ func (s Spec) decode(p packet) (advert, error) {
 	if err := s.checkContent(p); err != nil {
 		return advert{}, err
 	}
-	return advert{from: p.from, priority: p.body[priorityAt], every: p.interval()}, nil
+	return advert{from: p.from, priority: p.body[priorityAt], every: p.interval(), hasFailed: p.hasMark(failedMark)}, nil
 }
 
 // checkHeader returns an error unless a packet is an undamaged advertisement for this ID from an allowed sender.

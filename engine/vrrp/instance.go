@@ -255,6 +255,9 @@ func (in *instance) advertise(now time.Time) {
 	self := in.site.self
 	problem := ""
 	for _, priority := range priorities {
+		if priority == noPriority {
+			in.sayFailed()
+		}
 		encode := func(to netip.Addr) packet { return in.encode(to, priority) }
 		problem = in.socket.sendTo(in.Spec, self, encode)
 	}

@@ -79,3 +79,12 @@ func (in *instance) sayBarred(now time.Time) {
 	self := in.site.self
 	in.socket.sendTo(in.Spec, self, func(to netip.Addr) packet { return in.Spec.encodeBarred(self, to) })
 }
+
+// sayFailed precedes the resignation of a dead or frozen proxy, so that the next master reports an unplanned failover.
+func (in *instance) sayFailed() {
+	if !in.loop.hasCrashed && !in.Fitness.Frozen {
+		return
+	}
+	self := in.site.self
+	in.socket.sendTo(in.Spec, self, func(to netip.Addr) packet { return in.Spec.encodeWith(self, to, noPriority, failedMark) })
+}

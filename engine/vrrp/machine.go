@@ -29,7 +29,7 @@ type machine struct {
 	// holds is true if the VIPs should be in the kernel. A backup that has them keeps them until it hears a master.
 	holds bool
 
-	// replacedLostMaster is true if the last takeover was from a master that had fallen silent. It is only reported.
+	// replacedLostMaster is true if the last takeover was from a master that had fallen silent or failed. It is only reported.
 	replacedLostMaster bool
 
 	fitness fitness
@@ -53,6 +53,9 @@ type machine struct {
 	currentHeard   time.Time
 	currentIsUnfit bool
 
+	// currentHasFailed is true once that master has resigned with the [failedMark].
+	currentHasFailed bool
+
 	// peer is the sender of the last advert of any kind, which arrived at peerHeard. others has all recent senders.
 	peer      netip.Addr
 	peerHeard time.Time
@@ -71,7 +74,7 @@ type wait struct {
 	// cause becomes the reason of the takeover.
 	cause string
 
-	// vacant is true if reaching the deadline means that the master is gone, and lost if it has gone without notice.
+	// vacant is true if reaching the deadline means that the master is gone, and lost if it has failed or gone without notice.
 	vacant, lost bool
 
 	// outranked is true if the master is alive but should be replaced, so that its adverts do not extend the wait.
@@ -174,9 +177,14 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 	} else if !m.isReady() {
 		m.readySince = now
 	}
-	wasUnfit := m.isUnfit()
+	wasUnfit, wasFrozen := m.isUnfit(), m.fitness.Frozen
 	m.fitness = f
-	if m.role != master || m.isUnfit() == wasUnfit {
+	hasChanged := m.isUnfit() != wasUnfit || f.Frozen != wasFrozen
+	if m.role != master || !hasChanged {
+		return
+	}
+	if f.Frozen {
+		m.out.adverts = []uint8{noPriority}
 		return
 	}
 
@@ -230,9 +238,9 @@ func (m *machine) tick(now time.Time) {
 	}
 }
 
-// endWait makes a backup take over, unless it has to wait for its group.
+// endWait makes a backup take over, unless it has to wait for its group or its frozen daemon.
 func (m *machine) endWait(now time.Time) {
-	if m.member.isBlocked {
+	if m.member.isBlocked || m.fitness.Frozen {
 		m.holds = m.holds && !m.member.mustRelease
 		m.wait.overdue = true
 		return
@@ -273,8 +281,8 @@ func (m *machine) next(now time.Time) time.Time {
 			return announcement
 		}
 	}
-	waitsForGroup := !m.deadline.After(now)
-	if waitsForGroup {
+	isHeldBack := !m.deadline.After(now)
+	if isHeldBack {
 		return now.Add(m.every)
 	}
 	return m.deadline
@@ -297,7 +305,7 @@ func (m *machine) awaitVacancy(deadline time.Time, cause string) {
 	m.await(deadline, wait{cause: cause, vacant: true})
 }
 
-// awaitLoss is awaitVacancy for a master that has not resigned.
+// awaitLoss is awaitVacancy for a master that does not leave on purpose.
 func (m *machine) awaitLoss(deadline time.Time, cause string) {
 	m.await(deadline, wait{cause: cause, vacant: true, lost: true})
 }
@@ -316,9 +324,9 @@ func (m *machine) advertise(now time.Time) {
 	m.send(m.advertisedPriority(now))
 }
 
-// send queues an advert, unless one with that priority is queued already.
+// send queues an advert, unless the director is frozen or one with that priority is queued already.
 func (m *machine) send(priority uint8) {
-	if !slices.Contains(m.out.adverts, priority) {
+	if !m.fitness.Frozen && !slices.Contains(m.out.adverts, priority) {
 		m.out.adverts = append(m.out.adverts, priority)
 	}
 }

@@ -54,7 +54,7 @@ func (x *trial) pass(d time.Duration) {
 // hear receives an advert a hundredth of a second later.
 func (x *trial) hear(from byte, priority uint8, every time.Duration) {
 	x.now = x.now.Add(centisecond)
-	x.receive(x.now, advert{host(from), priority, every})
+	x.receive(x.now, advert{from: host(from), priority: priority, every: every})
 }
 
 // expect compares the role, the time until the deadline, and the adverts since the last call.

@@ -54,7 +54,7 @@ func (m *machine) receiveAsMaster(now time.Time, a advert) {
 		m.advertise(now)
 	case losesTie && m.leavesTieToGroup(now):
 		m.noteRival(now, a)
-	case a.priority > own || losesTie:
+	case a.priority > own || losesTie || m.fitness.Frozen:
 		m.role = backup
 		m.receiveAsBackup(now, a)
 	default:
@@ -75,7 +75,13 @@ func (m *machine) receiveResignation(now time.Time, a advert) {
 		// A little more than one interval lets ready backups go first, and a master that is only ineligible continue.
 		delay = a.every * 11 / 10
 	}
-	m.awaitVacancy(now.Add(delay+m.turn(a)), fmt.Sprintf("%v handed over", a.from))
+	deadline := now.Add(delay + m.turn(a))
+	m.currentHasFailed = m.currentHasFailed || a.hasFailed
+	if m.currentHasFailed {
+		m.awaitLoss(deadline, fmt.Sprintf("the proxy of %v has failed", a.from))
+	} else {
+		m.awaitVacancy(deadline, fmt.Sprintf("%v handed over", a.from))
+	}
 }
 
 func (m *machine) receiveAsBackup(now time.Time, a advert) {
@@ -144,6 +150,7 @@ func (m *machine) follow(now time.Time, a advert) {
 	m.reason = fmt.Sprintf("%v is master", a.from)
 	m.current = a.from
 	m.currentHeard = now
+	m.currentHasFailed = false
 	m.currentIsUnfit = a.priority == unfitPriority
 }
 

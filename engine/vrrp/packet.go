@@ -56,6 +56,10 @@ const farewellMark = "bye!"
 // passingMark is appended in the same way to the greetings of a backup with [Health.SomePass].
 const passingMark = "pass"
 
+// failedMark is appended to the resignation that a worker sends for a dead or frozen proxy, which cannot report its own
+// failure. keepalived rejects a packet with a mark, so a plain resignation follows.
+const failedMark = "dead"
+
 // barredMark is appended by a director that is running, but must not take the VIPs. Its ID follows the mark, and the
 // header has noID instead. Earlier versions therefore ignore the packet, and do not count on a successor.
 const (

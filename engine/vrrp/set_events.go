@@ -13,7 +13,8 @@ type Change struct {
 	IsReturn bool
 
 	// IsPlanned is true if the director is ineligible because of a yield, or has become master although no master has
-	// fallen silent. If a fault has made the former master give way, it is that director's change which is not planned.
+	// fallen silent or lost its proxy. If another fault has made the former master give way, it is that director's change
+	// which is not planned.
 	IsPlanned bool
 }
 

@@ -67,7 +67,7 @@ func (g *guard) pass(latest instructions) {
 	}
 }
 
-// countMissed makes the director ineligible when the daemon has missed enough heartbeats.
+// countMissed marks the director as frozen when the daemon has missed enough heartbeats.
 func (g *guard) countMissed() {
 	g.missed++
 	if g.missed != missedUntilFrozen {
@@ -77,6 +77,7 @@ func (g *guard) countMissed() {
 	frozen.All = slices.Clone(frozen.All)
 	for i := range frozen.All {
 		frozen.All[i].Fitness.Unfit = frozenReason
+		frozen.All[i].Fitness.Frozen = true
 	}
 	g.toLoop <- frozen
 }

@@ -53,7 +53,7 @@ func TestAFrozenProxyIsIneligibleUntilItsNextHeartbeat(t *testing.T) {
 		expect(t, "instructions while heartbeats are late", g.passed(), nil)
 
 		pass(3 * time.Second)
-		frozen := []assignment{{Spec: testSpec(3), Fitness: fitness{Known: true, Unfit: frozenReason}}}
+		frozen := []assignment{{Spec: testSpec(3), Fitness: fitness{Known: true, Unfit: frozenReason, Frozen: true}}}
 		expect(t, "instructions after 3 s", g.passed(), []instructions{{All: frozen, Forwarder: DaemonForwards}})
 
 		pass(time.Minute)

@@ -35,7 +35,7 @@ func (p *proxyPair) troubleMaster() {
 		p.signalProxy(master, syscall.SIGKILL)
 		backup.awaitServing()
 		if p.isLuaVS() {
-			backup.says("handed over", "status")
+			backup.says("has failed", "status")
 			eventually(p.t, "the crash is reported", func() bool { return len(backup.vrrp().Missing) == 1 })
 		}
 		p.startProxy(master)

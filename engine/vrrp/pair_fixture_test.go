@@ -1,0 +1,128 @@
+package vrrp
+
+import (
+	"fmt"
+	"net/netip"
+	"sync"
+	"time"
+)
+
+// A segment connects workers in virtual time, and records their events.
+type segment struct {
+	mu      sync.Mutex
+	workers []*wiredWorker
+	history []string
+	running sync.WaitGroup
+}
+
+// A wiredWorker is the guard and the loop of a proxy. The test takes the part of the daemon.
+type wiredWorker struct {
+	*fakeHost
+	segment     *segment
+	received chan instructions
+	failed   chan error
+
+	// isSilent is true while the daemon sends no heartbeats.
+	isSilent bool
+
+	// The lock of the segment guards these.
+	status Status
+	events []event
+}
+
+// start runs a worker on the director 10.0.0.n.
+func (w *segment) start(n byte, a assignment) *wiredWorker {
+	d := &wiredWorker{fakeHost: newFakeHost(), segment: w, received: make(chan instructions), failed: make(chan error, 1)}
+	d.inbox, d.arrived = make(chan packet, 1000), make(chan struct{}, 1)
+	w.mu.Lock()
+	w.workers = append(w.workers, d)
+	w.mu.Unlock()
+
+	input, reports := make(chan instructions), make(chan report)
+	w.running.Go(func() { (&guard{toLoop: input}).run(d.received, d.failed) })
+	w.running.Go(func() {
+		defer close(reports)
+		newLoop(d).run(input, nil, reports)
+	})
+	w.running.Go(func() {
+		for r := range reports {
+			d.note(host(n), r)
+		}
+	})
+	d.readings <- linksOf(upLink("eth0", 2, host(n).String()+"/24"))
+	d.received <- instructions{All: []assignment{a}, Forwarder: DaemonForwards}
+	return d
+}
+
+// pass lets time pass, with the heartbeats of the daemons that run.
+func (w *segment) pass(d time.Duration) {
+	for range d / heartbeatEvery {
+		for _, worker := range w.workers {
+			if !worker.isSilent {
+				worker.received <- instructions{Kind: heartbeat}
+			}
+		}
+		pass(heartbeatEvery)
+	}
+}
+
+func (w *segment) stop() {
+	for _, d := range w.workers {
+		close(d.failed)
+	}
+	w.running.Wait()
+}
+
+func (d *wiredWorker) note(self netip.Addr, r report) {
+	d.segment.mu.Lock()
+	defer d.segment.mu.Unlock()
+	for _, s := range r.All {
+		d.status = s.Status
+	}
+	for _, e := range r.Events {
+		d.events = append(d.events, e)
+		d.segment.history = append(d.segment.history, fmt.Sprintf("%s %v %+v\n", time.Now().Format(time.StampMilli), self, e))
+	}
+}
+
+// state returns the last reported state, and the event with which the director first became master.
+func (d *wiredWorker) state() (state string, takeOver event) {
+	d.segment.mu.Lock()
+	defer d.segment.mu.Unlock()
+	for _, e := range d.events {
+		if e.Kind == Master {
+			return d.status.State, e
+		}
+	}
+	return d.status.State, event{}
+}
+
+func (d *wiredWorker) open(socketKey) (conn, error) { return wiredConn{d}, nil }
+
+type wiredConn struct{ *wiredWorker }
+
+func (c wiredConn) send(p packet) error {
+	c.segment.mu.Lock()
+	defer c.segment.mu.Unlock()
+	for _, d := range c.segment.workers {
+		d.inbox <- p
+		replace(d.arrived, struct{}{})
+	}
+	return nil
+}
+
+func (c wiredConn) receive() (packet, bool) { return fakeConn{c.fakeHost}.receive() }
+
+func (c wiredConn) watch(ready chan<- struct{}, stop <-chan struct{}) {
+	for {
+		select {
+		case <-c.arrived:
+		case <-stop:
+			return
+		}
+		select {
+		case ready <- struct{}{}:
+		case <-stop:
+		}
+	}
+}
