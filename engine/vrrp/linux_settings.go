@@ -26,7 +26,8 @@ func (n *linux) add(s setting, lifetime time.Duration) error {
 	case virtualLink:
 		err = n.addVirtualLink(s)
 	case address:
-		err = n.change(unix.RTM_NEWADDR, netlink.Create|netlink.Replace, s.message(), s.lifetimes(lifetime))
+		metric := netlink.Attribute{Type: unix.IFA_RT_PRIORITY, Data: binary.NativeEndian.AppendUint32(nil, s.metric)}
+		err = n.change(unix.RTM_NEWADDR, netlink.Create|netlink.Replace, s.message(), s.lifetimes(lifetime), metric)
 	case route:
 		// Without further flags, the route is inserted before one that the host has, and that one stays.
 		err = n.change(unix.RTM_NEWROUTE, netlink.Create, s.message())

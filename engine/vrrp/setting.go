@@ -15,6 +15,9 @@ type setting interface{ fmt.Stringer }
 type address struct {
 	Address
 	index int
+
+	// metric is that of the route which the kernel adds for the subnet of an IPv4 address.
+	metric uint32
 }
 
 // A route is a [Route] with the index of its interface, if it has one.
@@ -45,8 +48,8 @@ var (
 	promoteSecondaries = linkOption{"promote_secondaries", 20}
 )
 
-// subnetMetric, plus the id, keeps the route to the subnet of an IPv6 address apart from those of the host and
-// of other specs.
+// subnetMetric, plus the id, keeps the route to the subnet of a VIP behind those of the host, and apart from those of
+// other specs.
 const subnetMetric = 4096
 
 // A virtual MAC consists of virtualMACPrefix, a byte for the address family, and the ID; see section 7.3 of RFC 9568.
@@ -93,6 +96,17 @@ func (s Spec) carrier(a Address, all links, virtual link) link {
 		return virtual
 	}
 	return all.get(a.Interface)
+}
+
+// addressOn returns the setting for an address on its carrier. On the interface with the virtual MAC, the kernel adds a
+// second route to the subnet. If that won, the host would connect from the VIP, and a strict reverse path filter would
+// drop all that the subnet sends to the parent, including adverts.
+func (s Spec) addressOn(a Address, carrier link) address {
+	placed := address{Address: a, index: carrier.index}
+	if s.isOnVirtualLink(a) && a.Prefix.Addr().Is4() {
+		placed.metric = subnetMetric + uint32(s.ID)
+	}
+	return placed
 }
 
 // subnetRoutes returns the route that an IPv6 address needs, if it has a subnet. The kernel's own one would

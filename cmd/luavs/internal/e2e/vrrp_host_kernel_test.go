@@ -148,3 +148,22 @@ func failOverWithVirtualMAC(t *testing.T, vip, mac string) {
 		d.says("All is well", "status")
 	}
 }
+
+// NetworkManager gives the route of the host a metric.
+func TestKernelAVirtualMACLeavesTheSubnetToTheHost(t *testing.T) {
+	p := newPair(t, "10.0.0.1")
+	for i, d := range p.lb {
+		p.ip("-n "+d.name, "addr replace 10.0.0.%d/24 dev eth0 metric 100", i+2)
+		p.sh("ip netns exec %s sysctl -qw net.ipv4.conf.eth0.rp_filter=1", d.name)
+	}
+	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, virtual_mac = true, addresses = "10.0.0.1/24", every = `+advertInterval()+` }`)
+	master, backup := p.bootInTurn()
+
+	route := p.sh("ip -n %s route get 10.0.0.9", master.name)
+	if !strings.Contains(route, "dev eth0 src 10.0.0.2") {
+		t.Fatalf("the master reaches its subnet by %s", route)
+	}
+	eventually(t, "the backup is eligible", func() bool { return backup.vrrp().Fit })
+	master.luavs.order("yield", "web")
+	eventually(t, "only the backup has the VIP", func() bool { return backup.holds() && !master.holds() })
+}
