@@ -80,6 +80,7 @@ func (tc *trackCollector) readField(f *args.Fields, vip vrrp.Spec) func() []vrrp
 			f.Mistake("track", "%v", err)
 			return nil
 		}
+		tc.inheritState(track, vip)
 		tc.declared = append(tc.declared, track)
 		states = append(states, track.State)
 	}
@@ -90,6 +91,19 @@ func (tc *trackCollector) readField(f *args.Fields, vip vrrp.Spec) func() []vrrp
 			current[i] = state.Get()
 		}
 		return current
+	}
+}
+
+// inheritState starts a track from its state before an upgrade. Its initial state could cause a failover.
+func (tc *trackCollector) inheritState(track model.Track, vip vrrp.Spec) {
+	if tc.rt.vips == nil {
+		return
+	}
+	for _, had := range tc.rt.vips.InheritedTracks(vip.Name) {
+		if had.Name == track.Server.Name {
+			had.WeightAdvised = track.WeightAdvised
+			track.State.Set(had)
+		}
 	}
 }
 

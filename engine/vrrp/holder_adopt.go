@@ -8,18 +8,21 @@ import (
 // unknownSilence is so long that the instance listens for another master before it advertises.
 const unknownSilence time.Duration = math.MaxInt64
 
-// adopt takes over what an earlier process has left in the kernel. If that includes a VIP, the holder completes the
-// spec. Otherwise, it removes the leftovers. lastPulse is when that process last renewed a VIP, by the kernel's clock.
+// adopt takes over what an earlier process has left in the kernel. If that includes a VIP, or the wish says that
+// the process is master, the holder completes the spec. Otherwise, it removes the leftovers. lastPulse is when that
+// process last renewed a VIP, by the kernel's clock.
 func (h *holder) adopt(w wish, lastPulse uint32) {
 	h.held = w.spec.leftovers(w.links)
 	vip, found := firstAddress(h.held)
-	if !found {
+	if !found && !w.holds {
 		h.removeAll()
 		return
 	}
 	h.setHolds(true)
 	h.place(w)
-	h.silence = h.silenceSince(lastPulse, w.spec, vip)
+	if found {
+		h.silence = h.silenceSince(lastPulse, w.spec, vip)
+	}
 }
 
 // silenceSince returns the time since lastPulse. It reads the kernel's clock from a VIP that has just been renewed.

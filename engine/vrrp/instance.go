@@ -56,7 +56,8 @@ type instance struct {
 
 func newInstance(l *loop, a assignment) *instance {
 	in := &instance{assignment: a, loop: l}
-	in.since = time.Now()
+	in.since = cmp.Or(a.Inherited.Since, time.Now())
+	in.moves = a.Inherited.Moves
 	in.reportedFit = true
 	in.pathWatch.follow(a.Fitness)
 	in.machine.mastership.open = a.Claimed

@@ -44,7 +44,7 @@ func (in *instance) startHolder() {
 		return
 	}
 	in.wishes = make(chan wish, 1)
-	in.loop.runHolder(in, wish{spec: in.Spec, links: in.loop.links})
+	in.loop.runHolder(in, wish{spec: in.Spec, links: in.loop.links, holds: in.Inherited.HoldsUnseen})
 }
 
 // noteOutcome takes a report of the holder. The first one gives the machine its initial state.

@@ -18,7 +18,7 @@ type segment struct {
 // A wiredWorker is the guard and the loop of a proxy. The test takes the part of the daemon.
 type wiredWorker struct {
 	*fakeHost
-	segment     *segment
+	segment  *segment
 	received chan instructions
 	failed   chan error
 

@@ -72,6 +72,9 @@ type Set struct {
 	reported  map[string]Status
 	wasMaster map[string]bool
 
+	// inherited has what was passed to [Set.Inherit], until the worker has taken it.
+	inherited map[string]Status
+
 	// workerFailure says why the worker has exited. It is cleared when the next one reports.
 	workerFailure string
 }
@@ -200,6 +203,7 @@ func (s *Set) instructions() instructions {
 	for _, name := range slices.Sorted(maps.Keys(s.declared)) {
 		d := s.declared[name]
 		a := assignment{Spec: d.Spec, Yield: s.yields[name], Fitness: d.fitness(), Claimed: s.wasMaster[name]}
+		a.Inherited = s.inheritedRole(d.Spec)
 		all = append(all, a)
 	}
 	return instructions{All: all, Forwarder: s.Forwarder}

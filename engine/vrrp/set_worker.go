@@ -168,6 +168,7 @@ func (s *Set) noteSnapshots(all []snapshot) {
 			saveOrDelete(s.Claims, name, true, latest.Claimed)
 		}
 	}
+	s.dropInherited()
 }
 
 // recallMasterships returns the names of the specs with an open [pastMastership]. The keeper may be nil.

@@ -47,6 +47,9 @@ type assignment struct {
 
 	// Claimed is from the last snapshot, which may be that of an earlier worker.
 	Claimed bool
+
+	// Inherited counts only for a new instance.
+	Inherited inheritedRole
 }
 
 // A report is a message from the worker to the daemon. It has the state of all instances after some events.

@@ -52,8 +52,9 @@ func nameOfSecondSocket(key ipvs.ServiceKey, standIn *listener) ipvs.ServiceKey 
 	return key
 }
 
-// TakeOver accepts clients at the sockets in the options. Those that begin with a destination are accepted
-// before: TakeOver waits for that until ctx ends. After it, the process that served them can finish.
+// TakeOver accepts clients at the sockets in the options. A service that [Proxy.Restore] has not added accepts
+// them as soon as it has a destination, and TakeOver waits for that until ctx ends. After it, the process that served
+// them can finish.
 func (p *Proxy) TakeOver(ctx context.Context) {
 	for !p.hasTakenOver() && ctx.Err() == nil {
 		select {
@@ -65,6 +66,8 @@ func (p *Proxy) TakeOver(ctx context.Context) {
 	defer p.mu.Unlock()
 	p.options.Sockets.Close()
 	p.options.Sockets = nil
+	p.unserved = append(p.unserved, p.restored...)
+	p.restored = nil
 	for _, s := range p.unserved {
 		s.firstListener().adopted = false
 	}

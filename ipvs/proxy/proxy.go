@@ -29,6 +29,7 @@ type Proxy struct {
 	mu        sync.Mutex
 	services  map[ipvs.ServiceKey]*service
 	unserved  []*service // new ones, whose clients are not accepted yet
+	restored  []*service // those of [Proxy.Restore], until [Proxy.TakeOver]
 	handsOver bool       // another process has the sockets, too
 	inIPVS    ipvsServices
 

@@ -13,19 +13,16 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"luavs/cmd/luavs/internal/capability"
-	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine/vrrp"
-	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 )
 
 // With --dataplane proxy, SIGUSR2 upgrades the daemon without dropping connections. The old daemon stops its policies,
 // but keeps forwarding, and so keeps its VIPs. It starts the installed program as its successor, with the same
-// arguments and copies of its listening sockets. Once the successor accepts clients on them and has adopted the VIPs,
-// the old daemon stops accepting, and lets its open connections finish.
+// arguments and copies of its listening sockets, and offers it a handOverState. Once the successor accepts clients and
+// has adopted the VIPs, the old daemon stops accepting, and lets its open connections finish. The successor's side is
+// in take_over.go.
 
 const (
 	// startTimeout is how long the successor may take until it serves clients.
@@ -34,10 +31,11 @@ const (
 	// startWatchdogInterval is how often the old daemon feeds the service manager's watchdog in that time.
 	startWatchdogInterval = startTimeout / 10
 
-	// adoptTimeout is how long the successor waits for a first server of each virtual server, and then for its VIPs.
+	// adoptTimeout is how long the successor waits for each of these: the state of the old daemon, a first server of
+	// the virtual servers that this state lacks, and its VIPs.
 	adoptTimeout = 10 * time.Second
 
-	// adoptInterval is how often the successor looks whether it has adopted the VIPs.
+	// adoptInterval is how often the successor looks whether it can open the saved state, or has adopted the VIPs.
 	adoptInterval = 10 * time.Millisecond
 
 	// finishTimeout is how long open connections may take before the old daemon resets them.
@@ -56,6 +54,9 @@ const (
 	// descriptors, which begin at firstSocketFD.
 	socketsVariable = "LUAVS_SOCKETS"
 	firstSocketFD   = 4
+
+	// stateSocket stands in that list for the socket of the handOverState. Releases that do not know it skip it.
+	stateSocket = "state"
 )
 
 var (
@@ -104,11 +105,11 @@ func (p *process) handOver(ctx context.Context, stopVIPs func(cause error)) erro
 		// A stop was requested while the policies were closing.
 		return nil
 	}
-	successor, err := startSuccessor(os.Args[0], p.proxy, p.supervisor, signals)
+	successor, err := p.startSuccessor(os.Args[0], signals)
 	if err != nil && !errors.Is(err, errStopped) {
 		p.log.Error("the installed version does not serve clients; starting this one again",
 			"program", os.Args[0], "err", err)
-		successor, err = startSuccessor("/proc/self/exe", p.proxy, p.supervisor, signals)
+		successor, err = p.startSuccessor("/proc/self/exe", signals)
 	}
 	switch {
 	case errors.Is(err, errStopped):
@@ -153,46 +154,51 @@ func finishConnections(p *proxy.Proxy, successor *exec.Cmd, manager *supervisor,
 }
 
 // startSuccessor starts a program in place of this one, and returns once it serves clients.
-func startSuccessor(program string, p *proxy.Proxy, manager *supervisor, signals <-chan os.Signal) (*exec.Cmd, error) {
-	sockets, err := p.Sockets()
+func (p *process) startSuccessor(program string, signals <-chan os.Signal) (*exec.Cmd, error) {
+	sockets, err := p.proxy.Sockets()
 	if err != nil {
 		return nil, err
 	}
 	defer sockets.Close()
+	state, stopOffering, err := offerState(p.handOverState)
+	if err != nil {
+		return nil, err
+	}
+	defer stopOffering()
 	readyReader, readyWriter, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
 	defer readyReader.Close()
 
-	successor := successorCommand(program, sockets, readyWriter, manager)
+	successor := successorCommand(program, sockets, state, readyWriter, p.supervisor)
 	err = successor.Start()
 	// With this copy closed, the reader sees the end of the pipe if the successor exits.
 	readyWriter.Close()
 	if err != nil {
 		return nil, err
 	}
-	if err := awaitReady(successor, readyReader, manager, signals); err != nil {
+	if err := awaitReady(successor, readyReader, p.supervisor, signals); err != nil {
 		return nil, err
 	}
 	return successor, nil
 }
 
 // successorCommand returns a command that inherits the arguments, the standard streams and the sockets of this process.
-func successorCommand(program string, sockets proxy.Sockets, readyPipe *os.File, manager *supervisor) *exec.Cmd {
+func successorCommand(program string, sockets proxy.Sockets, state, readyPipe *os.File, manager *supervisor) *exec.Cmd {
 	cmd := exec.Command(program)
 	cmd.Args = os.Args
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: capability.Inheritable()}
 
 	// The first extra file becomes readyFD, and the others follow from firstSocketFD.
-	cmd.ExtraFiles = []*os.File{readyPipe}
-	var services []string
+	cmd.ExtraFiles = []*os.File{readyPipe, state}
+	names := []string{stateSocket}
 	for key, socket := range sockets {
-		services = append(services, key.String())
+		names = append(names, key.String())
 		cmd.ExtraFiles = append(cmd.ExtraFiles, socket)
 	}
-	socketList := socketsVariable + "=" + strings.Join(services, ",")
+	socketList := socketsVariable + "=" + strings.Join(names, ",")
 	cmd.Env = slices.Concat(os.Environ(), manager.environment(), []string{socketList})
 	return cmd
 }
@@ -236,68 +242,4 @@ func awaitReady(successor *exec.Cmd, readyPipe *os.File, manager *supervisor, si
 			return errors.Join(reason, exitErr)
 		}
 	}
-}
-
-// inheritSockets returns the listening sockets of the daemon that is handing over to this one, and the pipe on which it
-// waits. Both are nil after a normal start. Programs that policies start inherit none of this.
-func inheritSockets() (proxy.Sockets, *os.File) {
-	services, isSuccessor := os.LookupEnv(socketsVariable)
-	if !isSuccessor {
-		return nil, nil
-	}
-	os.Unsetenv(socketsVariable)
-	unix.CloseOnExec(readyFD)
-
-	sockets := proxy.Sockets{}
-	for i, service := range strings.Split(services, ",") {
-		key, err := ipvs.ParseServiceKey(service)
-		if err != nil {
-			continue
-		}
-		fd := firstSocketFD + i
-		unix.CloseOnExec(fd)
-		sockets[key] = os.NewFile(uintptr(fd), service)
-	}
-	return sockets, os.NewFile(readyFD, "hand-over")
-}
-
-// takeOver starts to accept clients on the inherited sockets, and then notifies the old daemon. After a normal start it
-// does nothing.
-func (p *process) takeOver(ctx context.Context) error {
-	if p.readyPipe == nil {
-		return nil
-	}
-	defer p.readyPipe.Close()
-	socketCtx, cancel := context.WithTimeout(ctx, adoptTimeout)
-	defer cancel()
-	p.proxy.TakeOver(socketCtx)
-	if p.hasTakenOver != nil {
-		close(p.hasTakenOver)
-		p.awaitVIPs(ctx)
-	}
-	_, err := p.readyPipe.Write([]byte{1})
-	return err
-}
-
-// awaitTakeOver keeps a successor out of VRRP until it accepts clients. The old daemon speaks for the director until
-// then, and the two must not contradict each other. A successor that fails before also leaves the VIPs alone.
-func (p *process) awaitTakeOver(ctx context.Context) {
-	if p.hasTakenOver == nil {
-		return
-	}
-	select {
-	case <-p.hasTakenOver:
-	case <-ctx.Done():
-	}
-}
-
-// awaitVIPs waits until this daemon takes part in VRRP, so that the old one can fall silent without a failover. It
-// gives up on a VIP that cannot be adopted, which the status reports.
-func (p *process) awaitVIPs(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
-	defer cancel()
-	isUncertain := func(s vrrp.Status) bool { return s.Uncertain }
-	poll.Until(ctx, adoptInterval, func() (bool, error) {
-		return !slices.ContainsFunc(p.vips.Status(), isUncertain), nil
-	})
 }

@@ -74,11 +74,10 @@ type process struct {
 	// proxy forwards the traffic with --dataplane proxy, and is nil otherwise.
 	proxy *proxy.Proxy
 
-	// readyPipe leads to the daemon that is handing its clients over to this one. It is nil after a normal start.
-	readyPipe *os.File
+	// services has the engine's saved state for a successor. It is nil without the proxy.
+	services *serviceKeeper
 
-	// hasTakenOver is closed once a successor accepts clients. It is nil unless VRRP has to wait for that.
-	hasTakenOver chan struct{}
+	predecessor predecessor
 
 	// unlock releases the instance lock.
 	unlock func()

@@ -36,9 +36,9 @@ func Run(ctx context.Context, c Config) error {
 	defer out.close()
 	stdlog.SetOutput(libraryLog{out})
 
-	inheritedSockets, readyPipe := inheritSockets()
+	old := findPredecessor()
 	options := proxyOptions(c, log)
-	options.Sockets = inheritedSockets
+	options.Sockets = old.sockets
 	kernel, closeKernel, err := c.Dataplane.Open(c.OpenKernel, options)
 	if err != nil {
 		return err
@@ -53,11 +53,8 @@ func Run(ctx context.Context, c Config) error {
 	}
 	defer unlock()
 
-	p := &process{config: c, log: log, readyPipe: readyPipe, hangups: hangups, unlock: unlock, supervisor: newSupervisor(log)}
-	if readyPipe != nil && c.ProxyVIPs {
-		p.hasTakenOver = make(chan struct{})
-	}
-	if err := p.open(); err != nil {
+	p := &process{config: c, log: log, predecessor: old, hangups: hangups, unlock: unlock, supervisor: newSupervisor(log)}
+	if err := p.open(ctx); err != nil {
 		return err
 	}
 	p.assemble(kernel)
@@ -76,14 +73,14 @@ func Run(ctx context.Context, c Config) error {
 
 // open opens the ports and the saved state. Clients can be served without any of them, so it fails only for a flag that
 // can never work, or if another daemon is using the admin socket or the state.
-func (p *process) open() error {
+func (p *process) open(ctx context.Context) error {
 	if err := errors.Join(p.config.API.Validate(), validateMetricsAddr(p.config.MetricsAddr)); err != nil {
 		return err
 	}
 	if err := p.openAdminSocket(); err != nil {
 		return err
 	}
-	if err := p.openState(); err != nil {
+	if err := p.openState(ctx); err != nil {
 		p.ports.admin.close()
 		return err
 	}
@@ -98,7 +95,8 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 	c := p.config
 	p.proxy, _ = kernel.(*proxy.Proxy)
 	p.customMetrics = metrics.NewRegistry()
-	p.engine = p.newEngine(kernel)
+	inherited := p.predecessor.state(p.log)
+	p.engine = p.newEngine(kernel, inherited)
 
 	p.vips = vrrp.NewSet(vrrp.Options{
 		Log:           p.log,
@@ -113,6 +111,9 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 		WithdrawAtEnd: c.OnExit == Flush,
 	})
 	p.engine.UseVIPs(p.vips.Status)
+	if p.predecessor.exists() {
+		p.inherit(inherited)
+	}
 
 	p.group = share.New(share.Options{
 		Log:     p.log,
@@ -156,14 +157,20 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 	}
 }
 
-// newEngine returns an engine that saves its state in the store, unless that is only in memory.
-func (p *process) newEngine(kernel luaapi.Kernel) *engine.Engine {
+// newEngine returns an engine that saves its state in the store, unless that is only in memory. Under the proxy, it
+// always keeps the state of the virtual servers for a successor.
+func (p *process) newEngine(kernel luaapi.Kernel, inherited handOverState) *engine.Engine {
 	e := engine.New(kernel, p.log)
 	e.UsePathMarks(p.config.PathMarks)
 	e.UseResync(p.config.Resync)
 	e.UseDirector(p.describeDirector)
-	if p.store.Lasts() {
+	if p.proxy != nil {
+		p.services = newServiceKeeper(p.store, inherited.Services)
+		e.UseKeeper(p.services)
+	} else if p.store.Lasts() {
 		e.UseKeeper(p.store)
+	}
+	if p.store.Lasts() {
 		e.Journal().UseKeeper(p.store.Records("journal"))
 		e.UseCommandKeeper(p.store.Records("commands"))
 		e.UseJobKeeper(p.store.Records("jobs"))

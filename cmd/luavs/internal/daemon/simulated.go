@@ -33,7 +33,7 @@ func (s Surroundings) dialEtcd() func(context.Context, share.Connection) (share.
 // cancelled.
 func Simulate(c Config, s Surroundings, kernel luaapi.Kernel, log *slog.Logger) (*admin.Server, func(context.Context) error, error) {
 	p := &process{config: c, log: log, surroundings: s, supervisor: &supervisor{}}
-	if err := p.openState(); err != nil {
+	if err := p.openState(context.Background()); err != nil {
 		return nil, nil, err
 	}
 	p.keys = admin.NewKeysWithoutDashboard(p.store.Records("dashboard"))

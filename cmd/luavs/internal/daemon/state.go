@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine/journal"
 	"luavs/engine/state"
 )
@@ -20,6 +21,9 @@ const (
 
 	// lastWriteTimeout is how long a stopping daemon waits for the disk. A busy disk can take a second.
 	lastWriteTimeout = 2 * time.Second
+
+	// stateLockTimeout is how long a successor waits for the last write of its predecessor.
+	stateLockTimeout = startTimeout / 2
 )
 
 // An ExitAction says what happens to the IPVS table when the daemon exits.
@@ -43,18 +47,19 @@ func (c Config) stateDir() string {
 }
 
 // openState opens the saved state, and returns an error only if another process is using it. If the state cannot be
-// read, the daemon runs without it and leaves its files alone, so that a later start can still use them.
-func (p *process) openState() error {
+// read, the daemon runs without it and leaves its files alone, so that a later start can still use them. So does a
+// successor whose predecessor hangs in its last write, because an error would leave no daemon to serve the clients.
+func (p *process) openState(ctx context.Context) error {
 	p.store = state.Volatile()
 	dir := p.config.stateDir()
 	if dir == "" {
 		return nil
 	}
-	store, err := state.Open(dir, p.log)
+	store, err := p.openStore(ctx, dir)
 	switch {
 	case err == nil:
 		p.store = store
-	case errors.Is(err, syscall.EWOULDBLOCK):
+	case errors.Is(err, syscall.EWOULDBLOCK) && !p.predecessor.exists():
 		return err
 	default:
 		p.log.Error("cannot open the saved state; running without it", "err", err)
@@ -62,6 +67,18 @@ func (p *process) openState() error {
 			"until a restart: " + err.Error()
 	}
 	return nil
+}
+
+// openStore makes a successor wait for the lock, which its predecessor keeps until its last write is on the disk.
+func (p *process) openStore(ctx context.Context, dir string) (store *state.Store, err error) {
+	ctx, cancel := context.WithTimeout(ctx, stateLockTimeout)
+	defer cancel()
+	poll.Until(ctx, adoptInterval, func() (bool, error) {
+		store, err = state.Open(dir, p.log)
+		mustWait := p.predecessor.exists() && errors.Is(err, syscall.EWOULDBLOCK)
+		return !mustWait, nil
+	})
+	return store, err
 }
 
 // startSaving runs the store in the background. The returned function stops it, and waits at most lastWriteTimeout for

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -50,6 +51,35 @@ func TestAStopWaitsForABusyDiskButNotForever(t *testing.T) {
 
 			// The write may still be running, and no goroutine may outlive the bubble.
 			time.Sleep(2 * tt.writeTime)
+		})
+	}
+}
+
+func TestABusyDiskNeverEndsASuccessor(t *testing.T) {
+	for writeTime, wantSaved := range map[time.Duration]bool{10 * time.Second: true, time.Hour: false} {
+		synctest.Test(t, func(t *testing.T) {
+			config := Config{StateDir: t.TempDir()}
+			store, err := state.Open(config.StateDir, discardLog)
+			must(t, err)
+			stop := startSaving(store, discardLog)
+			store.Records("test").Keep("last", slowValue(writeTime))
+			stop()
+			// No goroutine may outlive the bubble.
+			defer time.Sleep(2 * writeTime)
+
+			stranger := &process{config: config, log: discardLog}
+			if err := stranger.openState(t.Context()); err == nil {
+				t.Errorf("a write of %v: a second daemon starts", writeTime)
+			}
+			successor := &process{config: config, log: discardLog, predecessor: predecessor{readyPipe: new(os.File)}}
+			must(t, successor.openState(t.Context()))
+			defer startSaving(successor.store, discardLog)()
+
+			_, hasLastWrite := successor.store.Records("test").Recall()["last"]
+			isReported := successor.stateFailure != ""
+			if hasLastWrite != wantSaved || isReported == wantSaved {
+				t.Errorf("a write of %v: the successor has it: %v, and reports %q", writeTime, hasLastWrite, successor.stateFailure)
+			}
 		})
 	}
 }

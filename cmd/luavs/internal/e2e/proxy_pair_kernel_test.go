@@ -134,12 +134,17 @@ func TestKernelAProxyHoldsAVIPOnlyWhileItRuns(t *testing.T) {
 	eventually(t, "the VIP of the last director expires", func() bool { return !master.holds() && !backup.holds() })
 }
 
-// A successor waits for a first server of each virtual server, and must stay out of VRRP for that time.
+// A successor that gets no state, as from release 0.11.0, waits for a first server of each virtual server. It must stay
+// out of VRRP for that time.
 func TestKernelAFailingSuccessorOfAProxyMovesNoVIP(t *testing.T) {
 	p := startProxyPair(t)
 	master, backup := p.awaitMaster()
 	p.policy("dead.lua", `virtual_server "10.0.0.1:81" { check = check.tcp {}, real_server "192.168.0.1:81" }`)
 	eventually(t, "it is served", func() bool { return strings.Contains(master.luavs.logged(), "at=10.0.0.1:81") })
+	script := fmt.Sprintf(`export LUAVS_SOCKETS="no-$LUAVS_SOCKETS"; exec /proc/%d/exe "$@"`, os.Getpid())
+	if err := os.Rename(master.program("stateless", script), master.installed); err != nil {
+		t.Fatal(err)
+	}
 
 	p.signalProxy(master, syscall.SIGUSR2)
 	eventually(t, "the successor runs", func() bool { return strings.Count(master.luavs.logged(), "msg=running") == 2 })

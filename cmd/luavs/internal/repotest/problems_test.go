@@ -74,6 +74,7 @@ var otherWarnings = []string{
 	"cannot notify the service manager",
 	"not handing over",
 	"the installed version does not serve clients",
+	"cannot take over the state of the old daemon",
 
 	// It may be intended.
 	"virtual address is only simulated",
