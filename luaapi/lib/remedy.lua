@@ -293,12 +293,16 @@ end
 ---@param ev luavs.Event
 ---@return string name
 ---@return string? label what operators see, if that is not the name
+---@return string? former_name under which an earlier version has saved the case
 function Remedy:case_name(ev)
   local rs = ev.server
   if rs and self.o.per == "machine" then return rs.ip end
   if rs then return rs.addr end
-  if ev.service then return tostring(ev.service), ev.service.addr or "firewall mark" end
-  if ev.vip then return "vip " .. ev.vip.name, "policy" end
+  local vs = ev.service
+  -- TCP and UDP on one address are usually one program, which needs one repair.
+  if vs and vs.addr then return vs.addr, nil, tostring(vs) end
+  if vs then return tostring(vs), "firewall mark", "firewall mark" end
+  if ev.vip then return "vip " .. ev.vip.name, "policy", "policy" end
   return "policy"
 end
 
@@ -320,10 +324,11 @@ function Remedy:receive(ev)
   local is_passed_on = loader.pass_on(self.identity, ev)
   if is_passed_on then return end
 
-  local name, label = self:case_name(ev)
+  local name, label, former_name = self:case_name(ev)
   local case = self.queue:find(name)
   if not case then
     case = Case.new(name, label or name, ev.server ~= nil, self.o)
+    case.former_name = former_name
     self.queue:add(case)
     if self.o.once then case.service = self:deciding_service(ev) end
     self:restore(case)

@@ -4,6 +4,7 @@
 ---@class luavs.remedy.Case
 ---@field name string the address of the server, the IP of the machine, or else a name for the subject of the event
 ---@field label string names it in messages; unlike the name, it can be the same for several virtual servers or VIPs
+---@field former_name string? the name under which an earlier version may have saved it
 ---@field o table the options of the remedy
 ---@field has_server boolean false if the case concerns a virtual server or the policy
 ---@field service luavs.VirtualServer? with the option once, the director in charge of it runs the remedy

@@ -48,8 +48,7 @@ end
 function Saved:restore(case)
   local prefix = loader.prefix(self.identity)
   local key = prefix .. case.name
-  -- Versions up to 0.10.0 save a case under its label.
-  if not store.get(key) then key = prefix .. case.label end
+  if case.former_name and not store.get(key) then key = prefix .. case.former_name end
   local saved = store.get(key)
   if not saved or saved.expires == case.expires then return end
 

@@ -205,10 +205,10 @@ virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", poli
 	})
 }
 
-func TestEachVirtualServerHasItsOwnRemedyForALostQuorum(t *testing.T) {
+func TestEachAddressOrFirewallMarkHasOneRemedyForALostQuorum(t *testing.T) {
 	const policy = `
 repairs = {}
-on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.service.name sleep "10s" end })
+on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.service.addr or ev.service.name sleep "10s" end })
 local function farm(fields)
   fields[1], fields.check, fields.policy = real_server "192.168.0.1:80", asked, policy.standard {}
   return fields
@@ -224,25 +224,31 @@ virtual_server "10.0.0.1:80" (farm { name = "udp", protocol = "udp" })`
 		l.Advance(10 * time.Minute)
 
 		l.RunLua(`table.sort(repairs)`)
-		expectRepairs(l, "after ten minutes", "mark1, mark2, tcp, udp")
-		l.ExpectLogged("run=1 server=10.0.0.1:80\n", 2)
+		expectRepairs(l, "after ten minutes", "10.0.0.1:80, mark1, mark2")
+		l.ExpectLogged("run=1 server=10.0.0.1:80\n", 1)
 	})
 }
 
-func TestARemedyCountsTheRunsThatWereSavedUnderTheAddressOfAVirtualServer(t *testing.T) {
-	const policy = `
+func TestARemedyCountsTheRunsThatEarlierReleasesHaveSaved(t *testing.T) {
+	const template = `
 repairs = {}
 on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.attempt end })
-virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", policy = policy.standard {} }`
-	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
-		l.Advance(3 * time.Second)
-		l.RunLua(`store.set("remedy/1/10.0.0.1:80", { runs = { os.time() }, rest_until = 0, expires = os.time() + 3600 })`)
+virtual_server %s check = asked, real_server "192.168.0.1:80", policy = policy.standard {} }`
+	for name, opening := range map[string]string{
+		"10.0.0.1:80":     `"10.0.0.1:80" {`,
+		"tcp 10.0.0.1:80": `"10.0.0.1:80" {`,
+		"firewall mark":   `{ fwmark = 1,`,
+	} {
+		policytest.WithActivePolicy(t, fmt.Sprintf(template, opening), func(l *policytest.Live) {
+			l.Advance(3 * time.Second)
+			l.RunLua(`store.set("remedy/1/` + name + `", { runs = { os.time() }, rest_until = 0, expires = os.time() + 3600 })`)
 
-		l.FailChecks("192.168.0.1:80")
-		l.Advance(time.Minute)
+			l.FailChecks("192.168.0.1:80")
+			l.Advance(time.Minute)
 
-		expectRepairs(l, "by the number of the attempt", "2")
-	})
+			expectRepairs(l, "after a run for "+name, "2")
+		})
+	}
 }
 
 func TestARemedyWhoseAttemptsOutlastItsPeriodGetsAHint(t *testing.T) {
