@@ -53,15 +53,20 @@ func (s *scenario) mark(args []string) error {
 	})
 }
 
-// addServer implements "add SERVER WEIGHT [at-once]". With at-once, the server gets clients before its first check.
+// addServer implements "add SERVER WEIGHT [at-once|maintenance]". With at-once, the server gets clients before its
+// first check.
 func (s *scenario) addServer(args []string) error {
 	return wantOutcome(args, func(args []string) error {
-		return s.handle.Add(s.t.Context(), tabletest.VIP(1), model.Member{
+		m := model.Member{
 			Addr:   tabletest.RIP(s.number(args[0])),
 			Name:   args[0],
 			Weight: s.number(args[1]),
 			AtOnce: optionalArg(args, 2) == "at-once",
-		})
+		}
+		if optionalArg(args, 2) == "maintenance" {
+			m.Mark = model.MarkMaintenance
+		}
+		return s.handle.Add(s.t.Context(), tabletest.VIP(1), m)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"luavs/engine/internal/marks"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/server"
@@ -40,7 +41,7 @@ type Store struct {
 type tombstone struct {
 	Since time.Time `json:"since"`
 
-	// Remains has only the commands, the added and listed servers, and the last decision.
+	// Remains has only the commands, the added and listed servers with their listed marks, and the last decision.
 	Remains model.Kept `json:"remains"`
 }
 
@@ -105,8 +106,23 @@ func (s *Store) Close(sc *ServiceCommands, last *model.Kept) {
 	t := tombstone{Since: time.Now(), Remains: model.Kept{Commands: sc.Saved()}}
 	if last != nil {
 		t.Remains.Added, t.Remains.Decision = last.Added, last.Decision
+		t.Remains.Servers = listedMarks(last.Servers)
 	}
 	s.setTombstone(sc.service, t)
+}
+
+// listedMarks returns only the marks that came with the entries of added or discovered servers, which are no commands.
+func listedMarks(servers []model.KeptServer) (marked []model.KeptServer) {
+	for _, k := range servers {
+		if k.Mark == nil {
+			continue
+		}
+		all := append(marks.Set{*k.Mark}, k.OtherMarks...)
+		if m := all.Of(model.OwnerSource); m.Kind != "" {
+			marked = append(marked, model.KeptServer{Addr: k.Addr, Mark: &m})
+		}
+	}
+	return marked
 }
 
 // GC invalidates the commands whose virtual server has not returned in time.
