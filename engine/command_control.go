@@ -140,13 +140,18 @@ func (c *control) ResumeMarks(
 ) ([]model.Mark, error) {
 	var remaining marks.Set
 	err := c.markCommand(ctx, key, addr, func(l *loop, s *service) error {
+		srv := s.server(addr)
+		if r.All && srv.HasForce() {
+			l.endForce(s, srv, l.policyAuthor())
+			l.followForce(s, srv)
+		}
+
 		remaining = s.resumedMarks(addr, func(all marks.Set) marks.Set { return all.Resumed(r) })
 		ended := filter(s.marks[addr], func(m model.Mark) bool { return remaining.Of(m.Owner).Kind == "" })
 		if len(ended) == 0 {
 			return nil
 		}
 
-		srv := s.server(addr)
 		reason := cmp.Or(r.Where, "it") + " ended " + commands.Describe(ended)
 		by := cmp.Or(l.policyAuthor().By, journal.ByPolicy)
 		l.events.journal.Add(l.name, s.subject(srv), journal.Resume, commands.ResumeReason(reason, remaining), by)

@@ -107,6 +107,7 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	}
 
 	if isUpToDate {
+		s.forgetForces()
 		s.unmarkDrains(time.Now())
 	}
 	s.phase = phaseSettled

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/health"
 	"luavs/engine/internal/marks"
 	"luavs/engine/membership"
 	"luavs/engine/model"
@@ -163,8 +164,8 @@ func memberOf(srv status.ServerStatus) model.Member {
 	}
 }
 
-// restore gives the servers of a service the drains, maintenance and weights that they have in the daemon. A weight
-// that was set at run time only applies while the declared weight stays the same.
+// restore gives the servers of a service the drains, maintenance, forces and weights that they have in the daemon. A
+// weight that was set at run time only applies while the declared weight stays the same.
 func (all runningServers) restore(s *service) {
 	index := s.roster.Listed().Index()
 	for i, running := range all {
@@ -174,6 +175,11 @@ func (all runningServers) restore(s *service) {
 			continue
 		}
 		s.storeMarks(addr, marksOf(running))
+		if f := running.Force; f != nil && !s.hasOneWriter() {
+			waits := running.State != health.StateUp
+			command := model.Command{By: f.By, Why: f.Why, For: f.Expires.Sub(f.Since), UnlessDead: waits}
+			srv.SetForce(&model.CommandRecord{Command: command, Since: f.Since})
+		}
 		if declared := running.DeclaredWeight; declared != nil && *declared == srv.Declared().Destination.Weight {
 			srv.SetWeight(running.Weight, time.Now())
 		}

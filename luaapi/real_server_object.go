@@ -271,7 +271,7 @@ func realServerFields() map[string]serverField {
 			return lua.LBool(!sv.Suspect.Since.IsZero())
 		}),
 		"forced": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
-			return lua.LBool(sv.Force != nil)
+			return lua.LBool(sv.Force != nil && sv.State == health.StateUp)
 		}),
 		"was_standby": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LBool(sv.WasStandby)

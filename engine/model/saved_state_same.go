@@ -41,6 +41,8 @@ func (k KeptServer) same(other KeptServer) bool {
 		k.Since.Equal(other.Since) &&
 		k.Failed == other.Failed &&
 		k.Full == other.Full &&
+		k.Cold == other.Cold &&
+		k.Overruled == other.Overruled &&
 		k.Busy == other.Busy &&
 		k.Port == other.Port &&
 		k.FailsAloneSince.Equal(other.FailsAloneSince) &&

@@ -91,6 +91,7 @@ func TestRegressionsOfAnUpdatedServer(t *testing.T) {
 		{"up", "-", "was dropped by its source after its update"},
 		{"up", "operator", "was taken out after its update, by operator (drain)"},
 		{"up", "down", "went down after its update: refused"},
+		{"up", "forcedDead", "went down after its update: refused"},
 		{"up", "suspect", "went down after its update: resets"},
 		{"up", "unknown", wasOut},
 		{"up", "returned", wasOut},

@@ -31,7 +31,7 @@ func (r *Roll) rankOf(m machine, sole map[key]bool) rank {
 		return rankSoleStandby
 	case m.Standby:
 		return rankStandby
-	case m.State != health.StateUp:
+	case m.State != health.StateUp, m.IsForcedButDead():
 		return rankUnhealthy
 	case isSole:
 		return rankSoleServing

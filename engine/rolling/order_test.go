@@ -14,6 +14,7 @@ func TestOrderOfUpdates(t *testing.T) {
 		snapshot, want string
 	}{
 		{"by rank", Roll{}, "up up backup down stopped", "a5, a4, a3, a1, a2"},
+		{"a dead server is first, even if forced", Roll{}, "up up forcedDead", "a3, a1, a2"},
 		{"a primary is last", Roll{}, "up replica", "a2, a1"},
 		{"also in its read VIP", Roll{}, "replica up up | up", "a2, a3, a1 b1"},
 		{"a sole server follows a sole standby", Roll{}, "up replica | - up", "a2 b2, a1"},

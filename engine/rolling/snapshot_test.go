@@ -37,6 +37,7 @@ var conditions = map[string]status.ServerStatus{
 	"replica":    {State: health.StateDown, Health: health.StateDown, Standby: true},
 	"starting":   {State: health.StateDown, Health: health.StateDown, Standby: true, Starting: true},
 	"down":       {State: health.StateDown, Health: health.StateDown, Reason: "refused"},
+	"forcedDead": {State: health.StateUp, Serving: true, Serves: 1, Failed: true, Force: &status.Force{}, Reason: "refused"},
 	"unknown":    {State: health.StateUnknown},
 	"operator":   drainedBy(model.OwnerOperator),
 	"stopped":    drainedBy("operator stopped-roll"),

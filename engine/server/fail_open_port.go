@@ -53,11 +53,13 @@ func (srv *Server) hasUncheckedPort() bool {
 	if srv.service.PortProbe == nil || srv.Addr().Port() == 0 || len(srv.checks) == 0 {
 		return false
 	}
-	// Only the checks that can run on demand are known to connect to their target.
-	return !slices.ContainsFunc(srv.decl.Checks, func(c model.Check) bool {
-		connectsToPort := c.OnDemand && c.Target(srv.Addr()) == srv.Addr()
-		return connectsToPort || c.ViaService
-	})
+	return !slices.ContainsFunc(srv.decl.Checks, func(c model.Check) bool { return srv.connectsToPort(c) || c.ViaService })
+}
+
+// connectsToPort reports whether a check uses the port of the clients. Only the checks that can run on demand are known
+// to connect to their target.
+func (srv *Server) connectsToPort(c model.Check) bool {
+	return c.OnDemand && c.Target(srv.Addr()) == srv.Addr()
 }
 
 // updatePort forgets what the probes have found when the server comes up, since it may now listen elsewhere.

@@ -130,11 +130,11 @@ func (l List) Match(
 }
 
 // AreFalling reports whether the service is about to lose its last servers: at least one is up, and every one that is
-// up has a check that has begun to fail.
+// up has a check that has begun to fail. A server that is up only by force does not count.
 func (l List) AreFalling() bool {
 	anyUp := false
 	for _, srv := range l {
-		if srv.State() != health.StateUp {
+		if srv.State() != health.StateUp || srv.IsUpByForce() {
 			continue
 		}
 		if !srv.IsFalling() {

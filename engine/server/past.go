@@ -150,6 +150,7 @@ func (srv *Server) restoreHistory(saved *model.KeptServer) {
 		// It comes from the store of commands.
 		restored.force = srv.history.force
 	}
+	restored.force.wasOverruled = saved.Overruled
 	srv.history = nil
 	if restored != (history{}) {
 		srv.history = new(restored)

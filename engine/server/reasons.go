@@ -17,7 +17,7 @@ func (srv *Server) Reasons(now time.Time) why.List {
 	switch {
 	case srv.IsMarked():
 		return why.List{ruleOfMark(srv.Mark()).With(srv.reason)}
-	case srv.IsForced():
+	case srv.HasForce():
 		return why.List{why.Forced.With(srv.reason)}
 	}
 	return srv.reasonsOfHealth(now)

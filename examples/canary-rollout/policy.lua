@@ -57,7 +57,7 @@ every("1m", function()
     log.error("canary rolled back", { release = release, error_ratio = errors.value })
   elseif warnings then
     error("the rollout is paused, because errors may be missing: " .. warnings)
-  elseif shop:find("canary").state == "up" then
+  elseif shop:find("canary").state == "up" and not shop:find("canary").failed then
     rollout.good_minutes = rollout.good_minutes + 1
   end
   try(store.set(key, rollout))

@@ -18,7 +18,14 @@ local web = virtual_server "203.0.113.10:80" {
 on({ "start", "reload" }, function() ipvs.sysctl("sloppy_tcp", true) end)
 
 -- BIRD or FRR advertises the VIP to the routers. This needs --allow-address=203.0.113.10.
-announce "203.0.113.10/32" { fit = function() return #web:up() > 0 or web.failing_open, "no web server responds" end }
+announce "203.0.113.10/32" {
+  fit = function()
+    for _, rs in ipairs(web:up()) do
+      if not rs.failed then return true end -- a forced server is up even if it is dead
+    end
+    return web.failing_open, "no web server responds"
+  end,
+}
 
 limits { reload_grace = "1m" } -- a reload lets a running request finish
 

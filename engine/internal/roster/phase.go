@@ -60,7 +60,7 @@ func (r *Roster) HasOutgoing() bool {
 
 // Remove gives a server that is no longer listed its next phase, and returns that.
 func (r *Roster) Remove(srv *server.Server, t Table) Phase {
-	mayWait := srv.Health() != health.StateDown || !t.Settled
+	mayWait := srv.Health() != health.StateDown || srv.StillResponds() || !t.Settled
 	switch {
 	case srv.IsMarked():
 		// It has left the rotation already.

@@ -71,7 +71,7 @@ func explainIdleBackup(o outcome) string {
 
 // awaitReplacement prevents a gap in service while old servers are replaced by new ones that have not been checked
 // yet. It sets a decision aside if that would leave no healthy server, lose the quorum or fall back to backups. The
-// current members then stay, except those that are down.
+// current members then stay, except those that are down and to which the service does not fail open.
 func awaitReplacement(s Service, r Rotation) Rotation {
 	losesQuorum := r.Quorum == model.QuorumLost && s.Quorum != model.QuorumLost
 	needsBackups := r.Tier != 0
@@ -89,7 +89,12 @@ func awaitReplacement(s Service, r Rotation) Rotation {
 
 	// Only a real server is worth keeping against the decision, whereas a sorry server is not.
 	isNotAServer := func(d ipvs.Destination) bool { return s.ServerOrRemoved(d.Addr) == nil && !s.IsLeftOver(d) }
-	kept := plan.Exclude(s.Members, s.isDown)
+	selectsNoServer := !s.hasServer(r.Members)
+	kept := plan.Exclude(s.Members, func(addr netip.AddrPort) bool {
+		removed := s.Roster.FindRemoved(addr)
+		failsOpen := selectsNoServer && removed != nil && removed.StillResponds()
+		return s.isDown(addr) && !failsOpen
+	})
 	deselected := plan.RemovedFrom(kept, r.Members)
 	standIns := slices.DeleteFunc(deselected, isNotAServer)
 	if len(standIns) == 0 {

@@ -89,6 +89,9 @@ func serverFiguresOf(service *status.ServiceStatus, s *status.ServerStatus, with
 		standby:  s.Standby,
 		failed:   outlook.IsDown(service, s),
 	}
+	if s.IsForcedButDead() {
+		figures.state = health.StateDown
+	}
 	if s.Name != s.Addr {
 		figures.name = s.Name
 	}

@@ -196,6 +196,16 @@ func TestAServerHasTheMetricFailedWheneverItHasTheProblemDown(t *testing.T) {
 	}
 }
 
+func TestAForcedServerThatIsDeadIsNotUpInTheMetrics(t *testing.T) {
+	dead := status.ServerStatus{State: health.StateUp, Failed: true, Force: &status.Force{}}
+
+	figures := serverFiguresOf(&status.ServiceStatus{}, &dead, false)
+
+	if figures.state != health.StateDown {
+		t.Errorf("got the state %v, want down", figures.state)
+	}
+}
+
 // Operators alert on luavs_serving == 0, which must not fire when they remove a service on purpose.
 func TestAServiceThatIsBeingRemovedHasNoServingMetric(t *testing.T) {
 	_, text := scrape(t, awkwardStatus(), metrics.NewRegistry())
