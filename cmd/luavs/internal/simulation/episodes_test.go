@@ -83,6 +83,10 @@ var (
 		then(serverRefuses, noticeTime), then(forceUp, noticeTime), underWay, then(nothing, settleTime),
 		then(endForce, settleTime), then(serverRecovers, settleTime),
 	)
+	forcedDrain = always(
+		then(pageBreaks, noticeTime), then(forceUp, noticeTime), underWay, then(nothing, settleTime),
+		linger, then(drain, moment), underWay, then(nothing, longEnough), then(serverRecovers, riseTakes), then(resume, settleTime),
+	)
 )
 
 var episodes = []episode{
@@ -128,6 +132,8 @@ var episodes = []episode{
 	{"weight", using(), always(then(halveWeight, moment), underWay, then(halveWeight, settleTime), then(resetWeight, settleTime).with(withReset))},
 	{"force", using().from(fromPolicy), forcedOutage},
 	{"force in a pair", using().from(fromPolicy).on(pair), forcedOutage},
+	{"force and drain", using().from(fromPolicy), forcedDrain},
+	{"force and drain in a pair", using().from(fromPolicy).on(pair), forcedDrain},
 	{"keep", using(keepTwo).from(fromPolicy), always(
 		then(drain, moment).on(1).with(withNeighbour), then(drain, moment).on(canary).with(byTag), underWay,
 		then(maintain, moment).on(2), then(drain, settleTime).on(1).with(withNeighbour, withoutReserve),

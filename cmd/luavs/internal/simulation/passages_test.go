@@ -140,7 +140,7 @@ func (w *world) noteDeparture(d *director, n server, shown display) {
 	p.since, p.cause, p.isCold = time.Now(), unclear, false
 	p.command = w.commands.soleReason(d, n)
 	switch {
-	case p.command != nil && w.excuses(commandOnItsWay, !p.command.knownBy[d] && w.seemsFailed(n)):
+	case p.command != nil && w.excuses(commandOnItsWay, !p.command.knownBy[d] && w.seemsFailed(n) && !w.commands.mayForce(n)):
 		return
 	case p.command != nil && time.Since(p.command.given) < slack:
 		p.cause, p.isCold = byCommand, p.command.Do == engine.DoMaintenance

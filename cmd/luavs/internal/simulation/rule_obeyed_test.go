@@ -87,6 +87,12 @@ func (l ledger) record(d *director, s setting, c *command) {
 		c.knownBy[d] = true
 	}
 	l[s] = c
+
+	// The end of a force spreads together with the drain or maintenance that causes it.
+	forced := setting{s.server, force}
+	if isMark(c.Order) && l[forced].Do == engine.DoForce {
+		l[forced] = &command{given: c.given, knownBy: l[forced].knownBy}
+	}
 }
 
 // isCertain reports whether the commands certainly keep a server out on a director, or certainly leave it in.

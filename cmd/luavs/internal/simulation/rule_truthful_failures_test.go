@@ -54,6 +54,9 @@ func (w *world) lastingFailures(displays map[*director]display) (all []failure) 
 			continue
 		}
 		names := []model.ProblemName{model.ProblemServerDown, model.ProblemServerFlapping}
+		if w.is(n, hasBrokenPage) {
+			names = append(names, model.ProblemServerForced)
+		}
 		if w.is(n, full) {
 			names = append(names, model.ProblemServerFull, model.ProblemServerDegraded)
 		}

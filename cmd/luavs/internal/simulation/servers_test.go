@@ -45,6 +45,8 @@ const (
 	hangs   condition = "hangs"
 	dead    condition = "is dead"
 	full    condition = "has too many connections" // It still serves those that it has.
+
+	hasBrokenPage condition = "has a broken health page" // It serves clients as usual.
 )
 
 // A machine is the true state of a server.
@@ -119,7 +121,7 @@ func (w *world) boot(n server) {
 // canServe reports whether a server is of use to clients of the virtual server.
 func (w *world) canServe(n server) bool {
 	hasRole := !w.site.isDatabase || n == w.primary
-	return hasRole && w.is(n, healthy, full)
+	return hasRole && w.is(n, healthy, full, hasBrokenPage)
 }
 
 // hide makes a healthy server look dead to one director for a while.
@@ -165,6 +167,9 @@ func (d *director) replyOf(n server) check.Reply {
 		c = map[condition]condition{healthy: refuses, refuses: healthy}[c]
 	}
 	reply := check.Reply{After: w.responseTakes, Reach: map[condition]check.Reach{refuses: check.Refuses, hangs: check.Hangs, dead: check.Dead}[c]}
+	if c == hasBrokenPage {
+		reply.Status = http.StatusInternalServerError
+	}
 	if d.flaw == seesDegraded && n == singledOut {
 		reply.Status = http.StatusTooManyRequests
 	}

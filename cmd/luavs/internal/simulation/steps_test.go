@@ -22,6 +22,7 @@ const (
 	serverHangs    action = "SERVER hangs."
 	serverDies     action = "SERVER dies."
 	serverFills    action = "SERVER reaches its limit of connections."
+	pageBreaks     action = "The health page of SERVER breaks."
 	serverBoots    action = "SERVER reboots."
 	serverRecovers action = "SERVER recovers."
 	allFail        action = "All servers refuse connections."
@@ -219,6 +220,8 @@ func (w *world) disturbWorld(s step) {
 		w.setCondition(s.server, hangs)
 	case serverDies:
 		w.setCondition(s.server, dead)
+	case pageBreaks:
+		w.setCondition(s.server, hasBrokenPage)
 	case serverFills:
 		if w.is(s.server, healthy) {
 			w.setCondition(s.server, full)
