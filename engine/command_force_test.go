@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/server"
 	"luavs/engine/share"
@@ -108,6 +109,11 @@ func TestAWaitingForceFollowsItsPort(t *testing.T) {
 		mustLoad(t, e, twoPorts(passes, port))
 		advance(time.Minute)
 		mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
+		for _, entry := range e.Journal().Find(journal.Query{}).Entries {
+			if entry.Kind == journal.Up && strings.Contains(entry.Reason, "now down") {
+				t.Errorf("the history says that the closed port came up: %+v", entry)
+			}
+		}
 
 		isOpen.Store(true)
 		advance(time.Minute)

@@ -235,9 +235,9 @@ repairs = {}
 on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.attempt end })
 virtual_server %s check = asked, real_server "192.168.0.1:80", policy = policy.standard {} }`
 	for name, opening := range map[string]string{
-		"10.0.0.1:80":     `"10.0.0.1:80" {`,
-		"tcp 10.0.0.1:80": `"10.0.0.1:80" {`,
-		"firewall mark":   `{ fwmark = 1,`,
+		"10.0.0.1:80":                    `"10.0.0.1:80" {`,
+		"virtual_server tcp 10.0.0.1:80": `"10.0.0.1:80" {`,
+		"firewall mark":                  `{ fwmark = 1,`,
 	} {
 		policytest.WithActivePolicy(t, fmt.Sprintf(template, opening), func(l *policytest.Live) {
 			l.Advance(3 * time.Second)
