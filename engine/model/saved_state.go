@@ -112,12 +112,6 @@ type KeptServer struct {
 	// RampSince is when the server's slow start began. It is zero if none is in progress.
 	RampSince time.Time `json:"ramp_since,omitzero"`
 
-	// Cold is true if the server gets a slow start when it next comes up.
-	Cold bool `json:"cold,omitempty"`
-
-	// Overruled is true if the server is not healthy, and has its clients from a force, which may have ended.
-	Overruled bool `json:"overruled,omitempty"`
-
 	Startup    *Startup  `json:"startup,omitempty"`
 	Returned   time.Time `json:"returned,omitzero"`
 	WasStandby bool      `json:"was_standby,omitempty"`
@@ -135,6 +129,12 @@ type KeptServer struct {
 	// Busy is true if the server's checks have timed out lately. Like Port, it is set only with [Service.FailOpen].
 	Busy bool      `json:"busy,omitempty"`
 	Port PortState `json:"port,omitempty"`
+
+	// Cold is true if the server gets a slow start when it next comes up.
+	Cold bool `json:"cold,omitempty"`
+
+	// Overruled is true if the server is not healthy, and has its clients from a force, which may have ended.
+	Overruled bool `json:"overruled,omitempty"`
 
 	// FailsAloneSince is when healthy servers took over the clients of this failed one. It is zero once it has passed
 	// its checks, or if the others failed soon after it.
