@@ -268,7 +268,7 @@ func (w *world) deadlineOf(p *passage, n server) (deadline time.Time, isPromised
 		if c.Do == engine.DoDrain || c.Sessions {
 			limit = cmp.Or(limit, never)
 		}
-		if w.excuses(stickyClients, w.site.has(persistent) && w.seemsFailed(n)) {
+		if w.excuses(stickyClients, w.site.has(persistent) && w.seemsFailed(n) && !w.is(n, hasBrokenPage)) {
 			return time.Time{}, false
 		}
 		// A database that has lost its role loses its connections.
