@@ -48,7 +48,9 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	running.Go(func() { e.Run(t.Context()) })
-	running.Go(func() { (&admin.Server{Status: e.Status, Order: e.Order, Journal: e.Journal()}).Serve(t.Context(), listener) })
+	running.Go(func() {
+		(&admin.Server{Status: e.Status, Order: e.Order, Journal: e.Journal()}).Serve(t.Context(), listener)
+	})
 	if err := e.Load(t.Context(), model.Config{Name: "web", Services: []model.Service{web}}); err != nil {
 		t.Fatal(err)
 	}
