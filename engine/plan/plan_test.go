@@ -64,7 +64,7 @@ func TestPlanShowsAllSettingsThatChange(t *testing.T) {
 	want[0].Destinations[0].Encapsulation = ipvs.Encapsulation{Type: ipvs.GUE, Port: 6080}
 	got := strings.Join(plan.StepLines(plan.Plan(have, want)), "\n")
 	const wanted = `~ tcp 10.0.0.1:80 sh flags sh-fallback persistence 5m0s netmask 255.255.255.0 pe sip (was sh)
-~ tcp 10.0.0.1:80 -> 192.168.0.1:80 nat weight 1 thresholds 100/0 tunnel type 1 port 6080 flags 0 (was nat weight 1)`
+~ tcp 10.0.0.1:80 -> 192.168.0.1:80 nat weight 1 thresholds 100/0 tunnel type gue port 6080 flags 0 (was nat weight 1)`
 	if got != wanted {
 		t.Errorf("got:\n%s\nwant:\n%s", got, wanted)
 	}

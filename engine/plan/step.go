@@ -112,7 +112,7 @@ func describeDestination(d ipvs.Destination) string {
 		words = append(words, fmt.Sprintf("thresholds %d/%d", d.UpperThreshold, d.LowerThreshold))
 	}
 	if e := d.Encapsulation; e != (ipvs.Encapsulation{}) {
-		words = append(words, fmt.Sprintf("tunnel type %d port %d flags %d", e.Type, e.Port, e.Flags))
+		words = append(words, fmt.Sprintf("tunnel type %v port %d flags %d", e.Type, e.Port, e.Flags))
 	}
 	return strings.Join(words, " ")
 }
