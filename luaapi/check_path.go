@@ -52,10 +52,10 @@ func (c *checkObject) takesPortOfServer() bool {
 	if !connects {
 		return false
 	}
-	// A probe does not expose its port, so it is asked where it would connect for a made-up server.
-	const examplePort = 1
-	exampleServer := netip.AddrPortFrom(netip.IPv4Unspecified(), examplePort)
-	return probe.Asks(exampleServer).Port() == examplePort
+	// A probe does not expose its port, so it is asked where it would connect for two servers that differ in theirs.
+	one := netip.AddrPortFrom(netip.IPv4Unspecified(), 1)
+	other := netip.AddrPortFrom(netip.IPv4Unspecified(), 2)
+	return probe.Asks(one).Port() != probe.Asks(other).Port()
 }
 
 // udpKinds are the built-in kinds in Lua that never use TCP.

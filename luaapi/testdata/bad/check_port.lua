@@ -17,3 +17,7 @@ virtual_server "10.0.0.1:36413" { protocol = "sctp",
   check = { check.tcp { port = 80 }, check.icmp {} },
   real_server "192.168.0.1:36413",
 }
+virtual_server "10.0.0.1:36414" { protocol = "sctp",
+  check = check.tcp { port = 1 },
+  real_server "192.168.0.1:36414",
+}
