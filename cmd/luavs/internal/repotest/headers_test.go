@@ -4,9 +4,7 @@ package repotest
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
-	"strings"
 	"testing"
 )
 
@@ -29,24 +27,6 @@ func TestStyleNoConditionMixesAndWithOr(t *testing.T) {
 		}
 	})
 }
-
-// inspectProject calls visit for every node of the project's Go files.
-func inspectProject(t *testing.T, visit func(ast.Node, *token.File)) {
-	t.Helper()
-	positions := token.NewFileSet()
-	for _, path := range goFiles(t) {
-		tree, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
-		file := positions.File(tree.Pos())
-		for node := range ast.Preorder(tree) {
-			visit(node, file)
-		}
-	}
-}
-
-func isTestFile(file *token.File) bool { return strings.HasSuffix(file.Name(), "_test.go") }
 
 // headerStatement returns the statement before the semicolon of an if or a switch, or nil if there is none.
 func headerStatement(node ast.Node) ast.Stmt {

@@ -5,7 +5,6 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"io/fs"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -83,24 +82,6 @@ func TestOwnLimitsAndSleepsInRealTimePackagesAreListed(t *testing.T) {
 	for name := range unused {
 		t.Errorf("%s does not use the clock; remove it from mayUseTheClock", name)
 	}
-}
-
-// goFiles returns the paths of the project's Go files, including tests.
-func goFiles(t *testing.T) []string {
-	t.Helper()
-	var paths []string
-	for folder := range mayImport {
-		err := filepath.WalkDir(filepath.Join("../../../..", folder), func(path string, _ fs.DirEntry, err error) error {
-			if strings.HasSuffix(path, ".go") && !strings.Contains(path, "/testdata/") {
-				paths = append(paths, path)
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return paths
 }
 
 // adviceOnWaiting returns what to write instead of a node, or "" if it is right.
