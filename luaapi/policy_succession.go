@@ -46,7 +46,7 @@ func (d *dispatcher) notifier(key string) *notify.Notifier {
 const skippedStartFix = `write on({ "start", "reload" }, f), or restart LuaVS`
 
 // TakeOver is called by the engine when this version of the policy replaces the one with the given observer. It carries
-// over the errors of unchanged handlers, the gather periods of notifiers and the states of watched files, and returns a
+// over the errors of unchanged handlers, the schedules of notifiers and the states of watched files, and returns a
 // hint for each handler of start that has never run. It runs no Lua code.
 func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	previous, isPolicy := observer.(*dispatcher)

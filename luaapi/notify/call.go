@@ -46,13 +46,17 @@ func (n *Notifier) holdFunction(f *args.Fields, function *lua.LFunction) luaCall
 		stopFollowing := context.AfterFunc(delivery, func() { item.End() })
 		defer stopFollowing()
 
-		return policy.Do(ctx, func(L *lua.LState) error {
+		err := policy.Do(ctx, func(L *lua.LState) error {
 			results, err := vm.Call(L, function, m.table(L))
 			if err != nil {
 				return err
 			}
 			return read(L, results)
 		})
+		if err != nil {
+			return functionError{err}
+		}
+		return nil
 	}
 }
 

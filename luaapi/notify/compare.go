@@ -113,16 +113,18 @@ func (r *report) addMissed(t *tracker, id problemID, a alert) {
 
 // addResolved adds the resolution of a problem.
 func (r *report) addResolved(t *tracker, id problemID, a alert, ending outlook.Statement) {
+	isPrecaution := t.before[id].Undelivered && a.Severity != critical
 	withhold := func() {
 		if t.staysReported(id) {
 			// The change of addMissed was withheld too, so the problem is still undelivered.
 			return
 		}
-		// The start of the problem has been delivered, so only its resolution remains to be sent.
+		// The start of a critical problem has been delivered, so only its resolution remains to be sent.
 		previous := t.before[id]
-		previous.Undelivered = false
+		previous.Undelivered = isPrecaution
 		t.after[id] = previous
 	}
 	resolution := change{alert: a.resolvedAs(ending.String()), statement: ending, problem: t.refOf(id), withhold: withhold}
+	resolution.isPrecaution = isPrecaution
 	r.changes = append(r.changes, resolution)
 }

@@ -135,8 +135,10 @@ func (d *delivery) publishOutcome() {
 	n.remoteProblems.forgetResolved(d.report)
 }
 
-func (d *delivery) unsettled() []change {
-	return slices.DeleteFunc(slices.Clone(d.changes), func(c change) bool { return d.settled[c.id()] })
+func (d *delivery) unsettled() []change { return d.unsettledAmong(d.changes) }
+
+func (d *delivery) unsettledAmong(changes []change) []change {
+	return slices.DeleteFunc(slices.Clone(changes), func(c change) bool { return d.settled[c.id()] })
 }
 
 // sendOrRequestRelay sends a message. If the receiver does not respond soon, it asks the peers to relay all remaining
@@ -174,7 +176,7 @@ func (d *delivery) sendOrSplit(ctx context.Context, changes []change) {
 		return
 	}
 	if d.failure != nil {
-		d.withhold(changes...)
+		d.withhold(d.unsettledAmong(changes)...)
 		return
 	}
 	if len(changes) == 1 {
@@ -241,8 +243,11 @@ func (d *delivery) sendOnce(ctx context.Context, changes []change) error {
 		d.rejectedInARow++
 		return err
 	}
+	if mayBeUnknownIncident(err) {
+		d.skipPrecautions(changes)
+	}
 	if mayHaveArrived(err) {
-		d.unconfirmed = changes
+		d.unconfirmed = d.unsettledAmong(changes)
 	}
 	d.failure = err
 	d.stoppedEarly = true

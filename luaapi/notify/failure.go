@@ -3,7 +3,6 @@ package notify
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/textproto"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine/feed"
+	"luavs/luaapi/vm"
 )
 
 const (
@@ -100,18 +100,39 @@ func isContentRejection(err error) bool {
 	return false
 }
 
-// mayHaveArrived reports whether a receiver may have acted on a message whose delivery has failed. It has not if there
-// was no connection, or if it has refused the message. A status from 500 on may come from a gateway that has given up.
+// An unsentError is a failure before any part of the message has left, such as a refused connection.
+type unsentError struct{ error }
+
+func (e unsentError) Unwrap() error { return e.error }
+
+// mayHaveArrived reports whether a receiver may have acted on a message whose delivery has failed. It has not if the
+// message has never left, or was refused. A status from 500 on may come from a gateway that has given up.
 func mayHaveArrived(err error) bool {
 	if response, ok := errors.AsType[*statusError](err); ok {
 		return response.status >= http.StatusInternalServerError
 	}
-	if network, ok := errors.AsType[*net.OpError](err); ok {
-		return network.Op != "dial"
-	}
+	_, isUnsent := errors.AsType[unsentError](err)
 	_, isMailReply := errors.AsType[*textproto.Error](err)
 	_, isRefusal := errors.AsType[*refusedError](err)
-	return !isMailReply && !isRefusal
+	return !isUnsent && !isMailReply && !isRefusal
+}
+
+// A functionError is the failure of the function of notify.call, or of the body function of a webhook.
+type functionError struct{ error }
+
+func (e functionError) Unwrap() error { return e.error }
+
+// mayBeUnknownIncident reports whether a resolution may have failed because its receiver has no such incident.
+func mayBeUnknownIncident(err error) bool {
+	if response, ok := errors.AsType[*statusError](err); ok {
+		return response.status == http.StatusNotFound
+	}
+	_, isFunction := errors.AsType[functionError](err)
+	return isFunction && !policyWasReplaced(err)
+}
+
+func policyWasReplaced(err error) bool {
+	return errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed)
 }
 
 // isTransient reports whether a receiver has responded that it is overloaded or broken for now.

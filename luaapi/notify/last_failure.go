@@ -2,12 +2,11 @@ package notify
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"luavs/checks"
-	"luavs/luaapi/vm"
 )
 
 // A notifier that has failed counts as a problem until it delivers a message or a test, even if it has nothing left to
@@ -23,6 +22,8 @@ func (n *Notifier) clearFailureIfTested() error {
 	if !wasTested {
 		return nil
 	}
+	// The receiver accepts messages again, so its Retry-After is outdated.
+	n.retries.notBefore = time.Time{}
 	n.retries.expedite()
 	return n.setLastFailure("")
 }
@@ -30,8 +31,7 @@ func (n *Notifier) clearFailureIfTested() error {
 // updateLastFailure records why a delivery has failed, or clears the last failure if a message has arrived and none has
 // failed. It returns an error if the reason cannot be saved.
 func (n *Notifier) updateLastFailure(d *delivery) error {
-	policyWasReplaced := errors.Is(d.failure, vm.ErrCanceled) || errors.Is(d.failure, vm.ErrClosed)
-	if policyWasReplaced {
+	if policyWasReplaced(d.failure) {
 		return nil
 	}
 	// The failure of a relay lasts only as long as its retries. The owner of the message reports its own failure, and a

@@ -42,6 +42,14 @@ func TestWhatAReloadKeeps(t *testing.T) {
 			script: failedNote(&statusError{status: http.StatusTooManyRequests, retryAfter: 5 * time.Minute}),
 			want:   []string{"10s one FAILED", "5m10s one"},
 		},
+		{
+			rule: "until a test is delivered",
+			script: func(r *rig) {
+				failedNote(&statusError{status: http.StatusTooManyRequests, retryAfter: 5 * time.Minute})(r)
+				r.notifier.NoteTest()
+			},
+			want: []string{"10s one FAILED", "15s one"},
+		},
 		{rule: "any other backoff ends", script: failedNote(errUnreachable), want: []string{"10s one FAILED", "15s one"}},
 		{
 			rule: "a delivery that outlasts its version does not erase the notes of the next",

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"luavs/checks/check"
 	"luavs/checks/credential"
 	"luavs/checks/tlsclient"
 	"luavs/luaapi/args"
@@ -84,7 +85,10 @@ func (m *mailer) sendOrSimulate(ctx context.Context, n *Notifier, message Messag
 		return m.send(ctx, message)
 	}
 	fields := map[string]string{"to": strings.Join(m.to, ", "), "subject": message.Subject, "text": message.Text}
-	_, err := simulation.Call(ctx, n.What, fields)
+	reply, err := simulation.Call(ctx, n.What, fields)
+	if reply.Reach == check.Refuses {
+		return unsentError{err}
+	}
 	return err
 }
 

@@ -35,7 +35,7 @@ func (c limitedConn) Read(b []byte) (int, error) { return c.limited.Read(b) }
 func (m *mailer) send(ctx context.Context, message Message) error {
 	conn, err := dns.Dialer{}.DialContext(ctx, "tcp", m.server)
 	if err != nil {
-		return err
+		return unsentError{err}
 	}
 	defer conn.Close()
 
@@ -46,7 +46,7 @@ func (m *mailer) send(ctx context.Context, message Message) error {
 	limited := limitedConn{Conn: conn, limited: io.LimitReader(conn, maxReplies)}
 	client, err := m.openSession(limited, message.Host)
 	if err != nil {
-		return err
+		return unsentError{err}
 	}
 	return m.deliver(client, message)
 }

@@ -22,19 +22,13 @@ import (
 // duplicateNoteWindow is the time within which equal notes of several directors count as one.
 const duplicateNoteWindow = time.Minute
 
-// reportsEvent is true for the kinds of events that a notifier reports by itself. A note about one would be a duplicate.
-func (c *coverage) reportsEvent(kind model.EventKind) bool {
-	switch kind {
-	case model.EventUp, model.EventDown:
-		return c.wants(model.NewProblem(model.ProblemServerDown, ""))
-	case model.EventQuorumLost, model.EventQuorumGained:
-		return !c.ignores(model.ProblemServiceAffected)
-	case model.EventIsolated, model.EventConnected:
-		return !c.ignores(model.ProblemIsolated)
-	case model.EventProblem, model.EventResolved, model.EventKind(journal.Master), model.EventKind(journal.Unfit):
-		return true
-	}
-	return false
+// reportedEvents are the kinds of events that a notifier reports by itself. A note about one would be a duplicate.
+var reportedEvents = []model.EventKind{
+	model.EventUp, model.EventDown,
+	model.EventQuorumLost, model.EventQuorumGained,
+	model.EventIsolated, model.EventConnected,
+	model.EventProblem, model.EventResolved,
+	model.EventKind(journal.Master), model.EventKind(journal.Unfit),
 }
 
 // luaAddNote is the Lua function that a call such as notify.mail {...} returns. It takes a string or an event.
@@ -46,7 +40,7 @@ func (n *Notifier) luaAddNote(L *lua.LState) int {
 		return 0
 	}
 	kind := model.EventKind(L.GetField(event, "kind").String())
-	if !n.coverage.reportsEvent(kind) {
+	if !slices.Contains(reportedEvents, kind) {
 		n.addOnce(L, describeEvent(L, kind, event))
 	}
 	return 0

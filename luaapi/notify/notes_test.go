@@ -64,10 +64,9 @@ func TestEachNoteIsSentOnce(t *testing.T) {
 			want:   []string{"10s drained web1: why"},
 		},
 		{
-			rule:   "so does an event whose problem the notifier leaves out",
+			rule:   "an event does not bypass the filters of the notifier",
 			fields: `min_severity = "critical"`,
 			script: func(r *rig) { r.noteEvent("down") },
-			want:   []string{"10s down web1: why"},
 		},
 		{
 			rule:   "an event that the notifier reports by itself becomes no note",

@@ -60,7 +60,7 @@ func TestFrequentReloadsDoNotHoldBackACriticalProblem(t *testing.T) {
 }
 
 func TestFrequentReloadsHoldBackNeitherAWarningNorItsEnd(t *testing.T) {
-	source := shop("web1") + chatWebhook
+	source := shop("web1") + `notify.webhook { url = "http://chat/", pause = 0 }`
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
 		d := startDirector(t, chat.world(), source)
@@ -78,7 +78,7 @@ func TestFrequentReloadsHoldBackNeitherAWarningNorItsEnd(t *testing.T) {
 		chat.wantAlerts(t, "problem server-down")
 
 		d.repair("web1")
-		reloadFor(time.Minute)
+		reloadFor(30 * time.Second)
 		chat.wantAlerts(t, "resolved server-down")
 	})
 }
@@ -181,4 +181,25 @@ func TestADeliveryInAnOldVersionStillTimesOut(t *testing.T) {
 
 		chat.wantAlerts(t, "problem server-down")
 	})
+}
+
+func TestAWarningOnWhichAFunctionFailsBlocksNothingAfterItsEnd(t *testing.T) {
+	for _, notifier := range []string{
+		`notify.call { function(m) return not m.text:find "web1" and http.post("http://chat/", { json = m }) end }`,
+		`notify.call { function(m) assert(not m.text:find "web1") return http.post("http://chat/", { json = m }) end }`,
+		`notify.webhook { url = "http://chat/", body = function(m) assert(not m.text:find "web1") return m end }`,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			chat := &receiver{}
+			d := startDirector(t, chat.world(), shop("web1", "web2")+notifier)
+			d.fail("web1")
+			advance(20 * time.Second)
+			d.repair("web1")
+			advance(time.Minute)
+			d.fail("web2")
+			advance(2 * time.Minute)
+
+			chat.wantAlerts(t, "problem server-down")
+		})
+	}
 }

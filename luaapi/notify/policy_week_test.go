@@ -149,7 +149,7 @@ var week = []struct {
 		want: `
 5m13s chat: Delivered late, and already resolved: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME):
       0 of 1 server up; 1 server down: connection refused (wiki1)
-  Resolved: wiki serves its clients again
+  Resolved: wiki serves its clients again: 1 server up again (wiki1)
 13s pager: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME):
       0 of 1 server up; 1 server down: connection refused (wiki1)
   LuaVS now has 1 open problem in total. Run luavs status for details.

@@ -110,6 +110,9 @@ type change struct {
 	// isRepeat is true if a refresh sends the alert although the receiver has it.
 	isRepeat bool
 
+	// isPrecaution is true for the resolution of a warning that the receiver may never have got.
+	isPrecaution bool
+
 	// problem is zero for a note.
 	problem problemRef
 

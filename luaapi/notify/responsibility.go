@@ -148,6 +148,9 @@ func (n *Notifier) updateResponsibility(ctx context.Context, list *model.Problem
 		covered := n.coverage.covered(list.Open, n.host.Name)
 		covered = append(covered, likelyEscalations(covered, n.urgentAge())...)
 		resp.updatePresumed(covered, list, masterDelay)
+	} else {
+		// The notification log replaces the presumptions from before the sharing began, which nothing would end.
+		resp.presumed = nil
 	}
 }
 

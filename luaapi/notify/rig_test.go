@@ -2,8 +2,8 @@ package notify
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/netip"
 	"regexp"
@@ -36,14 +36,9 @@ var serviceKeys = map[string]ipvs.ServiceKey{
 
 // These are errors of a receiver. The first would hit any message, and the second rejects the content of one.
 var (
-	errUnreachable = unreachableError{}
+	errUnreachable = unsentError{errors.New("unreachable")}
 	errBadRequest  = &statusError{status: http.StatusBadRequest}
 )
-
-type unreachableError struct{}
-
-func (unreachableError) Error() string { return "unreachable" }
-func (unreachableError) Unwrap() error { return &net.OpError{Op: "dial"} }
 
 // These are the roles that the director of a rig can have in a VRRP pair.
 var (

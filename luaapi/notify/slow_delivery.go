@@ -15,7 +15,7 @@ const slowMessage = time.Second
 func (d *delivery) sendWatched(ctx context.Context, m notification) error {
 	if ctx.Err() != nil {
 		// The policy was replaced, and its next version delivers the message.
-		return vm.ErrCanceled
+		return unsentError{vm.ErrCanceled}
 	}
 	ctx, cancel := sendContext(ctx)
 	defer cancel()

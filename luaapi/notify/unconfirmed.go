@@ -22,7 +22,10 @@ func (t *tracker) markUnconfirmed(set problemSet, a alert, ref problemRef) {
 		p.Kind = kindProblem
 	}
 	p.Unconfirmed = true
-	p.Undelivered = p.Undelivered || a.Kind == kindProblem
+	isKnownWarning := t.wasReported(ref.ID) && a.Severity != critical
+	if a.Kind == kindProblem && !isKnownWarning {
+		p.Undelivered = true
+	}
 	set[ref.ID] = p
 }
 
@@ -33,6 +36,16 @@ func (r *report) markUnconfirmed(changes []change) {
 			if !c.isRepeat {
 				t.markUnconfirmed(t.after, c.alert, c.problem)
 			}
+		}
+	}
+}
+
+// skipPrecautions gives up the resolutions that the receiver may not need. One that fails for that very reason would fail
+// for ever, and hold up other messages.
+func (d *delivery) skipPrecautions(changes []change) {
+	for _, c := range changes {
+		if c.isPrecaution {
+			d.settled[c.id()], d.skipped[c.id()] = true, true
 		}
 	}
 }

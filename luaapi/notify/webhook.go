@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	"github.com/go-resty/resty/v2"
 	lua "github.com/yuin/gopher-lua"
@@ -120,7 +122,7 @@ func readPost(f *args.Fields, n *Notifier, makeBody bodyMaker) (identity string)
 func (w *webhook) send(ctx context.Context, m notification) error {
 	body, err := w.makeBody(ctx, m)
 	if err != nil {
-		return fmt.Errorf("body: %w", err)
+		return fmt.Errorf("body: %w", unsentError{err})
 	}
 	if body == nil {
 		return ErrSkipped
@@ -134,8 +136,11 @@ func (w *webhook) send(ctx context.Context, m notification) error {
 
 // post sends one request. The error for a response other than 2xx is a [statusError].
 func (w *webhook) post(ctx context.Context, body []byte) error {
+	var hasConnected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { hasConnected.Store(true) }}
+
 	request := resty.NewWithClient(w.client).R()
-	request.SetContext(ctx)
+	request.SetContext(httptrace.WithClientTrace(ctx, trace))
 	request.SetHeader("User-Agent", "luavs")
 	request.SetHeader("Content-Type", "application/json")
 	request.SetHeaders(w.headers)
@@ -146,7 +151,10 @@ func (w *webhook) post(ctx context.Context, body []byte) error {
 	response, err := request.Post(w.url)
 	if urlErr, ok := errors.AsType[*url.Error](err); ok {
 		// The text of a url.Error includes the URL, which may contain a token, so only its cause is returned.
-		return urlErr.Err
+		err = urlErr.Err
+	}
+	if err != nil && !hasConnected.Load() {
+		return unsentError{err}
 	}
 	if err != nil {
 		return err
