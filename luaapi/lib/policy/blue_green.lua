@@ -48,12 +48,13 @@ end
 ---@param vs luavs.VirtualServer
 ---@param option string[]|luavs.Selector the option blue or green
 ---@param read? luavs.blue_green.Reader is not needed for a selector
+---@param matches luavs.TagMatcher
 ---@return table<string, true>
-local function addresses_of(vs, option, read)
+local function addresses_of(vs, option, read, matches)
   if not parts.is_selector(option) then return parts.set(read(option)) end
   local addresses = {}
   for _, rs in ipairs(vs.servers) do
-    if parts.matches(rs, option) then addresses[rs.addr] = true end
+    if matches(rs, option) then addresses[rs.addr] = true end
   end
   return addresses
 end
@@ -63,9 +64,10 @@ end
 ---@param colour luavs.Colour
 ---@param o luavs.BlueGreenPolicy
 ---@param read luavs.blue_green.Reader
+---@param matches luavs.TagMatcher
 ---@return luavs.blue_green.Group
-local function group_of(vs, able, colour, o, read)
-  local contains = addresses_of(vs, o[colour], read)
+local function group_of(vs, able, colour, o, read, matches)
+  local contains = addresses_of(vs, o[colour], read, matches)
   local usable = parts.split(able, function(rs) return contains[rs.addr] and parts.has_weight(rs) end)
   return { colour = colour, contains = contains, up = parts.first_tier(usable) }
 end
@@ -186,12 +188,16 @@ end
 
 ---@param vs luavs.VirtualServer
 ---@param read luavs.blue_green.Reader
+---@param matches luavs.TagMatcher
 ---@return luavs.Member[]
 ---@return luavs.Decision
-function Switch:decide(vs, read)
+function Switch:decide(vs, read, matches)
   local o = self.o
   local able = parts.able(vs)
-  local groups = { blue = group_of(vs, able, "blue", o, read), green = group_of(vs, able, "green", o, read) }
+  local groups = {
+    blue = group_of(vs, able, "blue", o, read, matches),
+    green = group_of(vs, able, "green", o, read, matches),
+  }
   local colour = self:active_colour(vs, groups)
   if not colour then -- a guess could expose the wrong group
     return { o.sorry_server or nil }, { quorum = "lost", reason = "the active group is not known, so neither serves" }
@@ -237,11 +243,12 @@ end
 ---@param colour luavs.Colour
 ---@param selector luavs.Selector
 ---@param colours table<string, luavs.Colour> receives the selected servers
+---@param matches luavs.TagMatcher
 ---@return string?
-local function validate_selector(vs, colour, selector, colours)
+local function validate_selector(vs, colour, selector, colours, matches)
   local err = parts.selector_mistake(colour, selector)
   if err then return err end
-  for addr in pairs(addresses_of(vs, selector)) do
+  for addr in pairs(addresses_of(vs, selector, nil, matches)) do
     err = assign(colours, addr, colour)
     if err then return err end
   end
@@ -252,9 +259,10 @@ end
 ---@param option any
 ---@param colours table<string, luavs.Colour> receives the servers of the group
 ---@param read luavs.blue_green.Reader
+---@param matches luavs.TagMatcher
 ---@return string?
-local function validate_group(vs, colour, option, colours, read)
-  if parts.is_selector(option) then return validate_selector(vs, colour, option, colours) end
+local function validate_group(vs, colour, option, colours, read, matches)
+  if parts.is_selector(option) then return validate_selector(vs, colour, option, colours, matches) end
   if type(option) ~= "table" or #option == 0 then
     return colour .. ': want a list of addresses of real servers, such as { "192.168.0.1:80" }'
   end
@@ -271,10 +279,12 @@ end
 ---@param vs luavs.VirtualServer
 ---@param o luavs.BlueGreenPolicy
 ---@param read luavs.blue_green.Reader
+---@param matches luavs.TagMatcher
 ---@return string?
-local function validate(vs, o, read)
+local function validate(vs, o, read, matches)
   local colours = {}
-  local err = validate_group(vs, "blue", o.blue, colours, read) or validate_group(vs, "green", o.green, colours, read)
+  local err = validate_group(vs, "blue", o.blue, colours, read, matches)
+    or validate_group(vs, "green", o.green, colours, read, matches)
   if err then return err end
   for _, rs in ipairs(vs.servers) do
     if not colours[rs.addr] then return rs.addr .. " is neither in blue nor in green, so it would never get traffic" end
@@ -305,18 +315,19 @@ return function(given)
   -- Versions up to 0.10.0 overlook an address that follows a nil or is spelt unlike rs.addr. A policy that they accept
   -- must still work, so such addresses count only where they have passed the validation.
   local readers = {} -- by virtual server
-  local function check(vs)
-    local err = validate(vs, o, normalized)
+  local function check(vs, matches)
+    local err = validate(vs, o, normalized, matches)
     if not err then
       readers[tostring(vs)] = normalized
       return nil
     end
-    if validate(vs, o, as_written) then return err end
+    local is_due_to_tags = not validate(vs, o, normalized, parts.matches)
+    if is_due_to_tags or validate(vs, o, as_written, matches) then return err end
     log.warn("the policy ignores some entries of a list", { service = vs.name, err = err })
   end
 
-  return {
-    decide = function(vs) return switch:decide(vs, readers[tostring(vs)] or as_written) end,
+  return parts.with_matcher {
+    decide = function(vs, matches) return switch:decide(vs, readers[tostring(vs)] or as_written, matches) end,
     check = check,
     adds = { o.sorry_server or nil },
     every = o.every or nil,

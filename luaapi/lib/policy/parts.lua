@@ -193,16 +193,46 @@ function parts.selector_mistake(name, selector)
   end
 end
 
----Reports whether a server has all tags of a selector. Values are compared as text, because labels have no types.
+---Reports whether a server has all tags of a selector, with values of the same types.
 ---@param rs luavs.RealServer
 ---@param selector luavs.Selector
 ---@return boolean
 function parts.matches(rs, selector)
   local tags = rs.tags
   for name, value in pairs(selector.tags) do
+    if tags[name] ~= value then return false end
+  end
+  return true
+end
+
+---@alias luavs.TagMatcher fun(rs: luavs.RealServer, selector: luavs.Selector): boolean
+
+---Like parts.matches, but it compares values as text, because labels have no types.
+---@type luavs.TagMatcher
+local function matches_text(rs, selector)
+  local tags = rs.tags
+  for name, value in pairs(selector.tags) do
     if tags[name] == nil or tag_text(tags[name]) ~= tag_text(value) then return false end
   end
   return true
+end
+
+---Passes a luavs.TagMatcher to decide and check of a policy, as their second argument. It compares text, unless only
+---parts.matches passes the check: versions up to 0.11.0 use that, and a policy that they accept must still work.
+---@param base table is changed
+---@return luavs.Policy
+function parts.with_matcher(base)
+  local decide, check = base.decide, base.check
+  local matchers = {} -- by virtual server
+  function base.decide(vs) return decide(vs, matchers[tostring(vs)] or matches_text) end
+  function base.check(vs)
+    matchers[tostring(vs)] = nil
+    local err = check(vs, matches_text)
+    if not err or check(vs, parts.matches) then return err end
+    matchers[tostring(vs)] = parts.matches
+    log.warn("the policy matches only tags of the same type", { service = vs.name, err = err })
+  end
+  return base
 end
 
 ---Returns the weight of an item in a policy's list. An address counts as 1.

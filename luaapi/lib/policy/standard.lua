@@ -50,8 +50,9 @@ end
 ---@param servers luavs.RealServer[]
 ---@param backups luavs.standard.Backups
 ---@param read luavs.standard.Reader
+---@param matches luavs.TagMatcher
 ---@return luavs.standard.Tiers
-local function tiers_of(servers, backups, read)
+local function tiers_of(servers, backups, read, matches)
   local tiers = {}
   for _, rs in ipairs(servers) do
     if rs.tier > 0 then tiers[rs.addr] = rs.tier end
@@ -60,7 +61,7 @@ local function tiers_of(servers, backups, read)
     for addr in pairs(read(item)) do tiers[addr] = tier end
     if parts.is_selector(item) then
       for _, rs in ipairs(servers) do
-        if parts.matches(rs, item) then tiers[rs.addr] = tier end
+        if matches(rs, item) then tiers[rs.addr] = tier end
       end
     end
   end
@@ -210,12 +211,13 @@ local function has_connections(rs) return (rs.active_connections or 0) > 0 end
 ---@param o luavs.StandardPolicy
 ---@param backups luavs.standard.Backups
 ---@param read luavs.standard.Reader
+---@param matches luavs.TagMatcher
 ---@param sorry_addr string|false
 ---@return luavs.Member[]
 ---@return luavs.Decision
-local function decide(vs, o, backups, read, sorry_addr)
+local function decide(vs, o, backups, read, matches, sorry_addr)
   local servers = vs.servers
-  local tiers = tiers_of(servers, backups, read)
+  local tiers = tiers_of(servers, backups, read, matches)
   local able_backups, able = parts.split(parts.able(vs), function(rs) return tiers[rs.addr] end)
   local has_quorum = is_quorum(parts.weight(able), had_quorum(vs, tiers, sorry_addr), o)
   local list, weightless = parts.split(able, parts.has_weight)
@@ -349,12 +351,13 @@ end
 ---@param o luavs.StandardPolicy
 ---@param backups luavs.standard.Backups
 ---@param read luavs.standard.Reader
+---@param matches luavs.TagMatcher
 ---@return string?
-local function validate(vs, o, backups, read)
+local function validate(vs, o, backups, read, matches)
   local err = validate_selectors(backups)
   if err then return err end
 
-  local tiers = tiers_of(vs.servers, backups, read)
+  local tiers = tiers_of(vs.servers, backups, read, matches)
   err = validate_numbers(o) or validate_backups(vs, o, tiers)
   if err then return err end
 
@@ -384,9 +387,10 @@ end
 ---@param o luavs.StandardPolicy
 ---@param as_written luavs.standard.Backups
 ---@param backups luavs.standard.Backups
+---@param matches luavs.TagMatcher
 ---@return string?
-local function validate_overlooked(vs, o, as_written, backups)
-  local _, err = pcall(validate, vs, o, backups, parts.normal_set) -- an object that is no server raises an error
+local function validate_overlooked(vs, o, as_written, backups, matches)
+  local _, err = pcall(validate, vs, o, backups, parts.normal_set, matches) -- it raises for an object that is no server
   if err then return err end
   if o.quorum > 1 and has_overlooked(as_written, backups) then -- the site may reach its quorum only with them
     return "backups: with a quorum above 1, give each address as text, spelt as in rs.addr, and with no nil before it"
@@ -414,18 +418,20 @@ return function(given)
   -- Versions up to 0.10.0 overlook a backup that follows a nil or is spelt unlike rs.addr. A policy that they accept
   -- must still work, so such backups count only where they have passed the validation.
   local all_are_valid = {} -- by virtual server
-  local function check(vs)
-    local err = validate(vs, o, as_written, parts.set)
+  local function check(vs, matches)
+    local err = validate(vs, o, as_written, parts.set, matches)
     if err then return err end
-    err = validate_overlooked(vs, o, as_written, backups)
+    err = validate_overlooked(vs, o, as_written, backups, matches)
+    local is_due_to_tags = err and not validate_overlooked(vs, o, as_written, backups, parts.matches)
+    if is_due_to_tags then return err end
     all_are_valid[tostring(vs)] = err == nil
     if err then log.warn("the policy ignores some entries of a list", { service = vs.name, err = err }) end
   end
 
-  local result = {
-    decide = function(vs)
-      if all_are_valid[tostring(vs)] then return decide(vs, o, backups, parts.normal_set, sorry_addr) end
-      return decide(vs, o, as_written, parts.set, sorry_addr)
+  local result = parts.with_matcher {
+    decide = function(vs, matches)
+      if all_are_valid[tostring(vs)] then return decide(vs, o, backups, parts.normal_set, matches, sorry_addr) end
+      return decide(vs, o, as_written, parts.set, matches, sorry_addr)
     end,
     check = check,
     adds = { o.sorry_server or nil },

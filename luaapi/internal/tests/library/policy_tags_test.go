@@ -40,6 +40,39 @@ virtual_server "10.0.0.1:80" {
 	}
 }
 
+// Versions up to 0.11.0 accept these policies, and select the same servers.
+func TestTagsKeepTheirTypesIfTextWouldBeAnError(t *testing.T) {
+	const template = `local a, b = "192.168.0.1:80", "192.168.0.2:80"
+virtual_server "10.0.0.1:80" {
+  real_server(a) { tags = { x = "1" } }, real_server(b) { tags = { x = 1, backup = "true" } }, policy = %s,
+}`
+	const a, b = "192.168.0.1:80*1", "192.168.0.2:80*1"
+	for policy, want := range map[string]string{
+		`policy.standard { backups = { tags = { x = 1 } } }`:                                                 a,
+		`policy.standard { backups = { nil, { tags = { x = 1 } } } }`:                                        a,
+		`policy.standard { quorum = 2, backups = { tags = { backup = true } } }`:                             a + " " + b,
+		`policy.blue_green { blue = { tags = { x = 1 } }, green = { tags = { x = "1" } }, active = "blue" }`: b,
+		`policy.blue_green { blue = { tags = { x = 1 } }, green = { nil, a }, active = "green" }`:            a,
+	} {
+		t.Run(policy, func(t *testing.T) {
+			policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
+				l.Advance(time.Second)
+
+				l.ExpectMembers(policy, want)
+				l.ExpectLogged("the policy matches only tags of the same type", 1)
+			})
+		})
+	}
+}
+
+// Users' copies of earlier policies validate their servers with parts.matches.
+func TestPartsMatchesComparesTypes(t *testing.T) {
+	_, err := policytest.ScriptOutput(t, `assert(not require("policy.parts").matches({ tags = { x = "1" } }, { tags = { x = 1 } }))`)
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 func TestANilAmongTheTagsOfConsulIsExplained(t *testing.T) {
 	const policy = `virtual_server "10.0.0.1:80" { servers_from = source.consul { service = "web", tags = { "a", nil, "b" } } }`
 
