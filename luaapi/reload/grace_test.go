@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -393,4 +394,30 @@ func TestAReloadHidesNoChangeFromFileWatch(t *testing.T) {
 		pass(time.Minute)
 		b.expectLogged("msg=changed", 1)
 	})
+}
+
+// This runs in real time, because a watch that a handler creates always uses inotify.
+func TestAReloadHidesNoChangeFromAWatchOfSetUpCode(t *testing.T) {
+	watched := newFolder(t, files{"flag": ""})
+	const code = `on({ "start", "reload" }, function()
+		while store.get "slow" do sleep "10ms" end
+		file.watch(%q, function(path) print("saw-" .. file.read(path)) end)
+	end)`
+	s := oneFile.with(files{"web.lua": service(1, 1) + fmt.Sprintf(code, watched.path("flag"))})
+	s.allow.Folders = []string{watched.path(".")}
+	b := s.run(t)
+	b.await(func() error {
+		if strings.Contains(b.logged.String(), "saw-first") {
+			return nil
+		}
+		watched.write("flag", "first")
+		return errors.New("the watch has not begun")
+	})
+
+	b.eval("web.lua", `store.set("slow", true)`)
+	b.reload()
+	watched.write("flag", "second")
+	b.eval("web.lua", `store.delete "slow"`)
+
+	b.awaitLogged("saw-second")
 }

@@ -21,6 +21,7 @@ import (
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/stdlib"
+	"luavs/luaapi/vm"
 )
 
 // WatchFile implements file.watch(path, f [, { every = }]), which calls f with the path
@@ -46,8 +47,10 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 	}
 	w := &fileWatcher{AllowedFile: p, job: j}
 	if s.env.Loading.Load() {
-		undo.Save(s.env.VM.Undo(), &s.watchers)
-		s.watchers = append(s.watchers, w)
+		undo.Save(s.env.VM.Undo(), &s.watches.all)
+		s.watches.all = append(s.watches.all, w)
+	} else {
+		s.watches.add(w, work.ParentOf(vm.Context(L)))
 	}
 	call := L.NewClosure(func(L *lua.LState) int {
 		// The change counts as seen only now, so that the next version finds it if a reload prevents this call.
@@ -108,22 +111,6 @@ func (w *fileWatcher) inherit(state string) {
 		w.remember(state)
 	} else if state != "" && state != last {
 		w.remember(partlySeen)
-	}
-}
-
-// ContinueWatches lets each declared file.watch start from what its predecessors have last seen, so that a reload hides no
-// change. It needs no VM lock.
-func (s *Scheduler) ContinueWatches(previous *Scheduler) {
-	seen := map[string][]string{}
-	for _, w := range previous.watchers {
-		if !w.job.canceled.Load() {
-			seen[w.job.file] = append(seen[w.job.file], w.lastState())
-		}
-	}
-	for _, w := range s.watchers {
-		for _, state := range seen[w.job.file] {
-			w.inherit(state)
-		}
 	}
 }
 

@@ -37,8 +37,7 @@ type Scheduler struct {
 	// unnamed has the jobs of every and cron that the file declares without a name.
 	unnamed []*Job
 
-	// watchers has the calls of file.watch that the file declares. It does not change after the load.
-	watchers []*fileWatcher
+	watches watchList
 }
 
 // NewScheduler returns a scheduler without jobs.
