@@ -39,6 +39,9 @@ type Config struct {
 	// that has not happened.
 	Restarted string
 
+	// Hints tell the operator about effects of this version that may be unintended. The status shows them.
+	Hints []string
+
 	// Observer receives the policy's events. If it is nil, they are dropped.
 	Observer Observer
 

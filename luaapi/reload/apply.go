@@ -104,7 +104,8 @@ func (s *Set) remove(ctx context.Context, file string) error {
 func (s *Set) replace(ctx context.Context, d *draft, next []*Policy) error {
 	var configs []model.Config
 	for _, p := range next {
-		configs = append(configs, p.Config())
+		p.emptied = s.emptiedModules(p)
+		configs = append(configs, p.configWithHints())
 		if old := s.active[p.src.path]; old != nil && s.cancellingReloads.Load() > 0 {
 			old.work().CancelAtReload()
 		}

@@ -44,12 +44,35 @@ func (s *Set) warnOfEmptiedModules(next *Policy) {
 	}
 }
 
+// emptiedModules also returns the files that are still empty since an earlier reload, because the automatic one often
+// comes just before the operator's.
+func (s *Set) emptiedModules(next *Policy) []string {
+	names := truncatedFiles(s.lastGood[next.src.path], next.src, ".lua")
+	if previous := s.active[next.src.path]; previous != nil {
+		names = append(names, previous.emptied...)
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !next.src.isEmptyFile(name) })
+}
+
+// configWithHints returns the declarations of the policy, and a hint for each required file that was emptied.
+func (p *Policy) configWithHints() model.Config {
+	const advice = " has become empty, so what it declared is gone; restore it, or write a comment into it if you mean that"
+	config := p.Config()
+	for _, name := range p.emptied {
+		config.Hints = append(config.Hints, name+advice)
+	}
+	return config
+}
+
+// isEmptyFile is false for a file that the version has not read or not found, whose text is nil.
+func (s source) isEmptyFile(name string) bool { return s.files[name] != nil && isBlank(s.files[name]) }
+
 // truncatedFiles compares what two versions have read, because the disk may have changed again since.
 func truncatedFiles(before, after source, extension string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(after.files)) {
 		hasExtension := strings.EqualFold(filepath.Ext(name), extension)
-		isEmpty := after.files[name] != nil && isBlank(after.files[name]) // A missing file is nil.
-		if hasExtension && isEmpty && !isBlank(before.files[name]) {
+		if hasExtension && after.isEmptyFile(name) && !isBlank(before.files[name]) {
 			names = append(names, name)
 		}
 	}

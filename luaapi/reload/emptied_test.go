@@ -144,6 +144,12 @@ func TestAnEmptiedModuleIsAppliedWithAWarning(t *testing.T) {
 				b.awaitTable("1=1")
 				b.reload()
 				b.expectLogged("file=sites/shop.lua", warnings)
+				hints := strings.Join(b.status().Policies[0].Hints, "\n")
+				expect(t, "hints that name the file", strings.Count(hints, "sites/shop.lua"), warnings)
+
+				b.write("sites/shop.lua", "-- intended")
+				b.reload()
+				expect(t, "hints after a comment", len(b.status().Policies[0].Hints), 0)
 			})
 		}
 	}

@@ -23,6 +23,9 @@ type Policy struct {
 	src      source
 	loadedAt time.Time
 
+	// emptied names the required files that have lost all their text, in this version or an earlier one.
+	emptied []string
+
 	// restarts says how often in a row this version has exceeded its memory limit.
 	restarts int
 
