@@ -43,6 +43,7 @@ func runFit(client *admin.Client, args []string, env Env) error {
 		fmt.Fprintln(env.Out, "not fit:", terminal.Line(why))
 		return errReported
 	}
-	fmt.Fprintln(env.Out, "fit")
+	// This write is not checked, because exit code 1 would take the traffic away from a healthy director.
+	fmt.Fprintln(env.output.target, "fit")
 	return nil
 }

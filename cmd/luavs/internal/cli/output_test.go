@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"luavs/checks/servertest"
 	"luavs/engine/journal"
 )
 
@@ -20,7 +22,11 @@ func TestACommandWhoseOutputIsLostFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer fullDisk.Close()
+	servertest.Await(t, func() error {
+		return dispatch(strings.Fields("fit web"+atDaemon), Env{Out: io.Discard, Err: io.Discard, output: &checkedOutput{target: io.Discard}})
+	})
 	for line, want := range map[string]int{
+		"fit web" + atDaemon:                  ExitOK,
 		"version":                             ExitFailed,
 		"help":                                ExitFailed,
 		"lib":                                 ExitFailed,
