@@ -119,13 +119,26 @@ func (l *loop) recordDecisionError(s *service, message string) {
 	s.decisionError = message
 }
 
-// recordDecisionProblem stores the problem that a decision reports, and logs each new one once.
-func (l *loop) recordDecisionProblem(s *service, problem string) {
-	if problem != "" && problem != s.reportedProblem {
-		l.log.Warn("policy function reports a problem", "service", s.decl.Name, "problem", problem)
-		l.events.addToJournal(s, journal.Failed, "policy function: "+problem)
+// remarks are the problem and the hint of a decision. Most services have neither, and save the memory.
+type remarks struct{ problem, hint string }
+
+func (s *service) lastRemarks() remarks {
+	if s.remarks == nil {
+		return remarks{}
 	}
-	s.reportedProblem = problem
+	return *s.remarks
+}
+
+// recordRemarks stores the remarks of a decision, and logs each new problem once.
+func (l *loop) recordRemarks(s *service, d model.Decision) {
+	if d.Problem != "" && d.Problem != s.lastRemarks().problem {
+		l.log.Warn("policy function reports a problem", "service", s.decl.Name, "problem", d.Problem)
+		l.events.addToJournal(s, journal.Failed, "policy function: "+d.Problem)
+	}
+	s.remarks = nil
+	if d.Problem != "" || d.Hint != "" {
+		s.remarks = &remarks{problem: d.Problem, hint: d.Hint}
+	}
 }
 
 // figures matches the numbers in a text, but not the digits of a name such as web1.
@@ -205,7 +218,7 @@ func (s *service) outdatedSince(v *model.ServiceView) map[netip.AddrPort]bool {
 // cause may be gone although nothing else has changed.
 func (l *loop) retryDecisions() {
 	for _, s := range l.services.declared {
-		if s.decisionError != "" || s.reportedProblem != "" {
+		if s.decisionError != "" || s.lastRemarks().problem != "" {
 			l.changes.add(s, inputChanged)
 		}
 	}

@@ -89,7 +89,7 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 		}
 	}
 
-	l.recordDecisionProblem(s, d.Problem)
+	l.recordRemarks(s, d)
 	s.recordRoles(d)
 	s.exclusive = d.Exclusive
 	facts := s.facts()
@@ -115,7 +115,6 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	s.waits.stop(&l.queue)
 	l.updateQuorum(s, r.Quorum)
 	l.recordReason(s, d.Reason)
-	s.decisionHint = d.Hint
 }
 
 // cutOffUnusable ends the drains of servers whose remaining connections are of no use, whoever began those drains. That

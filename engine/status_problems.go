@@ -48,7 +48,7 @@ func (s *service) problems() (all problemSet) {
 		all.add(model.ProblemKernelRejected, s.kernelError)
 	}
 	all.add(model.ProblemDecisionFailed, s.decisionError)
-	all.add(model.ProblemDecisionProblem, s.reportedProblem)
+	all.add(model.ProblemDecisionProblem, s.lastRemarks().problem)
 	all.add(model.ProblemRemovalsDelayed, s.changeProblem())
 	all.add(model.ProblemServiceContested, s.interference.problem())
 	return all
