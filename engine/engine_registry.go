@@ -36,6 +36,8 @@ type registry struct {
 	elections jobs.Elections
 	commands  *commands.Store
 	departed  departed.Register
+	// sourceless has the servers of deleted sources whose removal has yet to be reported.
+	sourceless sourcelessServers
 
 	// problems tracks the open problems, and eventSignal brings their next survey forward; see status_survey.go.
 	problems    problems.Tracker

@@ -1,50 +1,85 @@
 package engine
 
 import (
+	"context"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 
 	"luavs/engine/model"
 )
 
 // sourcelessServers are those that have left because an edit has deleted their source. A handler of the event removed
-// may destroy the machine, so the event waits until it is known that the source has not just moved to another service.
-type sourcelessServers struct{ waiting []event }
+// may destroy the machine, so the event waits until it is known that no policy uses that machine.
+type sourcelessServers struct {
+	// waiting changes only during a request to [Engine.Run], which guards it.
+	waiting []*model.ServerView
+
+	lacksPolicies atomic.Bool
+}
+
+// SetLacksPolicies says whether the present text of some policy is not active, as when it was rejected. A deleted source
+// may have moved there, so its servers raise no event meanwhile.
+func (e *Engine) SetLacksPolicies(lacks bool) { e.registry.sourceless.lacksPolicies.Store(lacks) }
 
 // add takes a server that has left its service at a load, if that is because its source was deleted.
 func (all *sourcelessServers) add(s *service, v *model.ServerView) {
 	isDiscovered := v.Origin != "" && v.Origin != model.OriginAdded
 	hasSource := slices.ContainsFunc(s.decl.Sources, func(d model.Discovery) bool { return d.ID == v.Origin })
 	if isDiscovered && !hasSource {
-		reason := "no longer listed by " + v.Origin
-		all.waiting = append(all.waiting, event{kind: model.EventRemoved, service: s, view: v, reason: reason})
+		all.waiting = append(all.waiting, v)
 	}
 }
 
-// report raises the events once all sources of the policy have responded. It leaves out a server that has returned, or
-// whose machine is a server of another service.
-func (all *sourcelessServers) report(services *serviceSet, events *eventLog) {
-	if len(all.waiting) == 0 {
-		return
+// report raises the events of the machines that are no longer in use. It must run in [Engine.do], so that no load
+// comes between reading and raising.
+func (all *sourcelessServers) report(ctx context.Context, loops loopSet) error {
+	if len(all.waiting) == 0 || all.lacksPolicies.Load() {
+		return nil
 	}
-	for s := range services.inOrder() {
-		if !s.listed.Polled() || s.listed.LacksResponse() {
-			return
+	inUse := map[netip.Addr]bool{}
+	for _, l := range loops {
+		isComplete := true
+		err := l.read(ctx, func() { isComplete = collectMachines(l, inUse) })
+		if err != nil {
+			return err
+		}
+		if !isComplete {
+			return nil
 		}
 	}
-	users := map[netip.Addr][]*service{}
-	for s := range services.inOrder() {
-		for _, srv := range s.roster.Listed() {
-			machine := srv.Addr().Addr()
-			users[machine] = append(users[machine], s)
-		}
-	}
-	for _, e := range all.waiting {
-		addr := e.view.Destination.Addr
-		servesElsewhere := slices.ContainsFunc(users[addr.Addr()], func(s *service) bool { return s != e.service })
-		if !servesElsewhere && e.service.server(addr) == nil {
-			events.record(e)
-		}
-	}
+
+	gone := filter(all.waiting, func(v *model.ServerView) bool { return !inUse[v.Destination.Addr.Addr()] })
 	all.waiting = nil
+	for _, l := range loops {
+		err := l.read(ctx, func() {
+			for _, v := range gone {
+				if s := l.services.declared[v.Service]; s != nil {
+					l.events.record(event{kind: model.EventRemoved, service: s, view: v, reason: "no longer listed by " + v.Origin})
+				}
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// collectMachines adds the IP addresses of a policy's servers to inUse. They are incomplete until each source has
+// delivered a list since the last load, because an edited source begins with its old one.
+func collectMachines(l *policyLoop, inUse map[netip.Addr]bool) (isComplete bool) {
+	isOutdated := func(source model.SourceView) bool { return source.At.Before(l.config.since) }
+	for s := range l.services.inOrder() {
+		if s.pending.has(stepMembers) || slices.ContainsFunc(s.listed.Views(), isOutdated) {
+			return false
+		}
+		for _, srv := range s.roster.Listed() {
+			inUse[srv.Addr().Addr()] = true
+		}
+		for _, sorry := range s.decl.Adds {
+			inUse[sorry.Addr.Addr()] = true
+		}
+	}
+	return true
 }

@@ -49,6 +49,8 @@ func (e *Engine) trackProblems(ctx context.Context) {
 		changes := e.registry.problems.Update(found, began)
 		e.reportProblems(ctx, changes)
 		e.expireDeparted(ctx)
+		// This too fails only when the engine is stopping.
+		e.do(ctx, func(loops loopSet) error { return e.registry.sourceless.report(ctx, loops) })
 
 		delay = max(surveyAfterEvent, surveyDelayFactor*time.Since(began))
 		delay = min(delay, surveyInterval)

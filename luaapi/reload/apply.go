@@ -41,6 +41,7 @@ func (s *Set) removeConflicts(d *draft) {
 func (s *Set) apply(ctx context.Context, d *draft) {
 	s.withdrawVIPs(ctx, d)
 	s.engine.Hold()
+	s.engine.SetLacksPolicies(true)
 	s.passOnTracks(d)
 	for _, file := range d.removed {
 		if err := s.remove(ctx, file); err != nil {
@@ -66,6 +67,7 @@ func (s *Set) apply(ctx context.Context, d *draft) {
 	if s.knowsAllServices(d) {
 		s.engine.ExpectNoMoreServices()
 	}
+	s.engine.SetLacksPolicies(len(d.failed) > 0 || len(s.awaitingData()) > 0)
 	s.releaseUndeclared(ctx, d)
 }
 

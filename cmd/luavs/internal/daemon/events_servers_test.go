@@ -214,6 +214,63 @@ func (d departure) wantedEvents() (events []string) {
 	return events
 }
 
+// A deleted source raises removed only once it is known that no policy uses the machine.
+func TestEventsSpareAMachineThatStays(t *testing.T) {
+	const (
+		prelude = `local function list(id, addr)
+		  return source.lua { id = id, every = "1m", function() sleep "2s" return { addr } end }
+		end
+		local function vm() return list("vm", "192.168.0.2:80") end
+		local function neighbour() return list("neighbour", "192.168.0.1:80") end
+		on("removed", function(ev) if ev.server.ip == "192.168.0.2" then tell "destroyed" end end) `
+		both    = `virtual_server "10.0.0.1:80" { servers_from = { vm(), neighbour() } }`
+		without = `virtual_server "10.0.0.1:80" { servers_from = neighbour() }`
+		merged  = `virtual_server "10.0.0.1:80" { servers_from = list("neighbour", "192.168.0.2:80") }`
+		newPort = `virtual_server "10.0.0.1:80" { real_server "192.168.0.2:81" { forward = "nat" } }`
+		sorry   = `virtual_server "10.0.0.1:80" { servers_from = neighbour(), policy = policy.standard { sorry_server = "192.168.0.2:80" } }`
+		idle    = `virtual_server "10.0.0.2:80" { servers_from = neighbour() }`
+		heir    = `virtual_server "10.0.0.2:80" { servers_from = vm() }`
+		broken  = `error "typo"`
+	)
+	for name, tt := range map[string]struct {
+		site         string
+		others, want []string
+	}{
+		"deleted":                        {without, []string{idle}, []string{"destroyed"}},
+		"deleted beside a rejected file": {without, []string{broken, idle}, []string{"destroyed"}},
+		"deleted in a rejected edit":     {without + broken, []string{idle}, nil},
+		"moved to another file":          {without, []string{heir}, nil},
+		"moved to a rejected file":       {without, []string{broken, heir}, nil},
+		"moved with its virtual server":  {idle, []string{both}, nil},
+		"merged into another source":     {merged, []string{idle}, nil},
+		"declared with another port":     {newPort, []string{idle}, nil},
+		"made the sorry server":          {sorry, []string{idle}, nil},
+	} {
+		for _, way := range []string{"reload", "restart"} {
+			withEventRig(t, name+","+way, prelude+both, func(r *eventRig) {
+				r.write("other.lua", prelude+idle)
+				r.reload()
+				advance(10 * time.Second)
+
+				r.write(sitePolicy, prelude+tt.site)
+				for i, other := range tt.others {
+					r.write("other.lua", prelude+other)
+					if way == "restart" && i == 0 {
+						r.restart()
+					}
+					err := r.admin.Reload(r.Context())
+					if !strings.Contains(tt.site+other, broken) {
+						must(r.T, err)
+					}
+					advance(20 * time.Second)
+				}
+
+				r.expectNews(tt.want...)
+			})
+		}
+	}
+}
+
 func TestEventsTellAServerFromTheNextOneAtItsAddress(t *testing.T) {
 	policy := leavingVariables + `successor = false on("removed", function() sleep "5s" end)` + leavingPolicy
 	withEventRig(t, "dead and replaced", policy, func(r *eventRig) {

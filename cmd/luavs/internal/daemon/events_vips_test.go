@@ -47,6 +47,12 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 			r.reload()
 		}
 	}
+	rejectedDeletion := func(r *eventRig) {
+		r.write(sitePolicy, quick+"deleted = true"+workerPolicy+`error "typo"`)
+		if r.admin.Reload(r.Context()) == nil {
+			r.Error("the edit was not rejected")
+		}
+	}
 	stop := func(r *eventRig) { r.stop() }
 	stopDuringWork := func(r *eventRig) {
 		r.write(sitePolicy, anycast+slow+workerPolicy+`every("1s", { timeout = "1m" }, function() sleep "15s" end)`)
@@ -71,6 +77,8 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 		"deleted with its file":    {quick, replaceFile(quick + "deleted = true" + workerPolicy), both},
 		"renamed and then deleted": {quick, edit(quick+`renamed = "www"`, quick+"deleted = true"), both},
 		"renamed":                  {quick, edit(quick + `renamed = "www"`), nil},
+		"deleted but rejected":     {quick, rejectedDeletion, nil},
+		"renamed and moved":        {quick, replaceFile(quick + `renamed = "www"` + workerPolicy), nil},
 		"reloaded":                 {quick, edit(quick), nil},
 		"moved to another file":    {quick, replaceFile(quick + workerPolicy), nil},
 	} {
