@@ -15,7 +15,7 @@ func (s *Set) Withdraw(next []Spec) (withdrawn []Spec) {
 		return nil
 	}
 	for name, d := range s.declared {
-		isContinued := slices.ContainsFunc(next, d.Spec.isSameRouter) || slices.ContainsFunc(next, d.Spec.hasSameTitle)
+		isContinued := slices.ContainsFunc(next, d.Spec.isContinuedBy)
 		// A spec that was renamed has had no event under its new name.
 		isMaster := d.lastState.Kind == journal.Master || s.reported[name].State == Master
 		if isContinued || !isMaster {
@@ -28,4 +28,10 @@ func (s *Set) Withdraw(next []Spec) (withdrawn []Spec) {
 		withdrawn = append(withdrawn, d.Spec)
 	}
 	return withdrawn
+}
+
+// isContinuedBy reports whether the events of next say what becomes of the spec's addresses. A backup event of the old
+// spec would run beside them, and its handler could undo the work of a master event.
+func (s Spec) isContinuedBy(next Spec) bool {
+	return s.isSameRouter(next) || s.hasSameTitle(next) || slices.ContainsFunc(next.Addresses, s.competesFor)
 }

@@ -20,7 +20,7 @@ end
 if anycast then
   announce "10.0.0.1" { on = { backup = handler "own" } }
 elseif not deleted then
-  vrrp(renamed or "web") { interface = "eth0", id = 5, on = { backup = handler "own" } }
+  vrrp(renamed or "web") { interface = "eth0", id = new_id or 5, addresses = { "10.0.0.1" }, on = { backup = handler "own" } }
 end
 virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
 on({ "master", "backup" }, handler "file")
@@ -61,6 +61,8 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 		r.stop()
 	}
 	both := []string{"own backup backup", "file backup backup"}
+	// A new vrrp begins as a backup, and is the master before the second slow handler runs.
+	oneElection := []string{"own backup backup", "file backup master", "file master master"}
 
 	for name, tt := range map[string]struct {
 		settings string
@@ -79,6 +81,7 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 		"renamed":                  {quick, edit(quick + `renamed = "www"`), nil},
 		"deleted but rejected":     {quick, rejectedDeletion, nil},
 		"renamed and moved":        {quick, replaceFile(quick + `renamed = "www"` + workerPolicy), nil},
+		"renamed with another id":  {slow, edit(slow + `renamed, new_id = "www", 6`), oneElection},
 		"reloaded":                 {quick, edit(quick), nil},
 		"moved to another file":    {quick, replaceFile(quick + workerPolicy), nil},
 	} {
