@@ -840,7 +840,7 @@ components:
         out: {type: string, format: date-time, description: "When the server left the kernel's table. It is absent while the server is still there."}
 
     Force:
-      description: The command that makes a server count as up. Such a server is `failed` only if its checks cannot connect to it.
+      description: The command that makes a server count as up. Such a server is `failed` only if its checks cannot connect to it. Its `state` is not `up` while the force waits for its port to accept connections.
       type: object
       required: [since, expires]
       properties:

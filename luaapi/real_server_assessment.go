@@ -39,6 +39,7 @@ func (rt *runtime) assess(L *lua.LState) int {
 	t := L.NewTable()
 	t.RawSetString("state", lua.LString(server.State.String()))
 	t.RawSetString("health", lua.LString(server.Health.String()))
+	// Unlike rs.forced, this includes a port whose force waits, because its repair could restart the ports that serve.
 	t.RawSetString("forced", lua.LBool(server.Force != nil))
 	t.RawSetString("serving", lua.LBool(assessment.Serving))
 	t.RawSetString("failed", lua.LBool(assessment.Failed))
