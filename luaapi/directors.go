@@ -18,6 +18,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/failover"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/forcewatch"
 	"luavs/luaapi/internal/leadership"
 	"luavs/luaapi/sharing"
 )
@@ -52,7 +53,9 @@ func (ld *loader) vipDeclaration(funcName, example string, read vipReader) lua.L
 		}
 		spec.Track = ld.tracks.readField(f, spec)
 		if fit := f.Func("fit"); fit != nil {
-			spec.Fit = ld.rt.fitFunc(fit, fmt.Sprintf("fit of %v", spec))
+			var watch forcewatch.Watch
+			spec.Fit = ld.rt.fitFunc(fit, fmt.Sprintf("fit of %v", spec), &watch)
+			spec.FitSawForce = watch.SawForce
 		}
 		ld.handlers.readVIPField(f, at, spec.Name)
 
@@ -92,7 +95,7 @@ func (rt *runtime) vipObject(L *lua.LState, name string) lua.LValue {
 
 // fitFunc adapts a Lua function to [vrrp.Spec.Fit]. The Lua function returns whether this director is eligible to hold
 // the VIP, and optionally a reason. Its errors are logged under name.
-func (rt *runtime) fitFunc(f *lua.LFunction, name string) func(context.Context) (bool, string, error) {
+func (rt *runtime) fitFunc(f *lua.LFunction, name string, watch *forcewatch.Watch) func(context.Context) (bool, string, error) {
 	// Hold counts the function towards the memory limit. It is never released, so it can serve as its own key.
 	rt.VM.Hold(f, f)
 	return func(ctx context.Context) (isEligible bool, reason string, err error) {
@@ -108,7 +111,7 @@ func (rt *runtime) fitFunc(f *lua.LFunction, name string) func(context.Context) 
 			}
 			return nil
 		}
-		err = rt.callWithin(ctx, fitTimeout, name, f, noArguments, readResults)
+		err = rt.callWithin(watch.Begin(ctx), fitTimeout, name, f, noArguments, readResults)
 		return isEligible, reason, err
 	}
 }

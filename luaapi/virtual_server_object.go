@@ -8,6 +8,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/ipvs"
+	"luavs/luaapi/internal/forcewatch"
 	"luavs/luaapi/internal/simhooks"
 	"luavs/luaapi/internal/sources"
 	"luavs/luaapi/internal/unwatched"
@@ -95,6 +96,7 @@ func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *model.ServiceVie
 	}
 	if err == nil {
 		simhooks.ReportTouch(L, v.Name)
+		forcewatch.Note(vm.Context(L), v)
 	}
 	return v, err
 }

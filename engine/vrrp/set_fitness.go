@@ -95,12 +95,14 @@ func (s *Set) evaluate(ctx context.Context, policy string, overall Health) {
 // The caller holds the lock.
 func (s *Set) startFitCall(ctx context.Context, d *declared, h Health) {
 	d.fitCall = fitCall{health: h, startedAt: time.Now(), isRunning: true}
-	fit := d.Spec.Fit
+	spec := d.Spec
 	s.running.Go(func() {
-		isFit, reason, err := fit(ctx)
+		isFit, reason, err := spec.Fit(ctx)
 		unfit := ""
 		if !isFit {
 			unfit = cmp.Or(reason, "the fit function returned false")
+		} else if spec.isFitMisled(h) {
+			unfit = noServerIsUp
 		}
 
 		s.mu.Lock()

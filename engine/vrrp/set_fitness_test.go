@@ -27,7 +27,7 @@ func TestWhatMakesADirectorIneligible(t *testing.T) {
 		wantUnfit string
 	}{
 		{"isolated", 1, Health{Isolated: true, Starting: true}, agrees, false, "no server responds"},
-		{"rejected", 1, Health{AllRejected: true}, agrees, false, "the kernel has rejected its virtual servers"},
+		{"rejected", 1, Health{AllRejected: true}, agrees, false, "the data plane has rejected its virtual servers"},
 		{"a fault of the director", 1, Health{Fault: "no token"}, agrees, false, "no token"},
 		{"the same for an announce", 0, Health{Fault: "no token"}, nil, false, "no token"},
 		{"a fault at the announced address", 0, faultAt("10.0.0.1"), nil, false, "no token"},

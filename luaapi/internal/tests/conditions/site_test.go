@@ -99,7 +99,7 @@ local web
 local fields, fall = { name = "web", drain = "5m", hold_down = "5m" }, {}
 fields.check = check.tcp { every = "1s" }
 local function side()
-  virtual_server "10.0.0.2:81" { check = check.tcp { every = "1s" }, real_server "192.168.0.2:81" }
+  return virtual_server "10.0.0.2:81" { check = check.tcp { every = "1s" }, real_server "192.168.0.2:81" }
 end
 local function pair(fit) vrrp "vip" { interface = "eth0", id = 51, addresses = "203.0.113.1", fit = fit } end
 %s
@@ -113,13 +113,15 @@ web = virtual_server "10.0.0.1:80" (fields)`
 // feature returns code for the policyTemplate.
 func (s *site) feature(name string) string {
 	return map[string]string{
-		"fail_open":  `fields.fail_open = true`,
-		"observe":    `fields.observe, fall[1] = { probe = false }, 1000`,
-		"quorum":     `fields.policy = policy.standard { quorum = 2 }`,
-		"vrrp":       `pair()`,
-		"simple-fit": `pair(function() return #web:up() > 0 or web.failing_open end)`,
-		"guide-fit":  `side() pair(` + fitIn(s.T, docs.Snippet(s, guide, "vrrp-policy")) + `)`,
-		"announce":   `announce "203.0.113.1/32" { fit = ` + fitIn(s.T, docs.Snippet(s, guide, "announce-policy")) + ` }`,
+		"fail_open":    `fields.fail_open = true`,
+		"observe":      `fields.observe, fall[1] = { probe = false }, 1000`,
+		"quorum":       `fields.policy = policy.standard { quorum = 2 }`,
+		"vrrp":         `pair()`,
+		"simple-fit":   `pair(function() return #web:up() > 0 or web.failing_open end)`,
+		"constant-fit": `pair(function() return true end)`,
+		"side-fit":     `local other = side() pair(function() return #other:down() < 2 end)`,
+		"guide-fit":    `side() pair(` + fitIn(s.T, docs.Snippet(s, guide, "vrrp-policy")) + `)`,
+		"announce":     `announce "203.0.113.1/32" { fit = ` + fitIn(s.T, docs.Snippet(s, guide, "announce-policy")) + ` }`,
 		"remedy": `side() on("down", remedy { per = "machine", grace = "1s", at_once = 2,
 			function(ev) log.info("repaired " .. ev.server.ip) end })`,
 	}[name]

@@ -30,29 +30,29 @@ const (
 // and 2 are healthy at first, and server 1 has a connection. See [site.step] for the scripts.
 var conditions = []struct{ answers, name, script string }{
 	// The groups are: clients, connections, replacements, counts, VIPs.
-	{"y yyy yy yyyy yyyy", "healthy", ""},
-	{"y yyy yy yyyy yyyy", "up, and its check cannot run", "result 1 unknown"},
-	{"n nnn nn nnnn nnnn", "never checked", neverChecked},
-	{"n nnn nn nnnn nnnn", "starting", "connections 0; servers 2; wait 10s; result 1 pending; servers 1 2"},
-	{"n nnn nn nnnn nnnn", "down", "result 1 wrong"},
-	{"n nnn nn nnnn nnnn", "held down", flaps + "; wait 5s; " + flaps},
-	{"n nnn nn nnnn nnnn", "standby", "result 1 standby"},
-	{"n yyy ny nnnn yyyy", "doubted", "result 1 full"},
+	{"y yyy yy yyyy yyyyyy", "healthy", ""},
+	{"y yyy yy yyyy yyyyyy", "up, and its check cannot run", "result 1 unknown"},
+	{"n nnn nn nnnn nnnnnn", "never checked", neverChecked},
+	{"n nnn nn nnnn nnnnyy", "starting", "connections 0; servers 2; wait 10s; result 1 pending; servers 1 2"},
+	{"n nnn nn nnnn nnnnyy", "down", "result 1 wrong"},
+	{"n nnn nn nnnn nnnnyy", "held down", flaps + "; wait 5s; " + flaps},
+	{"n nnn nn nnnn nnnnyy", "standby", "result 1 standby"},
+	{"n yyy ny nnnn yyyyyy", "doubted", "result 1 full"},
 	// Decisions do not see a suspicion, which ends when no other server is left.
-	{"n yy- -y nnny yyyy", "suspect", "use observe; result 1 refused"},
-	{"n yyy nn nnnn yyyy", "at an agent's weight 0", "result 1 weightless"},
-	{"n yyy nn nnnn ynnn", "draining", "luavs drain 1"},
-	{"n yyy nn nnnn ynnn", "in maintenance", "luavs maintenance 1"},
-	{"y nnn y- nyyn pyyy", "failing open", failsOpen},
-	{"y nnn y- nyyn pyyy", "failing open after a force", failsOpen + "; force 1; wait 5s; luavs resume 1"},
-	{"y yyy yy yyyy yyyy", "forced, wrong response", "result 1 wrong; force 1"},
-	{"y yyy yy yyyy yyyy", "forced, at an agent's weight 0", "result 1 weightless; force 1"},
-	{"y yyy yy yyyy nnyy", "forced, late", "result 1 late; force 1"},
-	{"y yyy yy yyyy pyyy", "forced, late, with fail_open", "use fail_open; result 1 late; force 1"},
-	{"y yyy yy yyyy nnyy", "forced, a script's verdict", "result 1 verdict; force 1"},
-	{"y yyy yy yyyy nnyy", "forced, never checked", neverChecked + "; wait 5s; force 1; connections 1"},
-	{"y nn- nn nnny nnnn", "forced, dead", "result 1 refused; force 1"},
-	{"n nnn nn nnnn nnnn", "forced, waiting for its port", "result 1 refused; wait 5s; force all; luavs resume 2"},
+	{"n yy- -y nnny yyyyyy", "suspect", "use observe; result 1 refused"},
+	{"n yyy nn nnnn yyyyyy", "at an agent's weight 0", "result 1 weightless"},
+	{"n yyy nn nnnn ynnnyy", "draining", "luavs drain 1"},
+	{"n yyy nn nnnn ynnnyy", "in maintenance", "luavs maintenance 1"},
+	{"y nnn y- nyyn pyyyyy", "failing open", failsOpen},
+	{"y nnn y- nyyn pyyyyy", "failing open after a force", failsOpen + "; force 1; wait 5s; luavs resume 1"},
+	{"y yyy yy yyyy yyyyyy", "forced, wrong response", "result 1 wrong; force 1"},
+	{"y yyy yy yyyy yyyyyy", "forced, at an agent's weight 0", "result 1 weightless; force 1"},
+	{"y yyy yy yyyy nnyyyy", "forced, late", "result 1 late; force 1"},
+	{"y yyy yy yyyy pyyyyy", "forced, late, with fail_open", "use fail_open; result 1 late; force 1"},
+	{"y yyy yy yyyy nnyyyy", "forced, a script's verdict", "result 1 verdict; force 1"},
+	{"y yyy yy yyyy nnyy--", "forced, never checked", neverChecked + "; wait 5s; force 1; connections 1"},
+	{"y nn- nn nnny nnnnyy", "forced, dead", "result 1 refused; force 1"},
+	{"n nnn nn nnnn nnnnyy", "forced, waiting for its port", "result 1 refused; wait 5s; force all; luavs resume 2"},
 }
 
 const (
@@ -86,6 +86,8 @@ var questions = []struct {
 	{"also if fit counts all that are up", "use simple-fit; " + losesOther, (*site).isEligible},
 	{"satisfies the guide's fit beside another virtual server", "use guide-fit; " + losesOther, (*site).isEligible},
 	{"keeps the guide's announce", "use announce; " + losesOther, (*site).isEligible},
+	{"leaves the VIP to a fit that ignores servers", "use constant-fit; " + losesOther, (*site).isEligible},
+	{"or that reads only another virtual server", "use side-fit; result side refused; " + losesOther, (*site).isEligible},
 }
 
 // A new condition of a server needs a row, and a new safeguard that counts servers needs a question.
