@@ -158,8 +158,9 @@ func TestAForceHidesNoTroubleFromVRRP(t *testing.T) {
 		config  model.Config
 		isShown func(vrrp.Health) bool
 	}{
-		"no check can run":       {farm(always(checks.Result{Outcome: checks.Unknown})), func(h vrrp.Health) bool { return h.NoneUp }},
-		"the others are failing": {falling, func(h vrrp.Health) bool { return h.Failing }},
+		"no check can run":                 {farm(always(checks.Result{Outcome: checks.Unknown})), func(h vrrp.Health) bool { return h.NoneUp }},
+		"a peer with the force does worse": {farm(passes), func(h vrrp.Health) bool { return h.SomePass }},
+		"the others are failing":           {falling, func(h vrrp.Health) bool { return h.Failing }},
 	} {
 		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 			mustLoad(t, e, tt.config)

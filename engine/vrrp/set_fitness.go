@@ -84,7 +84,7 @@ func (s *Set) evaluate(ctx context.Context, policy string, overall Health) {
 		unfit := d.Spec.unfitReason(h)
 		if unfit != "" || d.Spec.Fit == nil {
 			d.fitCall.startedAt = time.Time{}
-			s.setFitness(d, unfit, h)
+			s.setFitness(d, d.Spec.fitnessOf(unfit, h))
 		} else if d.fitCall.needsRepeat(h) {
 			s.startFitCall(ctx, d, h)
 		}
@@ -110,17 +110,22 @@ func (s *Set) startFitCall(ctx context.Context, d *declared, h Health) {
 		d.fitCall.isRunning = false
 		isObsolete := d.fitCall.startedAt.IsZero()
 		if err == nil && !isObsolete {
-			s.setFitness(d, unfit, h)
+			s.setFitness(d, spec.fitnessOf(unfit, h))
 		}
 	})
 }
 
-// setFitness stores the result of an evaluation. The caller holds the lock.
-func (s *Set) setFitness(d *declared, unfit string, h Health) {
-	f := fitness{
+// fitnessOf returns the result of an evaluation.
+func (s Spec) fitnessOf(unfit string, h Health) fitness {
+	reliesOnForce := h.OnlyForced && s.mayRelyOnForce()
+	return fitness{
 		Known: true, Unfit: unfit, Failing: h.Failing, SomeRejected: h.SomeRejected, Incomplete: h.Incomplete,
-		OnlyFailsOpen: h.OnlyFailsOpen, SomePass: h.SomePass,
+		OnlyFailsOpen: h.OnlyFailsOpen || reliesOnForce, SomePass: h.SomePass,
 	}
+}
+
+// setFitness stores the result of an evaluation. The caller holds the lock.
+func (s *Set) setFitness(d *declared, f fitness) {
 	if f != d.baseFitness {
 		d.baseFitness = f
 		s.updateWorker()

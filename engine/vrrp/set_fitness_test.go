@@ -59,6 +59,20 @@ func TestWhatMakesADirectorIneligible(t *testing.T) {
 	}
 }
 
+func TestDirectorsCompareTheirChecksOnlyIfAForceMayMakeThemEligible(t *testing.T) {
+	agrees := func(context.Context) (bool, string, error) { return true, "", nil }
+	for name, tt := range map[string]struct {
+		spec Spec
+		want bool
+	}{
+		"no fit":                    {Spec{}, true},
+		"fit has seen the force":    {Spec{Fit: agrees, FitSawForce: func() bool { return true }}, true},
+		"fit ignores those servers": {Spec{Fit: agrees, FitSawForce: func() bool { return false }}, false},
+	} {
+		expect(t, name, tt.spec.fitnessOf("", Health{OnlyForced: true}).OnlyFailsOpen, tt.want)
+	}
+}
+
 func TestAVIPThatTracksAnotherProgramNeedsNoFurtherPolicy(t *testing.T) {
 	withLoneDirector(t, func(t *testing.T, l *lone) {
 		l.Health = func(context.Context, string) (Health, error) { return Health{LacksPolicy: true}, nil }

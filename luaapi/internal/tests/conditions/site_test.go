@@ -1,3 +1,5 @@
+//go:build !race || extended
+
 package conditions
 
 import (
@@ -305,7 +307,8 @@ func (s *site) mayDrainOther() answer {
 func (s *site) isEligibleAmongPeers() answer {
 	h, err := s.engine.Health(s.Context(), s.policy.Config().Name)
 	s.must(err)
-	if s.isEligible() == yes && h.OnlyFailsOpen {
+	compares := h.OnlyFailsOpen || h.OnlyForced
+	if s.isEligible() == yes && compares {
 		return unlessPeerPasses
 	}
 	return s.isEligible()

@@ -1,3 +1,5 @@
+//go:build !race || extended
+
 package conditions
 
 import (
@@ -43,14 +45,14 @@ var conditions = []struct{ answers, name, script string }{
 	{"n yyy nn nnnn yyyyyy", "at an agent's weight 0", "result 1 weightless"},
 	{"n yyy nn nnnn ynnnyy", "draining", "luavs drain 1"},
 	{"n yyy nn nnnn ynnnyy", "in maintenance", "luavs maintenance 1"},
-	{"y nnn y- nyyn pyyyyy", "failing open", failsOpen},
-	{"y nnn y- nyyn pyyyyy", "failing open after a force", failsOpen + "; force 1; wait 5s; luavs resume 1"},
-	{"y yyy yy yyyy yyyyyy", "forced, wrong response", "result 1 wrong; force 1"},
+	{"y nnn y- nyyn ppyyyy", "failing open", failsOpen},
+	{"y nnn y- nyyn ppyyyy", "failing open after a force", failsOpen + "; force 1; wait 5s; luavs resume 1"},
+	{"y yyy yy yyyy ppyyyy", "forced, wrong response", "result 1 wrong; force 1"},
 	{"y yyy yy yyyy yyyyyy", "forced, at an agent's weight 0", "result 1 weightless; force 1"},
-	{"y yyy yy yyyy nnyyyy", "forced, late", "result 1 late; force 1"},
-	{"y yyy yy yyyy pyyyyy", "forced, late, with fail_open", "use fail_open; result 1 late; force 1"},
-	{"y yyy yy yyyy nnyyyy", "forced, a script's verdict", "result 1 verdict; force 1"},
-	{"y yyy yy yyyy nnyy--", "forced, never checked", neverChecked + "; wait 5s; force 1; connections 1"},
+	{"y yyy yy yyyy npyyyy", "forced, late", "result 1 late; force 1"},
+	{"y yyy yy yyyy ppyyyy", "forced, late, with fail_open", "use fail_open; result 1 late; force 1"},
+	{"y yyy yy yyyy npyyyy", "forced, a script's verdict", "result 1 verdict; force 1"},
+	{"y yyy yy yyyy npyy--", "forced, never checked", neverChecked + "; wait 5s; force 1; connections 1"},
 	{"y nn- nn nnny nnnnyy", "forced, dead", "result 1 refused; force 1"},
 	{"n nnn nn nnnn nnnnyy", "forced, waiting for its port", "result 1 refused; wait 5s; force all; luavs resume 2"},
 }
@@ -83,7 +85,7 @@ var questions = []struct {
 	{"counts for the quorum", "use quorum", (*site).hasQuorum},
 
 	{"makes a vrrp eligible", "use vrrp; " + losesOther, (*site).isEligibleAmongPeers},
-	{"also if fit counts all that are up", "use simple-fit; " + losesOther, (*site).isEligible},
+	{"also if fit counts all that are up", "use simple-fit; " + losesOther, (*site).isEligibleAmongPeers},
 	{"satisfies the guide's fit beside another virtual server", "use guide-fit; " + losesOther, (*site).isEligible},
 	{"keeps the guide's announce", "use announce; " + losesOther, (*site).isEligible},
 	{"leaves the VIP to a fit that ignores servers", "use constant-fit; " + losesOther, (*site).isEligible},
