@@ -1,3 +1,6 @@
+// A policy test sets the time zone of the process, which the goroutines of real servers read meanwhile.
+//go:build !race
+
 package rehearse
 
 import (
