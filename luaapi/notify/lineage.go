@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"luavs/luaapi/internal/continuity"
 )
 
 // A lineage is what all versions of a notifier share, from one reload to the next. A delivery outlasts a reload, so the
@@ -15,6 +17,9 @@ type lineage struct {
 
 	// turn is full during a run. It guards the fields below.
 	turn chan struct{}
+
+	// lastSettings has the settings of the version that has run last.
+	lastSettings continuity.Sketch
 
 	// pausedUntil is when minInterval has passed since the last delivered message.
 	pausedUntil time.Time
@@ -56,6 +61,9 @@ func (n *Notifier) TakeOver(previous *Notifier) {
 	}
 }
 
+// wasEdited reports whether a version with other settings has replaced this one.
+func (n *Notifier) wasEdited() bool { return n.newest.Load().settings != n.settings }
+
 // awaitTurn waits until no other version runs. Unless it returns false, the caller must call [lineage.endTurn].
 func (n *Notifier) awaitTurn(ctx context.Context) bool {
 	select {
@@ -66,6 +74,11 @@ func (n *Notifier) awaitTurn(ctx context.Context) bool {
 	if n.newest.Load() != n {
 		n.endTurn()
 		return false
+	}
+	if n.settings != n.lastSettings {
+		// Retry-After was the response to other settings, such as a wrong token.
+		n.lastSettings = n.settings
+		n.retries.notBefore = time.Time{}
 	}
 	if !n.hasRun {
 		// The edit may have corrected the notifier, or shortened its pause.

@@ -50,6 +50,16 @@ func TestWhatAReloadKeeps(t *testing.T) {
 			},
 			want: []string{"10s one FAILED", "15s one"},
 		},
+		{
+			rule: "or the notifier is edited",
+			script: func(r *rig) {
+				failedNote(&statusError{status: http.StatusTooManyRequests, retryAfter: 5 * time.Minute})(r)
+				r.fields = "pause = 0"
+				r.hotReload()
+				r.hotReload()
+			},
+			want: []string{"10s one FAILED", "15s one"},
+		},
 		{rule: "any other backoff ends", script: failedNote(errUnreachable), want: []string{"10s one FAILED", "15s one"}},
 		{
 			rule: "a delivery that outlasts its version does not erase the notes of the next",

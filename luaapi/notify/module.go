@@ -72,6 +72,7 @@ func (m *module) newNotifier(L *lua.LState, name string, readReceiver receiverRe
 		minInterval:   f.Duration("pause", defaultPause, 0),
 		unfitNotes:    map[string]string{},
 	}
+	n.settings = fingerprint.SketchOf(L.Get(1))
 	n.lineage = newLineage(n)
 	receiver := readReceiver(f, n)
 

@@ -307,3 +307,24 @@ func TestASlowReceiverGetsNothingTwice(t *testing.T) {
 		s.expect(atLength, slices.Repeat([]string{"lb1 problem server-down"}, 20)...)
 	})
 }
+
+func TestARecoveryWhileNoNotifierRunsIsSentWithTheNoteOfTheFailover(t *testing.T) {
+	withPeers(t, 2, "", func(s *site) {
+		s.setOpen(serverDown("shop", 1))
+		s.expect(promptly, "lb1 problem server-down")
+		s.setOpen()
+		for _, r := range s.lb {
+			r.reload()
+		}
+		s.elect(1)
+		master := s.lb[1]
+		master.notifier.Add("vrrp v is master")
+		s.running = s.lb[:1]
+		s.expect(time.Second)
+		master.runUntil(time.Since(master.start) + promptly)
+
+		m := master.mustHaveAccepted(1)[0]
+		wantContains(s.t, m.Subject, "vrrp v is master")
+		wantContains(s.t, m.Text, "Resolved")
+	})
+}

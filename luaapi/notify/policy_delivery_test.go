@@ -183,6 +183,26 @@ func TestADeliveryInAnOldVersionStillTimesOut(t *testing.T) {
 	})
 }
 
+func TestACorrectedNotifierDoesNotWaitForAHangingDelivery(t *testing.T) {
+	for _, notifier := range []string{
+		`notify.call { function(m) sleep "1h" return http.post("http://chat/", { json = m }) end }`,
+		`local delay = "1h" notify.call { function(m) sleep(delay) return http.post("http://chat/", { json = m }) end }`,
+		`notify.webhook { url = "http://chat/", body = function(m) sleep "1h" return m end }`,
+	} {
+		source := `limits { reload_grace = "2m" } ` + shopWithoutSpare("web1") + notifier
+		synctest.Test(t, func(t *testing.T) {
+			chat := &receiver{}
+			d := startDirector(t, chat.world(), source)
+			d.fail("web1")
+			advance(20 * time.Second)
+			d.reload(strings.Replace(source, `"1h"`, `"1ms"`, 1))
+			advance(5 * time.Second)
+
+			chat.wantAlerts(t, "problem service-affected", "problem server-down")
+		})
+	}
+}
+
 func TestAWarningOnWhichAFunctionFailsBlocksNothingAfterItsEnd(t *testing.T) {
 	for _, notifier := range []string{
 		`notify.call { function(m) return not m.text:find "web1" and http.post("http://chat/", { json = m }) end }`,

@@ -29,8 +29,9 @@ func (d *delivery) sendWatched(ctx context.Context, m notification) error {
 	return d.notifier.sendWithSender(ctx, m)
 }
 
-// watch returns when ctx ends, or with errPreempted if a message must make way for a new urgent problem. A message that
-// itself announces a critical problem is never abandoned, and no other is before minResponseWait has passed.
+// watch returns when ctx ends, or with the reason to abandon a message that has taken minResponseWait. Any message
+// makes way for an edited notifier, which may have been corrected. It makes way for a new urgent problem only if it
+// announces no critical problem itself.
 func (d *delivery) watch(ctx context.Context, m notification) error {
 	isSlow, nextLook := time.After(slowMessage), time.After(minResponseWait)
 	for {
@@ -41,6 +42,9 @@ func (d *delivery) watch(ctx context.Context, m notification) error {
 			d.saveProgress()
 		case <-nextLook:
 			nextLook = time.After(d.notifier.Interval())
+			if d.notifier.wasEdited() {
+				return vm.ErrCanceled
+			}
 			if !d.notifier.isPreempted(d.report) {
 				continue
 			}
