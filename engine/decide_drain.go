@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/drain"
 	"luavs/engine/health"
+	"luavs/engine/internal/departed"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -260,6 +261,11 @@ func (l *loop) raiseDrained(s *service, d ipvs.Destination, reason string) {
 		isSorryPage := !wasServer && d.Addr == sorrypage.Destination(s.key()).Addr
 		if isSorryPage {
 			return
+		}
+		// The machines of a deleted virtual server may be in use on another port. A handler that destroys drained
+		// machines by their name, tags or origin must not recognize them.
+		if s.removing {
+			id = departed.Identity{Service: s.key(), Addr: d.Addr}
 		}
 		e.view = departedView(id)
 		e.view.Destination = d

@@ -200,12 +200,13 @@ func (d departure) wantedEvents() (events []string) {
 	hasDrain := hasClients || d.way.name == "drain"
 	// The name and the tags of a declared server are not saved until it is removed, but a problem has the name.
 	isForgotten := d.kind.is("declared") && d.interlude.editsWhileStopped
+	endsService := d.way.name == "service deleted" || d.way.name == "another port"
 	for _, kind := range kinds {
 		switch {
 		case d.kind.is("page"), kind == "drained" && !hasDrain:
 		case isForgotten && kind == "resolved":
 			events = append(events, "resolved vm 192.168.0.2:80 nil declared")
-		case isForgotten:
+		case isForgotten, kind == "drained" && endsService:
 			events = append(events, kind+" "+namelessVM)
 		default:
 			events = append(events, kind+" "+d.kind.identity)
