@@ -14,8 +14,9 @@ func (s *Set) Withdraw(next []Spec) (withdrawn []Spec) {
 	if s.isSealed {
 		return nil
 	}
+	added := slices.DeleteFunc(slices.Clone(next), func(spec Spec) bool { return s.declared[spec.Name] != nil })
 	for name, d := range s.declared {
-		isContinued := slices.ContainsFunc(next, d.Spec.isContinuedBy)
+		isContinued := slices.ContainsFunc(next, d.Spec.isContinuedBy) || slices.ContainsFunc(added, d.Spec.hasSameRole)
 		// A spec that was renamed has had no event under its new name.
 		isMaster := d.lastState.Kind == journal.Master || s.reported[name].State == Master
 		if isContinued || !isMaster {
@@ -28,6 +29,11 @@ func (s *Set) Withdraw(next []Spec) (withdrawn []Spec) {
 		withdrawn = append(withdrawn, d.Spec)
 	}
 	return withdrawn
+}
+
+// hasSameRole reports whether two specs have no address to tell them apart, and elect a master for the same policy.
+func (s Spec) hasSameRole(other Spec) bool {
+	return len(s.Addresses) == 0 && len(other.Addresses) == 0 && s.Policy == other.Policy
 }
 
 // isContinuedBy reports whether the events of next say what becomes of the spec's addresses. A backup event of the old

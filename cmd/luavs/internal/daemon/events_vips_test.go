@@ -20,10 +20,12 @@ end
 if anycast then
   announce "10.0.0.1" { on = { backup = handler "own" } }
 elseif not deleted then
-  vrrp(renamed or "web") { interface = "eth0", id = new_id or 5, addresses = { "10.0.0.1" }, on = { backup = handler "own" } }
+  local addresses = not bare and { "10.0.0.1" } or nil
+  vrrp(renamed or "web") { interface = "eth0", id = new_id or 5, addresses = addresses, on = { backup = handler "own" } }
 end
 virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
 on({ "master", "backup" }, handler "file")
+if handles_stop then on("stop", function() tell "stop" end) end
 `
 
 // The handlers of the event backup run when a master gives up its VIPs, and only then.
@@ -31,6 +33,7 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 	const quick, slow, tooSlow = `takes = "300ms" `, `takes, grace = "5s", "20s" `, `takes, grace = "25s", "20s" `
 	// A lone director gives up only an announced address at a stop, and only if it flushes its table.
 	const anycast = "anycast = true "
+	const bare = "bare = true "
 	edit := func(assignments ...string) func(*eventRig) {
 		return func(r *eventRig) {
 			for _, text := range assignments {
@@ -74,6 +77,9 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 		"stop beyond the grace":    {anycast + tooSlow, stop, nil},
 		"stop with part of it":     {anycast + slow, stopDuringWork, both[:1]},
 		"stop without a successor": {slow, stop, nil},
+		"stop with a stop handler": {slow + "handles_stop = true", stop, []string{"stop"}},
+		"no address, deleted":      {bare + slow, edit(slow + "deleted = true"), both},
+		"no address, replaced":     {bare + slow, edit(bare + slow + `renamed, new_id = "www", 6`), oneElection},
 		"deleted":                  {slow, edit(slow + "deleted = true"), both},
 		"deleted without grace":    {quick, edit(quick + "deleted = true"), both},
 		"deleted with its file":    {quick, replaceFile(quick + "deleted = true" + workerPolicy), both},
