@@ -34,22 +34,27 @@ func (all *sourcelessServers) add(s *service, v *model.ServerView) {
 // report raises the events of the machines that are no longer in use. It must run in [Engine.do], so that no load
 // comes between reading and raising.
 func (all *sourcelessServers) report(ctx context.Context, loops loopSet) error {
-	if len(all.waiting) == 0 || all.lacksPolicies.Load() {
+	if len(all.waiting) == 0 {
 		return nil
 	}
 	inUse := map[netip.Addr]bool{}
+	isKnown := !all.lacksPolicies.Load()
 	for _, l := range loops {
 		isComplete := true
 		err := l.read(ctx, func() { isComplete = collectMachines(l, inUse) })
 		if err != nil {
 			return err
 		}
-		if !isComplete {
-			return nil
-		}
+		isKnown = isKnown && isComplete
 	}
 
-	gone := filter(all.waiting, func(v *model.ServerView) bool { return !inUse[v.Destination.Addr.Addr()] })
+	// A machine that is in use again stops waiting at once. If it leaves later, that raises an event of its own.
+	all.waiting = filter(all.waiting, func(v *model.ServerView) bool { return !inUse[v.Destination.Addr.Addr()] })
+	if !isKnown {
+		return nil
+	}
+
+	gone := all.waiting
 	all.waiting = nil
 	for _, l := range loops {
 		err := l.read(ctx, func() {
@@ -70,9 +75,11 @@ func (all *sourcelessServers) report(ctx context.Context, loops loopSet) error {
 // delivered a list since the last load, because an edited source begins with its old one.
 func collectMachines(l *policyLoop, inUse map[netip.Addr]bool) (isComplete bool) {
 	isOutdated := func(source model.SourceView) bool { return source.At.Before(l.config.since) }
+	isComplete = true
 	for s := range l.services.inOrder() {
 		if s.pending.has(stepMembers) || slices.ContainsFunc(s.listed.Views(), isOutdated) {
-			return false
+			isComplete = false
+			continue
 		}
 		for _, srv := range s.roster.Listed() {
 			inUse[srv.Addr().Addr()] = true
@@ -81,5 +88,5 @@ func collectMachines(l *policyLoop, inUse map[netip.Addr]bool) (isComplete bool)
 			inUse[sorry.Addr.Addr()] = true
 		}
 	}
-	return true
+	return isComplete
 }

@@ -272,6 +272,29 @@ func TestEventsSpareAMachineThatStays(t *testing.T) {
 	}
 }
 
+func TestEventsForgetTheDeletionOfASourceThatIsRestored(t *testing.T) {
+	discovered := serverKind{traits: "discovered"}
+	withEventRig(t, "beside a rejected file", discovered.policy(""), func(r *eventRig) {
+		r.write("other.lua", `error "typo"`)
+		for _, edit := range []string{"deleted = true", ""} {
+			r.write(sitePolicy, discovered.policy(edit))
+			if r.admin.Reload(r.Context()) == nil {
+				r.Fatal("the other file was not rejected")
+			}
+			advance(20 * time.Second)
+		}
+		r.news()
+		r.eval(`store.set("unlisted", true)`)
+		advance(time.Minute)
+
+		r.write("other.lua", `every("1h", function() end)`)
+		r.reload()
+		advance(time.Minute)
+
+		r.expectNews("removed "+discoveredVM, "drained "+discoveredVM)
+	})
+}
+
 func TestEventsTellAServerFromTheNextOneAtItsAddress(t *testing.T) {
 	policy := leavingVariables + `successor = false on("removed", function() sleep "5s" end)` + leavingPolicy
 	withEventRig(t, "dead and replaced", policy, func(r *eventRig) {
