@@ -1,13 +1,9 @@
 package proxy
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 	"net/netip"
-	"os"
 	"strings"
-	"time"
 
 	"luavs/ipvs"
 )
@@ -15,41 +11,16 @@ import (
 // IPVS takes packets before any socket gets them, and its table survives a change of the data plane. The proxy only
 // reports such a rival, because it may belong to another program.
 
-const (
-	// ipvsFile needs no privilege and loads no module, unlike netlink.
-	ipvsFile = "/proc/thread-self/net/ip_vs"
-
-	maxIPVSFile   = 64 << 20
-	readIPVSEvery = 5 * time.Second
-)
-
 // ipvsServices has the TCP and UDP services of the kernel, as [nameInIPVS] spells them.
 type ipvsServices map[string]bool
 
-// followIPVS keeps p.inIPVS up to date until the proxy finishes.
-func (p *Proxy) followIPVS() {
-	found := readIPVS()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.inIPVS = found
-	if !p.isFinishing {
-		time.AfterFunc(readIPVSEvery, p.followIPVS)
-	}
-}
-
 func readIPVS() ipvsServices {
-	file, err := os.Open(ipvsFile)
-	if err != nil { // The kernel has no IPVS.
-		return nil
-	}
-	defer file.Close()
+	const protocolColumn, addressColumn = 0, 1
 	found := ipvsServices{}
-	lines := bufio.NewScanner(io.LimitReader(file, maxIPVSFile))
-	for lines.Scan() {
-		protocol, rest, _ := strings.Cut(lines.Text(), "  ")
+	for row := range rowsOf("ip_vs", addressColumn+1) {
+		protocol := row[protocolColumn]
 		if protocol == "TCP" || protocol == "UDP" {
-			addr, _, _ := strings.Cut(rest, " ")
-			found[strings.ToLower(protocol+" "+addr)] = true
+			found[strings.ToLower(protocol+" "+row[addressColumn])] = true
 		}
 	}
 	return found

@@ -36,6 +36,8 @@ type listener struct {
 
 	datagrams bool // UDP, not TCP
 	adopted   bool // an earlier process still accepts clients here
+
+	knownDrops uint32 // see [service.newDrops]
 }
 
 // close may be called again.

@@ -83,7 +83,7 @@ func New(o Options) (*Proxy, error) {
 		p.workers = append(p.workers, w)
 		go w.run()
 	}
-	p.followIPVS()
+	p.watchNetwork()
 	return p, nil
 }
 

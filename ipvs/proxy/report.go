@@ -56,7 +56,14 @@ func (s *service) noteServed(now int64) {
 func (s *service) noteWaiting(now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.spell.noteFailure(noFiles, now)
+	s.spell.noteFailures(1, noFiles, now)
+}
+
+// noteUnanswered notes handshakes that a dead gateway has prevented. They have never become connections.
+func (s *service) noteUnanswered(count int, now int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.spell.noteFailures(count, noGateway, now)
 }
 
 // noteFailed counts a client for which no server is left.
@@ -66,7 +73,7 @@ func (s *service) noteFailed(why *cause, now int64) {
 	s.failed++
 	isCandidate := func(d *destination) bool { return d.serves() && !d.isProxy }
 	if slices.ContainsFunc(s.destinations, isCandidate) {
-		s.spell.noteFailure(why, now)
+		s.spell.noteFailures(1, why, now)
 	} else {
 		s.spell = spell{} // The table shows this outage, which must end as soon as a server returns.
 	}

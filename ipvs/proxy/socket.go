@@ -40,6 +40,18 @@ func (l *listener) accept() (fd int32, client netip.AddrPort, errno unix.Errno) 
 	return int32(r), addrOf(&raw), errno
 }
 
+// drops returns how many packets and handshakes the kernel has discarded, or the last known number if it does not say.
+func (l *listener) drops() uint32 {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	info := [unix.SK_MEMINFO_VARS]uint32{unix.SK_MEMINFO_DROPS: l.knownDrops}
+	size := uint32(unsafe.Sizeof(info))
+	if !l.closed {
+		unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(l.fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+	}
+	return info[unix.SK_MEMINFO_DROPS]
+}
+
 // openFlow returns a UDP socket that exchanges datagrams with one address.
 func openFlow(to netip.AddrPort) (fd int32, errno unix.Errno) {
 	r, _, errno := unix.RawSyscall(unix.SYS_SOCKET, uintptr(domain(to)), unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)

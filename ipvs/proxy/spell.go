@@ -21,6 +21,7 @@ var (
 	allFull     = &cause{"the servers have reached upper_threshold", "Raise upper_threshold, which also counts recently closed connections."}
 	noFiles     = &cause{"the proxy is at its limit of open files", "Raise LimitNOFILE or ulimit -n, or close idle connections with ipvs.timeouts."}
 	noPorts     = &cause{"the director has no free local port", "Widen net.ipv4.ip_local_port_range, or set net.ipv4.tcp_tw_reuse to 1."}
+	noGateway   = &cause{"the director's gateway does not respond to ARP", "Check the default route and the router."}
 )
 
 // causeOf returns the cause for an error of [connectNow].
@@ -49,9 +50,9 @@ func (s *spell) noteServed(now int64) {
 	s.served++
 }
 
-func (s *spell) noteFailure(why *cause, now int64) {
+func (s *spell) noteFailures(count int, why *cause, now int64) {
 	s.advance(now)
-	s.failed++
+	s.failed += count
 	s.lastFailure = now
 	if s.badPeriods >= toleratedPeriods {
 		s.lasting = why

@@ -35,7 +35,7 @@ func TestWhichSpellsAreOutages(t *testing.T) {
 				now := int64(second)
 				switch client {
 				case 'x':
-					s.noteFailure(notAccepted, now)
+					s.noteFailures(1, notAccepted, now)
 				case '.':
 					s.noteServed(now)
 				}
