@@ -100,7 +100,7 @@ func serverClass() object.Class[simulated] {
 	}
 	for name, reach := range map[string]check.Reach{"recovers": check.Answers, "hangs": check.Hangs, "refuses": check.Refuses, "dies": check.Dead} {
 		methods[name] = func(_ *lua.LState, s simulated) int {
-			return s.become(name, behaviour{Reply: check.Reply{Reach: reach}})
+			return s.become(name, behaviour{Reply: check.Reply{Reach: reach}, isHostDead: reach == check.Dead})
 		}
 	}
 	for _, do := range []string{engine.DoDrain, engine.DoMaintenance, engine.DoResume} {

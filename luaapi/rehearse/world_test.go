@@ -25,3 +25,23 @@ func TestASimulatedFailureHitsOnlyItsServer(t *testing.T) {
 			end`, failures))
 	}
 }
+
+func TestADeadHostFailsTheChecksAtItsOtherPorts(t *testing.T) {
+	for _, check := range []string{
+		`check.http { port = 9002 }`,
+		`check.icmp {}`,
+		`check.lua { function() return http.get("http://192.168.0.1:9002") ~= nil end }`,
+	} {
+		t.Run(check, func(t *testing.T) {
+			runStory(t, `virtual_server "10.0.0.1:80" { name = "web", check = check.tcp {},
+					real_server "192.168.0.1:8001" { name = "a" },
+					real_server "192.168.0.1:8002" { name = "b", check = `+check+` },
+					real_server "192.168.0.2:8001" { name = "c" } }`,
+				`t:load "p.lua"
+				t:expect("web", { "a", "b", "c" }, { within = "1m" })
+				t:server("a"):dies()
+				t:wait "1m"
+				t:expect("web", { "c" })`)
+		})
+	}
+}
