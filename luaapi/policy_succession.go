@@ -96,6 +96,10 @@ func (d *dispatcher) runsCodeOf(h *handler, kind model.EventKind) bool {
 // whose code also handles reload, because the reload runs that code again and so supersedes the error.
 func (d *dispatcher) inheritableHandlers() []script.Handler {
 	inheritable := slices.Clone(d.otherHandlers)
+	// A notifier knows of its failure, but its first run can hang for so long that the problem would be resolved.
+	for _, n := range d.notifiers {
+		inheritable = append(inheritable, script.Handler{Name: n.String(), Trigger: n.Key()})
+	}
 	for kind, handlers := range d.handlers {
 		for _, h := range handlers {
 			runsAgain := kind == model.EventStart && d.runsCodeOf(h, model.EventReload)

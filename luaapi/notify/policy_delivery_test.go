@@ -223,3 +223,26 @@ func TestAWarningOnWhichAFunctionFailsBlocksNothingAfterItsEnd(t *testing.T) {
 		})
 	}
 }
+
+func TestAReloadDoesNotEndTheFailureOfAHangingNotifier(t *testing.T) {
+	for _, limits := range []string{"", `limits { reload_grace = "1m" } `} {
+		source := limits + shopWithoutSpare("web1") + `notify.call { function() sleep "1h" end } ` + chatWebhook
+		synctest.Test(t, func(t *testing.T) {
+			chat := &receiver{}
+			d := startDirector(t, chat.world(), source)
+			d.fail("web1")
+			advance(3 * time.Minute)
+			chat.wantAlerts(t, "problem service-affected", "problem server-down", "problem notifier-failed")
+
+			// The second reload replaces a version that is still waiting for its turn.
+			for range 10 {
+				d.reload(source)
+				advance(5 * time.Second)
+				d.reload(source)
+				advance(80 * time.Second)
+			}
+
+			chat.wantAlerts(t)
+		})
+	}
+}

@@ -12,9 +12,9 @@ import (
 // A Handler is a function that runs when something happens. A reload does not run it again, so its work stays undone
 // if it has failed.
 type Handler struct {
-	Name    string // as [Env.LogResult] gets it
-	Trigger string // what runs it, without a line number
-	Func    *lua.LFunction
+	Name    string            // as [Env.LogResult] gets it
+	Trigger string            // what runs it, without a line number
+	Func    *lua.LFunction    // nil for a notifier
 	Sketch  continuity.Sketch // of Func, when it was registered
 
 	// Of is the declaration to which Trigger refers, or nil.
@@ -25,7 +25,10 @@ type Handler struct {
 // the family.
 func declarationsOf(handlers []Handler) (all []*continuity.Declaration) {
 	for _, h := range handlers {
-		family := fingerprint.OfCode(h.Func) + h.Trigger
+		family := h.Trigger
+		if h.Func != nil {
+			family = fingerprint.OfCode(h.Func) + h.Trigger
+		}
 		if h.Of != nil {
 			family += " of " + h.Of.Key()
 		}
