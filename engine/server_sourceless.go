@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"luavs/engine/model"
 )
@@ -12,8 +13,9 @@ import (
 // sourcelessServers are those that have left because an edit has deleted their source. A handler of the event removed
 // may destroy the machine, so the event waits until it is known that no policy uses that machine.
 type sourcelessServers struct {
-	// waiting changes only during a request to [Engine.Run], which guards it.
-	waiting []*model.ServerView
+	// waiting and lastDeletion change only during a request to [Engine.Run], which guards them.
+	waiting      []*model.ServerView
+	lastDeletion time.Time
 
 	lacksPolicies atomic.Bool
 }
@@ -28,6 +30,7 @@ func (all *sourcelessServers) add(s *service, v *model.ServerView) {
 	hasSource := slices.ContainsFunc(s.decl.Sources, func(d model.Discovery) bool { return d.ID == v.Origin })
 	if isDiscovered && !hasSource {
 		all.waiting = append(all.waiting, v)
+		all.lastDeletion = time.Now()
 	}
 }
 
@@ -41,7 +44,7 @@ func (all *sourcelessServers) report(ctx context.Context, loops loopSet) error {
 	isKnown := !all.lacksPolicies.Load()
 	for _, l := range loops {
 		isComplete := true
-		err := l.read(ctx, func() { isComplete = collectMachines(l, inUse) })
+		err := l.read(ctx, func() { isComplete = collectMachines(l, all.lastDeletion, inUse) })
 		if err != nil {
 			return err
 		}
@@ -71,13 +74,11 @@ func (all *sourcelessServers) report(ctx context.Context, loops loopSet) error {
 	return nil
 }
 
-// collectMachines adds the IP addresses of a policy's servers to inUse. They are incomplete until each source has
-// delivered a list since the last load, because an edited source begins with its old one.
-func collectMachines(l *policyLoop, inUse map[netip.Addr]bool) (isComplete bool) {
-	isOutdated := func(source model.SourceView) bool { return source.At.Before(l.config.since) }
+// collectMachines adds the IP addresses of a policy's servers to inUse. They are incomplete while a list is outdated.
+func collectMachines(l *policyLoop, lastDeletion time.Time, inUse map[netip.Addr]bool) (isComplete bool) {
 	isComplete = true
 	for s := range l.services.inOrder() {
-		if s.pending.has(stepMembers) || slices.ContainsFunc(s.listed.Views(), isOutdated) {
+		if s.pending.has(stepMembers) || s.hasOutdatedList(l.config.since, lastDeletion) {
 			isComplete = false
 			continue
 		}
@@ -89,4 +90,18 @@ func collectMachines(l *policyLoop, inUse map[netip.Addr]bool) (isComplete bool)
 		}
 	}
 	return isComplete
+}
+
+// hasOutdatedList reports whether a source may have machines that its list lacks. An edited source begins with its old
+// list, and the machines of a deleted source may have moved since the last poll. A working watcher needs no poll.
+func (s *service) hasOutdatedList(lastLoad, lastDeletion time.Time) bool {
+	for i, source := range s.listed.Views() {
+		_, isWatcher := s.decl.Sources[i].Source.(model.Watcher)
+		followsChanges := isWatcher && source.Problem == ""
+		mayMissMove := source.At.Before(lastDeletion) && !followsChanges
+		if source.At.Before(lastLoad) || mayMissMove {
+			return true
+		}
+	}
+	return false
 }

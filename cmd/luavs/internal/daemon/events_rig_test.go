@@ -36,6 +36,9 @@ type eventRig struct {
 	// flushes gives the next start the flag --on-exit flush.
 	flushes bool
 
+	// watches makes the next start reload changed files by itself, and only those.
+	watches bool
+
 	// checked counts the reports that [eventRig.news] has returned.
 	checked int
 }
@@ -63,7 +66,7 @@ func withEventRig(t *testing.T, name, policy string, test func(*eventRig)) {
 
 func (r *eventRig) start() {
 	config := Config{
-		Policies: []string{r.policyDir}, StateDir: r.stateDir, NoWatch: true,
+		Policies: []string{r.policyDir}, StateDir: r.stateDir, NoWatch: !r.watches,
 		Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second,
 	}
 	config.Allow.Networks = []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}

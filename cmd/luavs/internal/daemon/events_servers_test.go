@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -269,6 +270,41 @@ func TestEventsSpareAMachineThatStays(t *testing.T) {
 				r.expectNews(tt.want...)
 			})
 		}
+	}
+}
+
+// A file that is not reloaded may have a list from before the machines have moved there.
+func TestEventsAwaitTheSourcesOfAnUnchangedFile(t *testing.T) {
+	const (
+		site = `on("removed", function() tell "destroyed" end)
+		virtual_server "10.0.0.1:80" {
+		  real_server "192.168.0.1:80",
+		  servers_from = not deleted and source.lua { id = "vm", function() return { "192.168.0.2:80" } end } or nil,
+		}`
+		other = `local list, began = { "192.168.0.3:80" }, os.time()
+		local function poll() return list end
+		local function grow() return os.time() > began + 30 and { "192.168.0.2:80" } or list end
+		local function stay(publish) publish(list) sleep "1h" end
+		local function fail(publish) assert(os.time() < began + 5) publish(list) sleep "5s" error "lost" end
+		virtual_server "10.0.0.2:80" { servers_from = source.lua { id = "other", %s } }`
+	)
+	for fields, want := range map[string][]string{
+		`poll, every = "1m"`: {"destroyed"},
+		`grow, every = "1m"`: nil,
+		"watch = stay":       {"destroyed"},
+		"watch = fail":       nil,
+	} {
+		withEventRig(t, fields, site, func(r *eventRig) {
+			r.write("other.lua", fmt.Sprintf(other, fields))
+			r.watches = true
+			r.restart()
+			advance(10 * time.Second)
+
+			r.write(sitePolicy, "deleted = true "+site)
+			advance(2 * time.Minute)
+
+			r.expectNews(want...)
+		})
 	}
 }
 
