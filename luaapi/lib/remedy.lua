@@ -125,7 +125,7 @@ function Remedy:run(case, alarm, ev)
     self.report:record(alarm, "remedy_failed", err)
   end
 
-  alarm.is_handled = true
+  case:set_handled(alarm)
   alarm.skip_reason = nil
   case.is_running = false
   self.running = self.running - 1
@@ -274,7 +274,7 @@ function Remedy:follow_old_run(case)
     -- A run that was interrupted has saved nothing at its end. A complete one has dealt with the alarm for which the
     -- case was reopened.
     local has_completed = case.expires ~= expires
-    if has_completed and case.reopened_for then case.reopened_for.is_handled = true end
+    if has_completed and case.reopened_for then case:set_handled(case.reopened_for) end
   end
   return has_old_run
 end

@@ -22,14 +22,12 @@ function Alarm.new(ev)
   return setmetatable({ ev = ev, server = rs, state = rs and ev.new }, Alarm)
 end
 
----Reports whether an event has the same kind and the same server as this alarm, and so needs no alarm of its own.
+---Reports whether an event has the same kind and the same subject as this alarm, and so needs no alarm of its own.
 ---@param ev luavs.Event
 ---@return boolean
 function Alarm:covers(ev)
-  local rs = ev.server
-  if self.ev.kind ~= ev.kind or self.server ~= rs then return false end
   -- Servers are equal if their addresses are, even in different virtual servers.
-  return not rs or self.server.service == rs.service
+  return self.ev.kind == ev.kind and self.server == ev.server and self.ev.service == ev.service
 end
 
 ---Returns the state and the assessment of the server, or nil if the alarm has no server or the server is gone.

@@ -58,6 +58,16 @@ function Case:add(alarm)
   self.is_changed = true
 end
 
+---Records that an alarm has had its run. TCP and UDP on one address have an alarm each, and one run serves both.
+---@param alarm luavs.remedy.Alarm
+function Case:set_handled(alarm)
+  alarm.is_handled = true
+  if self.has_server then return end
+  for _, other in ipairs(self.alarms) do
+    if other.ev.kind == alarm.ev.kind then other.is_handled = true end
+  end
+end
+
 ---Reports whether the case has neither alarms nor a run in progress. Only the store may remember it then.
 ---@return boolean
 function Case:is_closed()

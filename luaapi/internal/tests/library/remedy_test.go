@@ -229,6 +229,29 @@ virtual_server "10.0.0.1:80" (farm { name = "udp", protocol = "udp" })`
 	})
 }
 
+func TestARemedyThatSkipsOneProtocolStillRepairsTheOther(t *testing.T) {
+	const policy = `
+repairs = {}
+on("quorum_lost", remedy {
+  function(ev) repairs[#repairs + 1] = ev.service.name end,
+  only_if = function(ev) return ev.service.name == "udp" end,
+})
+virtual_server "10.0.0.1:53" { name = "tcp", check = asked, real_server "192.168.0.1:53", policy = policy.standard {} }
+virtual_server "10.0.0.1:53" {
+  name = "udp", protocol = "udp", check = asked, real_server "192.168.0.2:53", policy = policy.standard {},
+}`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+		l.FailChecks("192.168.0.1:53")
+		l.Advance(time.Minute)
+
+		l.FailChecks("192.168.0.2:53")
+		l.Advance(10 * time.Minute)
+
+		expectRepairs(l, "after ten minutes", "udp")
+	})
+}
+
 func TestARemedyCountsTheRunsThatEarlierReleasesHaveSaved(t *testing.T) {
 	const template = `
 repairs = {}
