@@ -18,6 +18,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/beside"
 	"luavs/luaapi/internal/continuity"
+	"luavs/luaapi/internal/vmslot"
 	"luavs/luaapi/internal/work"
 )
 
@@ -78,23 +79,13 @@ type Host struct {
 	Script bool // runs once, outside the daemon
 }
 
-const hostKey = "luavs.host"
+const hostKey vmslot.Key[Host] = "luavs.host"
 
 // Bind makes h the result of [Of] for a VM.
-func (h *Host) Bind(L *lua.LState) {
-	holder := L.NewUserData()
-	holder.Value = h
-	L.G.Registry.RawSetString(hostKey, holder)
-}
+func (h *Host) Bind(L *lua.LState) { hostKey.Set(L, h) }
 
 // Of returns the host of a VM, or nil if it runs no policy. It is for readers of fields.
-func Of(L *lua.LState) *Host {
-	holder, bound := L.G.Registry.RawGetString(hostKey).(*lua.LUserData)
-	if !bound {
-		return nil
-	}
-	return holder.Value.(*Host)
-}
+func Of(L *lua.LState) *Host { return hostKey.Get(L) }
 
 // RequireActive raises a Lua error if the policy is still loading, or no longer active.
 // Every function that waits or changes something outside the policy calls it first.

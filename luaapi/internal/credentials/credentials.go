@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/internal/undo"
+	"luavs/luaapi/internal/vmslot"
 )
 
 // A File is a file with credentials.
@@ -62,27 +63,19 @@ func newList(excuses func(string) bool) *List {
 	return &List{excuses: excuses, files: map[string]bool{}, needs: map[string]need{}}
 }
 
-const registryKey = "luavs.credentials"
+const registryKey vmslot.Key[List] = "luavs.credentials"
 
 // Bind makes l record the declarations of a Lua state. Without a list, nothing is recorded or excused.
 func (l *List) Bind(L *lua.LState, log *undo.Log) {
 	l.undo = log
-	holder := L.NewUserData()
-	holder.Value = l
-	L.G.Registry.RawSetString(registryKey, holder)
+	registryKey.Set(L, l)
 }
 
 // listOf returns the list of the policy that a Lua state is loading, or nil.
-func listOf(L *lua.LState) *List {
-	holder, isBound := L.G.Registry.RawGetString(registryKey).(*lua.LUserData)
-	if !isBound {
-		return nil
-	}
-	return holder.Value.(*List)
-}
+func listOf(L *lua.LState) *List { return registryKey.Get(L) }
 
 // Unbind ends the recording for a Lua state, because its policy has loaded.
-func Unbind(L *lua.LState) { L.G.Registry.RawSetString(registryKey, lua.LNil) }
+func Unbind(L *lua.LState) { registryKey.Clear(L) }
 
 // Note records that a declaration names a file.
 func Note(L *lua.LState, f File) {

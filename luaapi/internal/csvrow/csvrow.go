@@ -9,10 +9,11 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
+	"luavs/luaapi/internal/vmslot"
 )
 
 const (
-	registryKey = "luavs.csvrow"
+	registryKey vmslot.Key[Index] = "luavs.csvrow"
 
 	// maxCalls is how many of the innermost calls are searched for a row.
 	maxCalls = 10
@@ -34,21 +35,13 @@ type Index struct {
 }
 
 // Begin gives a VM an empty index.
-func Begin(L *lua.LState) {
-	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: &Index{}, Metatable: lua.LNil})
-}
+func Begin(L *lua.LState) { registryKey.Set(L, &Index{}) }
 
 // End drops the index, which would keep all rows in memory.
-func End(L *lua.LState) { L.G.Registry.RawSetString(registryKey, lua.LNil) }
+func End(L *lua.LState) { registryKey.Clear(L) }
 
 // Of returns the index of a VM, or nil.
-func Of(L *lua.LState) *Index {
-	holder, exists := L.G.Registry.RawGetString(registryKey).(*lua.LUserData)
-	if !exists {
-		return nil
-	}
-	return holder.Value.(*Index)
-}
+func Of(L *lua.LState) *Index { return registryKey.Get(L) }
 
 // Add records the rows of a file.
 func (x *Index) Add(f File) {

@@ -12,6 +12,7 @@ import (
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/callsite"
 	"luavs/luaapi/internal/simhooks"
+	"luavs/luaapi/internal/vmslot"
 	"luavs/luaapi/vm"
 )
 
@@ -24,7 +25,7 @@ const (
 // maxWarnings limits the warnings of one version of a policy, because load can make new lines without end.
 const maxWarnings = 1000
 
-const registryKey = "luavs.misuse"
+const registryKey vmslot.Key[audience] = "luavs.misuse"
 
 // A warning is about a line that calls a function.
 type warning struct {
@@ -50,8 +51,7 @@ func Watch(L *lua.LState, log func() *slog.Logger) {
 			log().Warn("refusing an invalid call", details...)
 		}
 	}
-	readers := &audience{tell: tell, warned: map[warning]bool{}}
-	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: readers, Metatable: lua.LNil})
+	registryKey.Set(L, &audience{tell: tell, warned: map[warning]bool{}})
 }
 
 type audienceKey struct{}
@@ -85,10 +85,7 @@ func audienceOf(L *lua.LState) *audience {
 	if person, isRedirected := vm.Context(L).Value(audienceKey{}).(*audience); isRedirected {
 		return person
 	}
-	if holder, isWatched := L.G.Registry.RawGetString(registryKey).(*lua.LUserData); isWatched {
-		return holder.Value.(*audience)
-	}
-	return nil
+	return registryKey.Get(L)
 }
 
 func (a *audience) warn(w warning, why string) {

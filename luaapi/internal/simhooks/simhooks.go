@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/internal/vmslot"
 )
 
 // Hooks receive the facts. They are called with the VM lock held, and must not block.
@@ -25,21 +27,13 @@ type Hooks struct {
 	Touch func(service string)
 }
 
-const registryKey = "luavs.simhooks"
+const registryKey vmslot.Key[Hooks] = "luavs.simhooks"
 
 // Attach makes h the hooks of the VM to which L belongs.
-func Attach(L *lua.LState, h *Hooks) {
-	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: h, Metatable: lua.LNil})
-}
+func Attach(L *lua.LState, h *Hooks) { registryKey.Set(L, h) }
 
 // Of returns the hooks of a VM, or nil.
-func Of(L *lua.LState) *Hooks {
-	attached, ok := L.G.Registry.RawGetString(registryKey).(*lua.LUserData)
-	if !ok {
-		return nil
-	}
-	return attached.Value.(*Hooks)
-}
+func Of(L *lua.LState) *Hooks { return registryKey.Get(L) }
 
 // ReportBug passes an error to the hooks of a VM.
 func ReportBug(L *lua.LState, err error) {

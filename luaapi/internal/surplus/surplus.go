@@ -11,9 +11,10 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/internal/callsite"
+	"luavs/luaapi/internal/vmslot"
 )
 
-const registryKey = "luavs.surplus"
+const registryKey vmslot.Key[watcher] = "luavs.surplus"
 
 // A watcher is the state of this package for one VM.
 type watcher struct {
@@ -21,18 +22,10 @@ type watcher struct {
 }
 
 // Watch turns the warnings on for a VM. Call it before anything is guarded.
-func Watch(L *lua.LState, signatures Signatures) {
-	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: &watcher{signatures: signatures}, Metatable: lua.LNil})
-}
+func Watch(L *lua.LState, signatures Signatures) { registryKey.Set(L, &watcher{signatures}) }
 
 // watcherOf returns nil for a VM without warnings.
-func watcherOf(L *lua.LState) *watcher {
-	holder, isWatched := L.G.Registry.RawGetString(registryKey).(*lua.LUserData)
-	if !isWatched {
-		return nil
-	}
-	return holder.Value.(*watcher)
-}
+func watcherOf(L *lua.LState) *watcher { return registryKey.Get(L) }
 
 // isWritten reports whether the policy has written out one of the arguments from the first to the last, with a value
 // other than nil.
