@@ -11,6 +11,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/outlook"
+	"luavs/luaapi/internal/plaindata"
 	"luavs/luaapi/object"
 )
 
@@ -163,7 +164,7 @@ func notificationOf(alerts ...alert) notification {
 
 // table returns the notification as a Lua table, with the same keys as its JSON form.
 func (m notification) table(L *lua.LState) *lua.LTable {
-	table := stringTable(L, map[string]string{
+	table := plaindata.Strings(L, map[string]string{
 		"kind":     m.Kind,
 		"subject":  m.Subject,
 		"text":     m.Text,
@@ -181,7 +182,7 @@ func (m notification) table(L *lua.LState) *lua.LTable {
 
 // table returns the alert as a Lua table, with the same keys as its JSON form.
 func (a alert) table(L *lua.LState) *lua.LTable {
-	return stringTable(L, map[string]string{
+	return plaindata.Strings(L, map[string]string{
 		"kind":     a.Kind,
 		"name":     string(a.Name),
 		"key":      a.Key,
@@ -191,14 +192,6 @@ func (a alert) table(L *lua.LState) *lua.LTable {
 		"director": a.Director,
 		"summary":  a.Summary,
 	})
-}
-
-func stringTable(L *lua.LState, fields map[string]string) *lua.LTable {
-	t := L.CreateTable(0, len(fields))
-	for name, text := range fields {
-		t.RawSetString(name, lua.LString(text))
-	}
-	return t
 }
 
 // alertFor returns the alert for a problem, without a summary.

@@ -14,6 +14,7 @@ import (
 	"luavs/checks/check"
 	"luavs/luaapi"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/plaindata"
 	"luavs/luaapi/object"
 	"luavs/luaapi/stdlib"
 	"luavs/luaapi/vm"
@@ -131,9 +132,9 @@ func (t *test) answerBy(script *vm.VM, f *lua.LFunction) func(call) check.Reply 
 	return func(c call) (a check.Reply) {
 		err := script.Do(context.Background(), func(L *lua.LState) error {
 			_, err := vm.Call(L, L.NewFunction(func(L *lua.LState) int {
-				fields := stringTable(L, c.fields)
+				fields := plaindata.Strings(L, c.fields)
 				if c.headers != nil {
-					fields.RawSetString("headers", stringTable(L, c.headers))
+					fields.RawSetString("headers", plaindata.Strings(L, c.headers))
 				}
 				L.Push(f)
 				L.Push(fields)
@@ -149,14 +150,6 @@ func (t *test) answerBy(script *vm.VM, f *lua.LFunction) func(call) check.Reply 
 		}
 		return a
 	}
-}
-
-func stringTable(L *lua.LState, values map[string]string) *lua.LTable {
-	t := L.CreateTable(0, len(values))
-	for name, value := range values {
-		t.RawSetString(name, lua.LString(value))
-	}
-	return t
 }
 
 // setList implements t:source(NAME, SERVERS or nil, REASON).

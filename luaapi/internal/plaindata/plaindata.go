@@ -1,5 +1,5 @@
-// Package plaindata lets pairs and JSON treat an [object.View], such as rs.stats, as a table. The objects of an
-// [object.Class] are not plain data: their fields run code, and refer to each other.
+// Package plaindata makes plain tables, and lets pairs and JSON treat an [object.View], such as rs.stats, as one. The
+// objects of an [object.Class] are not plain data: their fields run code, and refer to each other.
 package plaindata
 
 import (
@@ -10,6 +10,15 @@ import (
 
 	"luavs/luaapi/object"
 )
+
+// Strings returns a table with the entries of a map.
+func Strings(L *lua.LState, fields map[string]string) *lua.LTable {
+	t := L.CreateTable(0, len(fields))
+	for name, text := range fields {
+		t.RawSetString(name, lua.LString(text))
+	}
+	return t
+}
 
 // Table returns a copy of the fields of a view, in the order of their names. For another object with members, the error
 // says what to write instead. Both results are nil for all other values.
