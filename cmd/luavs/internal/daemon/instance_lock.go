@@ -32,32 +32,25 @@ const (
 )
 
 // lock takes the instance lock if the daemon needs it. The function that releases it may be called again.
+//
+// It locks IPVS in this network namespace, together with a range of firewall marks for the private services of
+// data-path health checks. It returns an error if another luavs uses one of these marks, because the two would delete
+// each other's private services and undo each other's changes. Several daemons can run with separate ranges. A process
+// that may not change IPVS cannot block the lock.
 func lock(c Config, log *slog.Logger) (release func(), err error) {
 	if !c.changesMachine() {
 		return func() {}, nil
 	}
-	release, err = lockKernel(c.PathMarks, log)
-	if err != nil {
-		return nil, err
-	}
-	return sync.OnceFunc(release), nil
-}
-
-// lockKernel locks IPVS in this network namespace, together with a range of firewall marks for the private services
-// of data-path health checks. It returns an error if another luavs uses one of these marks, because the two would
-// delete each other's private services and undo each other's changes. Several daemons can run with separate ranges. A
-// process that may not change IPVS cannot block the lock.
-func lockKernel(marks checkpath.Marks, log *slog.Logger) (release func(), err error) {
-	release, err = lockMarks(marks, log)
+	release, err = lockMarks(c.PathMarks, log)
 	if err != nil {
 		return nil, err
 	}
 	// Overlaps are checked after locking, so that if two daemons start at the same time, at least one sees the other.
-	if err := checkOverlap(marks, log); err != nil {
+	if err := checkOverlap(c.PathMarks, log); err != nil {
 		release()
 		return nil, err
 	}
-	return release, nil
+	return sync.OnceFunc(release), nil
 }
 
 // lockMarks takes the socket for exactly this range of marks.

@@ -32,7 +32,7 @@ func TestKernelOnlyAProcessThatMayChangeIPVSCanBlockTheInstanceLock(t *testing.T
 			startLockHolder(t, marks, nobody, capabilities)
 			var log bytes.Buffer
 
-			release, err := lockKernel(marks, slog.New(slog.NewTextHandler(&log, nil)))
+			release, err := lock(Config{Dataplane: Kernel, PathMarks: marks}, slog.New(slog.NewTextHandler(&log, nil)))
 
 			must(t, err)
 			release()

@@ -14,7 +14,7 @@ import (
 // expectLockRefused checks that a lock fails with an error that contains some text.
 func expectLockRefused(t *testing.T, marks checkpath.Marks, want string) {
 	t.Helper()
-	release, err := lockKernel(marks, discardLog)
+	release, err := lock(Config{Dataplane: Kernel, PathMarks: marks}, discardLog)
 	if err == nil {
 		release()
 		t.Errorf("%v: the lock was granted, want an error with %q", marks, want)
@@ -26,7 +26,7 @@ func expectLockRefused(t *testing.T, marks checkpath.Marks, want string) {
 // expectLockGranted checks that a lock succeeds, and releases it.
 func expectLockGranted(t *testing.T, marks checkpath.Marks) {
 	t.Helper()
-	release, err := lockKernel(marks, discardLog)
+	release, err := lock(Config{Dataplane: Kernel, PathMarks: marks}, discardLog)
 	if err != nil {
 		t.Fatalf("%v: got %v, want the lock to be granted", marks, err)
 	}
@@ -41,7 +41,7 @@ func TestTheInstanceLockExcludesOthersWithOverlappingMarksUntilItIsReleased(t *t
 	enclosing := checkpath.Marks{First: base - 1, Last: base + 9}
 	adjacent := checkpath.Marks{First: base + 4, Last: base + 5}
 	holder := fmt.Sprintf("another luavs (pid %d)", os.Getpid())
-	release, err := lockKernel(held, discardLog)
+	release, err := lock(Config{Dataplane: Kernel, PathMarks: held}, discardLog)
 	must(t, err)
 
 	// Repeating the attempts shows that a refused lock leaves nothing behind.
