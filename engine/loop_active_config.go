@@ -42,11 +42,7 @@ type activeConfig struct {
 func (l *loop) startGeneration() {
 	l.config.cancel()
 	l.config.ctx, l.config.cancel = context.WithCancel(l.ctx)
-	if l.config.generation == 0 {
-		l.monitors.Cancel(l.ctx)
-	} else {
-		l.monitors.Reload()
-	}
+	l.monitors.Reload()
 	l.config.generation++
 }
 

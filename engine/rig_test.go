@@ -134,8 +134,10 @@ func expectTable(t *testing.T, k *ipvs.Memory, want string) {
 // state, and calls runCycle itself.
 func idleLoop(ctx context.Context) *loop {
 	kernel, log := ipvs.NewMemory(), slog.New(slog.DiscardHandler)
-	return newLoop(ctx, "test", kernel, checkpath.NewPaths(kernel, log, checkpath.PathMarks), stall.NewDetector(log),
+	l := newLoop(ctx, "test", kernel, checkpath.NewPaths(kernel, log, checkpath.PathMarks), stall.NewDetector(log),
 		observe.NewWatcher(kernel), newRegistry(), log)
+	l.monitors.Cancel(ctx)
+	return l
 }
 
 // servers returns the servers of all declared services.
