@@ -49,13 +49,7 @@ func (s *Server) resolve(ctx context.Context, o engine.Order) (paused, others []
 		paused = append(paused, p.Name)
 	}
 
-	var all []string
-	if o.Server != "" {
-		all = []string{o.Server}
-	}
-	if o.Servers != nil {
-		all = append(all, *o.Servers...)
-	}
+	all := commands.Names(o.Server, o.Servers)
 	others = slices.DeleteFunc(all, func(name string) bool { return slices.Contains(paused, name) })
 	return paused, others, err
 }
