@@ -1,16 +1,15 @@
 package released
 
 import (
-	"context"
 	"log/slog"
 	"path/filepath"
 	"slices"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	simulated "luavs/cmd/luavs/internal/daemon"
+	"luavs/cmd/luavs/internal/hosttest"
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/checkpath"
@@ -88,18 +87,7 @@ func startInVirtualTime(t *testing.T, dir, folder string) *virtualDaemon {
 		t.Fatal(err)
 	}
 
-	ctx, cancel := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	running.Go(func() {
-		err := serve(ctx)
-		if ctx.Err() == nil {
-			t.Errorf("the daemon has exited: %v", err)
-		}
-	})
-	stop := func() {
-		cancel()
-		running.Wait()
-	}
+	stop := hosttest.StartDaemon(t, serve)
 	time.Sleep(time.Minute)
 	return &virtualDaemon{t: t, admin: server, kernel: kernel, stop: stop}
 }

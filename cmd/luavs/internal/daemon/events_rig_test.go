@@ -1,13 +1,11 @@
 package daemon
 
 import (
-	"context"
 	"log/slog"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"luavs/cmd/luavs/internal/hosttest"
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/checkpath"
@@ -77,19 +76,8 @@ func (r *eventRig) start() {
 	server, run, err := Simulate(config, Surroundings{World: &host.World{}}, r.kernel, log)
 	must(r.T, err)
 
-	ctx, cancel := context.WithCancel(r.Context())
-	var running sync.WaitGroup
-	running.Go(func() {
-		err := run(ctx)
-		if ctx.Err() == nil {
-			r.Errorf("the daemon has stopped: %v", err)
-		}
-	})
 	r.admin = server
-	r.stop = func() {
-		cancel()
-		running.Wait()
-	}
+	r.stop = hosttest.StartDaemon(r.T, run)
 	synctest.Wait()
 }
 

@@ -1,17 +1,16 @@
 package daemon
 
 import (
-	"context"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"luavs/cmd/luavs/internal/hosttest"
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/checkpath"
@@ -80,18 +79,8 @@ func withPausingDirectors(t *testing.T, versionOfLB2 string, test func(lb1, lb2 
 func (d *pausingDirector) start() {
 	server, run, err := Simulate(d.config, Surroundings{World: &host.World{}, Network: d.network}, d.kernel, discardLog)
 	must(d.T, err)
-	ctx, cancel := context.WithCancel(d.Context())
-	var running sync.WaitGroup
-	running.Go(func() {
-		if err := run(ctx); ctx.Err() == nil {
-			d.Errorf("%s has exited: %v", d.config.Director, err)
-		}
-	})
 	d.admin = server
-	d.stop = func() {
-		cancel()
-		running.Wait()
-	}
+	d.stop = hosttest.StartDaemon(d.T, run)
 }
 
 // pause sends a request for the job and the window, and returns its warning.
