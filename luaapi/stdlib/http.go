@@ -66,11 +66,14 @@ func newHTTP(h *host.Host, L *lua.LState, c *httpClients) *lua.LTable {
 		},
 	})
 	for _, name := range []string{"get", "head", "post", "put", "patch", "delete"} {
-		what := "http." + name
+		what, method := "http."+name, strings.ToUpper(name)
 		t.RawSetString(name, L.NewFunction(func(L *lua.LState) int {
 			h.RequireActive(L, what)
 			url := object.ArgText(L, 1, what)
-			return exchange(h, L, readRequest(h, args.Optional(L, 2, what), strings.ToUpper(name), url, c))
+			if L.Get(2) == lua.LNil && checkURL(url) == nil {
+				return exchange(h, L, plainRequest(L, method, url, c))
+			}
+			return exchange(h, L, readRequest(h, args.Optional(L, 2, what), method, url, c))
 		}))
 	}
 	return t

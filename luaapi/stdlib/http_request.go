@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"github.com/go-resty/resty/v2"
+	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/tlsclient"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/settings"
@@ -41,6 +43,15 @@ type httpRequest struct {
 
 	// gotClosedConn is true if the latest connection that the request got was closed before anything was sent on it.
 	gotClosedConn bool
+}
+
+var defaultTLS = tlsclient.NewClient(checks.TLSSettings{})
+
+// plainRequest returns what [readRequest] would for an empty table. Reading two dozen absent options is a noticeable
+// part of a health check.
+func plainRequest(L *lua.LState, method, address string, clients *httpClients) *httpRequest {
+	client := clients.current(transport{}, defaultTLS)
+	return &httpRequest{method: method, url: address, timeout: defaultTimeout(L), maxBody: defaultMaxBody, client: client}
 }
 
 // readRequest reads a request from its table, and raises a Lua error if that is invalid.
