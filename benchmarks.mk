@@ -10,8 +10,9 @@ bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switch
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, for 30, 300 and 3,000 servers, or SERVERS=N (five minutes)
-	checks/bench/run.sh build/luavs
+bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, for 30, 300 and 3,000 servers, or SERVERS=N (six minutes); ROWS='json floor', PEER=another/luavs
+	go build -o build/bench-checks ./checks/bench
+	checks/bench/run.sh build/luavs 10 $(ROWS)
 
 bench-connections: ## the kernel with up to 500,000 connections: memory, buckets, failover, SYN floods (15 minutes); ROWS=Buckets
 	LUAVS_KERNEL=uml LUAVS_KERNEL_TIMEOUT=14400 go test -count=1 -v -timeout 4h -tags kernel,soak -run 'KernelSizing$(ROWS)' -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'

@@ -1,13 +1,14 @@
 #!/bin/sh
 # measure.sh PROGRAM KIND SERVERS SECONDS lets a program check each of its servers once a second.
 #
-# PROGRAM is haproxy, nginx or the path of luavs. KIND is one of:
+# PROGRAM is haproxy, nginx, or the absolute path of luavs or of bench-checks, which is main.go. KIND is one of:
 #
 #	tcp, http  a new connection for each check
 #	https      the same, and the certificate is verified
 #	redis      PING on a new connection; check.redis is written in Lua
 #	json       a script gets a page over a kept connection, and reads a field of its JSON
-#	http-json  the same for nginx, but LuaVS uses check.http { json = ... }, with a new connection for each check
+#	json-close the same with the header "Connection: close", as in the README
+#	http-json  as json for nginx, but LuaVS uses check.http { json = ... }, with a new connection for each check
 #
 # It prints the CPU time for each check in microseconds, the checks a second, and the program's
 # memory in bytes. The server counts the checks, so a program that falls behind does not look cheap.
@@ -128,19 +129,32 @@ CONF
 }
 
 start_nginx_checks() {
-	[ "$kind" = json ] || [ "$kind" = http-json ] || fail "no such check"
+	case $kind in
+	json | http-json) header= ;;
+	json-close) header='Connection: close\r\n' ;;
+	*) fail "no such check" ;;
+	esac
 	[ -e $modules/ngx_http_lua_module.so ] || fail "needs the Debian packages libnginx-mod-http-lua and lua-cjson"
 	addresses >servers.txt
 	start_nginx checks "load_module $modules/ndk_http_module.so; load_module $modules/ngx_http_lua_module.so;" \
-		"lua_max_pending_timers 9000; lua_max_running_timers 9000; init_worker_by_lua_file $here/nginx_checks.lua;"
+		"lua_max_pending_timers 9000; lua_max_running_timers 9000;
+		init_by_lua_block { EXTRA_HEADER = '$header' } init_worker_by_lua_file $here/nginx_checks.lua;"
+}
+
+start_floor() {
+	[ "$kind" = json ] || fail "no such check"
+	addresses >servers.txt
+	start "$program"
 }
 
 start_luavs() {
+	url="'http://' .. rs.addr .. '/health'"
 	case $kind in
 	tcp | http | redis) check="$kind {" ;;
 	https) check="https { server_name = 'farm.test', roots = '$dir/certificate.pem'," ;;
 	http-json) check="http { path = '/health', json = { status = 'ok' }," ;;
-	json) check="lua { function(rs) return try(http.get('http://' .. rs.addr .. '/health')):json().status == 'ok' end," ;;
+	json) check="lua { function(rs) return try(http.get($url)):json().status == 'ok' end," ;;
+	json-close) check="lua { function(rs) return try(http.get($url, { headers = { Connection = 'close' } })):json().status == 'ok' end," ;;
 	*) fail "no such check" ;;
 	esac
 	cat >policy.lua <<LUA
@@ -162,6 +176,7 @@ sleep 1 # until it listens
 case $program in
 haproxy) start_haproxy ;;
 nginx) start_nginx_checks ;;
+*/bench-checks) start_floor ;;
 *) start_luavs ;;
 esac
 sleep 4 # until every server was checked and the runs are spread evenly

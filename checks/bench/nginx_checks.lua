@@ -1,12 +1,13 @@
--- The json check of measure.sh for nginx's Lua module: a timer for each server, spread over the second.
--- luacheck: read globals ngx io
+-- The json checks of measure.sh for nginx's Lua module: a timer for each server, spread over the second.
+-- luacheck: read globals ngx io EXTRA_HEADER
 local cjson = require "cjson"
 
 local function healthy(host, port)
   local conn = ngx.socket.tcp()
   conn:settimeout(1000)
   assert(conn:connect(host, port))
-  assert(conn:send("GET /health HTTP/1.1\r\nHost: " .. host .. ":" .. port .. "\r\nUser-Agent: nginx\r\n\r\n"))
+  assert(conn:send("GET /health HTTP/1.1\r\nHost: " .. host .. ":" .. port .. "\r\nUser-Agent: nginx\r\n"
+    .. EXTRA_HEADER .. "\r\n"))
   local status = assert(conn:receive()):match("^HTTP/1%.1 (%d+)")
   local headers = {}
   repeat
@@ -14,7 +15,7 @@ local function healthy(host, port)
     if name then headers[name:lower()] = value end
   until not name
   local body = assert(conn:receive(tonumber(headers["content-length"])))
-  conn:setkeepalive()
+  if headers.connection == "close" then conn:close() else conn:setkeepalive() end
   return status == "200" and cjson.decode(body).status == "ok"
 end
 

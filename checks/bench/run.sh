@@ -1,9 +1,11 @@
 #!/bin/sh
-# run.sh LUAVS [SECONDS [KIND...]] compares the CPU time of checks with that of a peer.
+# run.sh LUAVS [SECONDS [ROW...]] compares the CPU time of checks with that of a peer.
 #
-# The kinds are those of measure.sh; the default is all of them. Each is measured for SECONDS,
+# A row is a kind of measure.sh, or floor: the json check of the program bench-checks, which must be in
+# the directory of LUAVS. The default is all rows. Each is measured for SECONDS,
 # by default 10, with each number of servers in the variable SERVERS, by default "30 300 3000".
 # LuaVS and its peer run at the same time, so that a machine whose speed varies affects both alike.
+# The variable PEER may have the path of another luavs, which is then the peer in every row.
 #
 # Needs the Debian packages haproxy, nginx, libnginx-mod-http-lua, lua-cjson, redis-server,
 # openssl and curl.
@@ -12,24 +14,24 @@ measure=$(dirname "$0")/measure.sh
 luavs=$(realpath "$1")
 seconds=${2:-10}
 shift $(($# < 2 ? $# : 2))
-[ $# -gt 0 ] || set -- tcp http https redis json http-json
+[ $# -gt 0 ] || set -- tcp http https redis json json-close http-json floor
 
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 trap 'exit 130' INT TERM
 
-# both measures the peer and LuaVS, and prints their results in one line.
+# both measures the peer and the program, and prints their results in one line.
 both() { # SERVERS SECONDS
 	"$measure" "$peer" "$kind" "$1" "$2" >"$dir/peer" &
-	"$measure" "$luavs" "$kind" "$1" "$2" >"$dir/luavs"
+	"$measure" "$program" "$kind" "$1" "$2" >"$dir/program"
 	wait $!
-	paste "$dir/peer" "$dir/luavs"
+	paste "$dir/peer" "$dir/program"
 }
 
 # print_cpu prints the CPU time for each check from the results of both.
 print_cpu() { # RESULTS
-	echo "$1" | awk -v kind="$kind" -v peer="$peer" -v servers="$servers" '{
-		printf "%s, %d servers: luavs %.0f us a check, %s %.0f us, ", kind, servers, $4, peer, $1
+	echo "$1" | awk -v row="$row" -v name="${program##*/}" -v peer="$peer" -v servers="$servers" '{
+		printf "%s, %d servers: %s %.0f us a check, %s %.0f us, ", row, servers, name, $4, peer, $1
 		if ($2 < 0.9 * servers || $5 < 0.9 * servers)
 			printf "not comparable: they did only %d and %d checks a second\n", $5, $2
 		else
@@ -44,12 +46,14 @@ print_memory() { # RESULTS RESULTS-FOR-ONE
 	}'
 }
 
-for kind; do
-	peer=haproxy sizes='30 300 3000'
-	case $kind in
+for row; do
+	program=$luavs kind=$row peer=haproxy sizes='30 300 3000'
+	case $row in
 	https) sizes='30 100' ;; # HAProxy would need more than a core for 300
-	json | http-json) peer=nginx ;;
+	json | json-close | http-json) peer=nginx ;;
+	floor) program=$(dirname "$luavs")/bench-checks kind=json peer=nginx ;;
 	esac
+	[ -z "${PEER:-}" ] || peer=$(realpath "$PEER")
 	for servers in ${SERVERS:-$sizes}; do
 		results=$(both "$servers" "$seconds")
 		print_cpu "$results"

@@ -57,6 +57,7 @@ func fences() map[string][]string {
 
 // testOnly are packages that only tests import. They may import the packages that they test.
 var testOnly = []string{
+	"luavs/checks/bench",
 	"luavs/checks/checktest",
 	"luavs/checks/filewatch/filetest",
 	"luavs/checks/servertest",
