@@ -45,7 +45,7 @@ bench-scale: ## time and memory of commands with 1,000 and 10,000 virtual server
 	go test -tags soak -run '^$$' -bench Scale -benchtime 1x -exec "unshare -rn sh -c 'ip link set lo up && exec \"\$$@\"' sh" $(E2E)
 
 bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then faults with a real etcd (ten minutes)
-	go test -count=1 -v -timeout 30m -run TenDirectors ./engine/share -targets 100000
+	go test -count=1 -v -timeout 30m -run TenDirectors ./engine -targets 100000
 	LUAVS_KERNEL_TIMEOUT=1500 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelShare -exec '"$(KERNELEXEC)"' $(E2E)
 
 bench-switchover: ## the gap in writes when Redis or PostgreSQL switches over, with both data planes, beside HAProxy; CLOCK=real

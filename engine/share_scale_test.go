@@ -1,6 +1,6 @@
 //go:build (!race || extended) && !mutate
 
-package share_test
+package engine_test
 
 import (
 	"context"
@@ -34,6 +34,7 @@ const (
 	directors = 10
 	observers = 3
 	interval  = 5 * time.Second
+	lease     = 5 * time.Second
 )
 
 // A site has whole engines, with simulated kernels, servers and etcd.
