@@ -18,6 +18,7 @@ import (
 
 // Each server has a Lua table of tags. Once there are more than minTagSweep, those of former servers must be dropped.
 func TestTagsOfFormerServersAreDropped(t *testing.T) {
+	servertest.Slow(t)
 	const (
 		serversPerRound = 250
 		rounds          = luaapi.MinTagSweep/serversPerRound + 1

@@ -102,6 +102,7 @@ func TestOnlyCodeFromLoadIsCountedAndOnlyOnce(t *testing.T) {
 }
 
 func TestAListBeyondItsLimitIsAProblem(t *testing.T) {
+	servertest.Slow(t)
 	const named = "a list in 'h' in policy.lua has more than 1048575 entries"
 	for name, c := range map[string]struct{ code, want string }{
 		"appended to":          {"h[#h + 1] = 1", named},

@@ -94,7 +94,7 @@ func AsRoot(t testing.TB) bool {
 	return true
 }
 
-// Slow skips a test that takes many seconds if go test has the flag -short.
+// Slow skips a test that takes about a second of CPU time or more, if go test has the flag -short.
 func Slow(t testing.TB) bool {
 	t.Helper()
 	if testing.Short() {

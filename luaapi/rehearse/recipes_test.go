@@ -3,6 +3,7 @@ package rehearse
 import (
 	"testing"
 
+	"luavs/checks/servertest"
 	"luavs/docs"
 )
 
@@ -25,6 +26,7 @@ local function restarts(n, ip) t:expect_called("exec.run", { command = ip }, n) 
 `
 
 func TestRecipesActOnTheRightServers(t *testing.T) {
+	servertest.Slow(t)
 	for _, c := range []struct{ name, page, marker, site, story string }{
 		{"a remedy waits while no server is up", "reference/remedy.md", "restart", recipeSite, `
 			b:drain() a:refuses() t:wait "5m" restarts(0)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/docs"
 )
 
@@ -48,6 +49,7 @@ func fromDocs(t *testing.T, tests string) string {
 }
 
 func TestStoriesThatMustFail(t *testing.T) {
+	servertest.Slow(t)
 	var all []Result
 	for story, want := range map[string]string{
 		`t:server("web1"):answers { status = 404 } t:wait "9s" t:expect("web", { "web1" })`: `(?s)web_test.lua:2: t:expect: web differs after 14s.*- web1 +not in the table +down for .s: status 404.*\+ web2 .*server down`,

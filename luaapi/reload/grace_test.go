@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -107,6 +108,7 @@ func (p *editedPolicy) expectStepsAfter(wait time.Duration, want string) {
 
 // Policies without the option rely on the cancellation: their column is the behaviour of release 0.6.0.
 func TestWhatAnEditDoesToBegunWork(t *testing.T) {
+	servertest.Slow(t)
 	tests := []struct {
 		name, code    string
 		begin         func(*editedPolicy)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/ipvs"
 )
 
@@ -25,6 +26,7 @@ func capacityPair(t *testing.T) string {
 }
 
 func TestAPairKeepsTheCapacityPageOpenUntilTheShortageEnds(t *testing.T) {
+	servertest.Slow(t)
 	policy := capacityPair(t)
 	for _, pause := range []time.Duration{time.Minute, 4 * time.Minute} {
 		t.Run(fmt.Sprint("reboots of ", pause), func(t *testing.T) {

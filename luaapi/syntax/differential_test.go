@@ -118,6 +118,7 @@ func ours(t *testing.T, text string) string {
 //   - # of a table with nil inside: either answer is right by the manual;
 //   - messages, and how deep functions may call each other.
 func TestRandomProgramsDoWhatLua51Does(t *testing.T) {
+	servertest.Slow(t)
 	for _, f := range families {
 		t.Run(f.name, f.compareWithRecording)
 	}

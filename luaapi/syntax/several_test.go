@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"luavs/checks/servertest"
 )
 
 // Every mistake is reported, but not those that only follow from another. The texts are
@@ -86,6 +88,7 @@ func TestAllMistakesAreReported(t *testing.T) {
 // TestOneMistakeIsReportedOnce removes each word of some policies in turn. The report must be
 // about that place only.
 func TestOneMistakeIsReportedOnce(t *testing.T) {
+	servertest.Slow(t)
 	files, err := filepath.Glob("../../examples/*/*.lua")
 	if err != nil || len(files) < 8 {
 		t.Fatal(len(files), err)

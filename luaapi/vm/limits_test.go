@@ -198,6 +198,7 @@ func TestCloseGivesUpWithItsContext(t *testing.T) {
 }
 
 func TestTenThousandParkedTasks(t *testing.T) {
+	servertest.Slow(t)
 	const tasks = 10_000
 	v := New(Options{})
 	var parked sync.WaitGroup
@@ -299,6 +300,7 @@ func TestOnlyTheScriptsOwnProcessorTimeCounts(t *testing.T) {
 
 // A task that does not get the processor is ended only after a hundred times its budget.
 func TestBudgetLimitsRealTimeToo(t *testing.T) {
+	servertest.Slow(t)
 	v, _ := printer(t, Options{LoadBudget: 20 * time.Millisecond})
 	v.State().Register("stall", func(L *lua.LState) int {
 		unix.Poll(nil, 10) // waits for 10 ms, in which the thread uses no processor

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/servertest"
 )
 
 const testMemory = 8 << 20
@@ -33,6 +35,7 @@ var greedy = []struct{ name, src string }{
 }
 
 func TestMemoryIsLimited(t *testing.T) {
+	servertest.Slow(t)
 	for _, s := range greedy {
 		t.Run(s.name, func(t *testing.T) {
 			told := 0
@@ -73,6 +76,7 @@ func TestGarbageIsNotCountedAsMemory(t *testing.T) {
 
 // The measured size is compared with the growth of Go's heap.
 func TestMeasuredMemoryIsRoughlyRight(t *testing.T) {
+	servertest.Slow(t)
 	for _, s := range []struct{ name, src string }{
 		{"records", "t = {} for i = 1, 2e4 do t[i] = { name = 'n' .. i, weight = i, up = true } end"},
 		{"records that began empty", "t = {} for i = 1, 2e4 do local r = {} r.name, r.weight, r.up = 'n' .. i, i, true t[i] = r end"},

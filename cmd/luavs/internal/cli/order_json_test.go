@@ -7,9 +7,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"luavs/checks/servertest"
 )
 
 func TestJSONSaysWhetherACommandChangedAnything(t *testing.T) {
+	servertest.Slow(t)
 	socket := serveTwoServers(t, new(atomic.Bool))
 
 	for _, step := range []struct {

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 	"luavs/docs"
 )
 
 func TestTheLastPolicyOfTheReadmePassesItsTests(t *testing.T) {
+	servertest.Slow(t)
 	readme, err := os.ReadFile("../../../../README.md")
 	if err != nil {
 		t.Fatal(err)

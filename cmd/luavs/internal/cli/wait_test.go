@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/await"
 	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
@@ -63,6 +64,7 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 }
 
 func TestCommandsOfADeploy(t *testing.T) {
+	servertest.Slow(t)
 	var broken atomic.Bool
 	socket := serveTwoServers(t, &broken)
 	want := func(line string, code int, stderr string) {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
@@ -255,6 +256,7 @@ const (
 )
 
 func TestWhyNamesTheRule(t *testing.T) {
+	servertest.Slow(t)
 	prelude, err := os.ReadFile("testdata/reasons/prelude.lua")
 	if err != nil {
 		t.Fatal(err)

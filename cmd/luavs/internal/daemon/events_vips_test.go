@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // workerPolicy has a handler in its vrrp and one for the whole file, each of which takes some time.
@@ -30,6 +32,7 @@ if handles_stop then on("stop", function() tell "stop" end) end
 
 // The handlers of the event backup run when a master gives up its VIPs, and only then.
 func TestEventsOfAMasterThatLeaves(t *testing.T) {
+	servertest.Slow(t)
 	const quick, slow, tooSlow = `takes = "300ms" `, `takes, grace = "5s", "20s" `, `takes, grace = "25s", "20s" `
 	// A lone director gives up only an announced address at a stop, and only if it flushes its table.
 	const anycast = "anycast = true "

@@ -11,6 +11,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/credential"
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -21,6 +22,7 @@ import (
 // handlers of policies. These tests make problems begin and end (see provocation), and compare what the readers show.
 
 func TestEachKindOfProblemReachesEveryReader(t *testing.T) {
+	servertest.Slow(t)
 	names := []model.ProblemName{forwardingOff}
 	for _, kind := range model.ProblemKinds() {
 		// Without a policy there are no notifiers or handlers, so that problem has a test of its own.

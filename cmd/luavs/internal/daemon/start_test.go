@@ -255,6 +255,7 @@ func daemonFaults() []startFault {
 }
 
 func TestADirectorStartsWithWhatItHas(t *testing.T) {
+	servertest.Slow(t)
 	for _, fault := range slices.Concat(policyFaults(), daemonFaults()) {
 		t.Run(fault.name, func(t *testing.T) {
 			h := newSite(t)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 )
 
@@ -89,6 +90,7 @@ func (d *director) runNamed(name string) error {
 }
 
 func TestRollsThatShareAVirtualServer(t *testing.T) {
+	servertest.Slow(t)
 	const duringUpdate, duringDelay = 5 * time.Second, 20 * time.Second
 	for _, tt := range []struct{ first, second, updated, refusal string }{
 		{"command www", "command api", "1 3 2 4", ""},

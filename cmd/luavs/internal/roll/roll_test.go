@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/ipvs"
 )
@@ -180,6 +181,7 @@ func breaksLate(w *world, n int) {
 }
 
 func TestBothRolls(t *testing.T) {
+	servertest.Slow(t)
 	for name, s := range scenarios {
 		t.Run("command/"+name, func(t *testing.T) {
 			s.play(t, func(d *director) error {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi"
@@ -79,6 +80,7 @@ func TestRollSkipsANilAmongItsVirtualServers(t *testing.T) {
 
 // With one of three servers in maintenance, an update leaves only one in rotation.
 func TestRollCountsAServerInMaintenanceAsOutAndDoesNotUpdateIt(t *testing.T) {
+	servertest.Slow(t)
 	tests := []struct{ name, fields, wantUpdates string }{
 		{name: "nothing is updated if half must stay, as by default", wantUpdates: ""},
 		{name: "one server must stay", fields: "keep = 1,", wantUpdates: "server 2 (1/2 up), server 3 (1/2 up)"},
@@ -99,6 +101,7 @@ func TestRollCountsAServerInMaintenanceAsOutAndDoesNotUpdateIt(t *testing.T) {
 }
 
 func TestRollRetriesTheServerAtWhichItStopped(t *testing.T) {
+	servertest.Slow(t)
 	tests := []struct{ fault, wantState string }{
 		{fault: "update_breaks", wantState: "down"},
 		{fault: "update_raises", wantState: "up"},
@@ -129,6 +132,7 @@ func TestRollRetriesTheServerAtWhichItStopped(t *testing.T) {
 // The reload interrupts the update of the second server, and leaves that server broken. If the next run began with the
 // first server, a bad release would take out two.
 func TestRollBeginsWithAnUnhealthyServerAfterAReload(t *testing.T) {
+	servertest.Slow(t)
 	policytest.WithActivePolicy(t, hourlyRollPolicy(""), func(l *policytest.Live) {
 		// The first update lasts from minute 60 to 70, and the second from then until minute 80.
 		const (
@@ -157,6 +161,7 @@ func TestRollBeginsWithAnUnhealthyServerAfterAReload(t *testing.T) {
 // Each update takes ten minutes, and the first server crashes five minutes after its update. With keep = 0, only that
 // crash can stop the roll.
 func TestRollStopsWhenAnUpdatedServerGoesDown(t *testing.T) {
+	servertest.Slow(t)
 	tests := []struct{ name, fields, crashing, wantUpdates string }{
 		{
 			name:        "in the rolled virtual server",
@@ -228,6 +233,7 @@ func TestPoliciesMayStillUseTheNameRoll(t *testing.T) {
 }
 
 func TestARollWaitsForAnotherJobHoweverLongThatTakes(t *testing.T) {
+	servertest.Slow(t)
 	const second = `
 after("61m", roll { service = web, function() updates[#updates + 1] = "second" end })`
 	policytest.WithActivePolicy(t, hourlyRollPolicy("")+second, func(l *policytest.Live) {
@@ -240,6 +246,7 @@ after("61m", roll { service = web, function() updates[#updates + 1] = "second" e
 }
 
 func TestARollWaitsOnlyAnHourForACommandThatMayBeDead(t *testing.T) {
+	servertest.Slow(t)
 	const gaveUp = "gave up after waiting for an hour: another roll has drained 192.168.0.3:80"
 	policytest.WithActivePolicy(t, rollOfFour("policy.standard {}", "5m"), func(l *policytest.Live) {
 		l.Order(engine.Order{Do: "claim", Service: "10.0.0.1:80", Owner: "roll-1"})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/luaapi/internal/policytest"
 )
@@ -40,6 +41,7 @@ on("down", remedy { max = 1, function(ev) repairs[#repairs + 1] = ev.server.name
 const describeStandby = ` return "standby=" .. tostring(rs.standby), "failed=" .. tostring(rs.failed)`
 
 func TestAReplicaThatHasLostItsPrimaryIsReportedButNeverRepaired(t *testing.T) {
+	servertest.Slow(t)
 	const downWarning = `level=WARN msg="server down" policy=policy.lua service="tcp 10.0.0.1:80" server=b`
 	tests := []struct{ results, wantRepairs string }{
 		{`a = false, b = "orphan", c = "orphan"`, "a"},

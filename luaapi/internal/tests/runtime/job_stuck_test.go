@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/model"
 	"luavs/luaapi/internal/policytest"
 )
@@ -45,6 +46,7 @@ func leftOutWarnings(l *policytest.Live) (evidence string) {
 }
 
 func TestWhichLongRunsCountAsStuck(t *testing.T) {
+	servertest.Slow(t)
 	for name, c := range map[string]struct {
 		interval, body string
 		isStuck        bool
@@ -82,6 +84,7 @@ func TestWhichLongRunsCountAsStuck(t *testing.T) {
 }
 
 func TestAnOperatorEndsTheWarningOfAStuckJob(t *testing.T) {
+	servertest.Slow(t)
 	for name, end := range map[string]func(l *policytest.Live){
 		"resume": func(l *policytest.Live) { l.RunLua(`web.servers[1]:resume()`) },
 		"dismiss": func(l *policytest.Live) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/luaapi"
@@ -74,6 +75,7 @@ const twoServers = `virtual_server "10.0.0.1:80" {
 `
 
 func TestAPausedRemedyPostponesItsRepairsAndUsesNoAttempt(t *testing.T) {
+	servertest.Slow(t)
 	const src = twoServers + `attempts, other = "", false
 on("down", remedy { name = "restart", function(ev) attempts = attempts .. ev.attempt end })
 on("down", remedy { name = "other", function() other = true end })`
