@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
 )
@@ -20,7 +19,6 @@ import (
 // The peers in these tests gossip for hours of virtual time in total, which is slow under the race detector.
 
 func TestOneOtherDirectorDeliversWhatTheMasterCannot(t *testing.T) {
-	servertest.Slow(t)
 	for name, respond := range map[string]func(context.Context, notification) error{
 		"refused": func(context.Context, notification) error { return errUnreachable },
 		"dropped": func(ctx context.Context, _ notification) error { <-ctx.Done(); return ctx.Err() },
@@ -269,7 +267,6 @@ func (s *site) cutOffBackup(adjust func(*vrrp.Status)) {
 }
 
 func TestAPairThatShares(t *testing.T) {
-	servertest.Slow(t)
 	for rule, script := range peerScripts {
 		t.Run(rule, func(t *testing.T) { withPeers(t, 2, "", script) })
 	}
@@ -289,7 +286,6 @@ func TestRefreshesAreRelayedBeforeAnAlertExpires(t *testing.T) {
 }
 
 func TestMoreAlertsThanFitIntoOneWriteAreEachRelayedOnce(t *testing.T) {
-	servertest.Slow(t)
 	const count = 2*maxSharedChanges + 1
 	withPeers(t, 2, "batch = 100", func(s *site) {
 		s.lb[0].failWith(errUnreachable)

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -108,7 +107,6 @@ func (p *editedPolicy) expectStepsAfter(wait time.Duration, want string) {
 
 // Policies without the option rely on the cancellation: their column is the behaviour of release 0.6.0.
 func TestWhatAnEditDoesToBegunWork(t *testing.T) {
-	servertest.Slow(t)
 	tests := []struct {
 		name, code    string
 		begin         func(*editedPolicy)

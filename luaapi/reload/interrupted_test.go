@@ -7,12 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
 	"luavs/docs"
 )
 
 func TestWhichInterruptionsAreWarnings(t *testing.T) {
-	servertest.Slow(t)
 	tests := []struct{ name, code, want string }{
 		{"a nightly job", `nightly(slow)`, "job-failed: job nightly was interrupted"},
 		{"its line and the option", `nightly(slow)`, "waiting at web.lua:8 for 4s; limits { reload_grace"},
@@ -46,7 +44,6 @@ func TestWhichInterruptionsAreWarnings(t *testing.T) {
 }
 
 func TestHowAWarningEnds(t *testing.T) {
-	servertest.Slow(t)
 	tests := map[string]struct {
 		code       string
 		begin, end func(*editedPolicy)

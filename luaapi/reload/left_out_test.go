@@ -6,8 +6,6 @@ import (
 	"os"
 	"testing"
 	"time"
-
-	"luavs/checks/servertest"
 )
 
 const drainsB = `local function out() web:find("b"):drain "work" end local function back() web:find("b"):resume() end `
@@ -29,7 +27,6 @@ func (p *editedPolicy) stopGently() {
 }
 
 func TestWhichDrainsHaveAWarning(t *testing.T) {
-	servertest.Slow(t)
 	const (
 		backup   = `nightly(function() out() slow() back() end)`
 		onTimer  = `function() out() after("1m", back) end`
