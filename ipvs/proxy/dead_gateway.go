@@ -38,9 +38,9 @@ func defaultGateway() netip.Addr {
 	return netip.Addr{}
 }
 
-// newDrops returns how many TCP handshakes the kernel has given up since the last call. It needs the lock of the proxy.
+// newDrops returns how many handshakes over IPv4 the kernel has given up since the last call. It needs the proxy's lock.
 func (s *service) newDrops() (count int) {
-	if s.isUDP() {
+	if s.isUDP() || s.firstListener().addr.Addr().Is6() {
 		return 0
 	}
 	for _, l := range s.listeners {
