@@ -78,7 +78,7 @@ func (all *sourcelessServers) report(ctx context.Context, loops loopSet) error {
 func collectMachines(l *policyLoop, lastDeletion time.Time, inUse map[netip.Addr]bool) (isComplete bool) {
 	isComplete = true
 	for s := range l.services.inOrder() {
-		if s.pending.has(stepMembers) || s.hasOutdatedList(l.config.since, lastDeletion) {
+		if s.pending.has(stepMembers) || s.listed.IsOutdated(l.config.since, lastDeletion) {
 			isComplete = false
 			continue
 		}
@@ -90,18 +90,4 @@ func collectMachines(l *policyLoop, lastDeletion time.Time, inUse map[netip.Addr
 		}
 	}
 	return isComplete
-}
-
-// hasOutdatedList reports whether a source may have machines that its list lacks. An edited source begins with its old
-// list, and the machines of a deleted source may have moved since the last poll. A working watcher needs no poll.
-func (s *service) hasOutdatedList(lastLoad, lastDeletion time.Time) bool {
-	for i, source := range s.listed.Views() {
-		_, isWatcher := s.decl.Sources[i].Source.(model.Watcher)
-		followsChanges := isWatcher && source.Problem == ""
-		mayMissMove := source.At.Before(lastDeletion) && !followsChanges
-		if source.At.Before(lastLoad) || mayMissMove {
-			return true
-		}
-	}
-	return false
 }

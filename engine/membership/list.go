@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"luavs/engine/model"
 	"luavs/engine/server"
@@ -163,6 +164,17 @@ func (l *List) Polled() bool {
 // LacksResponse reports whether a source has been polled, but has never delivered a list, not even an empty one.
 func (l *List) LacksResponse() bool {
 	return slices.ContainsFunc(l.sources, func(s *Source) bool { return s.polled && !s.hasResponded })
+}
+
+// IsOutdated reports whether a source may have machines that its list lacks. An edited source begins with its old
+// list, and the machines of a deleted source may have moved since the last poll. A working watcher needs no poll.
+func (l *List) IsOutdated(lastLoad, lastDeletion time.Time) bool {
+	return slices.ContainsFunc(l.sources, func(s *Source) bool {
+		_, isWatcher := s.decl.Source.(model.Watcher)
+		followsChanges := isWatcher && s.problem == ""
+		mayMissMove := s.at.Before(lastDeletion) && !followsChanges
+		return s.at.Before(lastLoad) || mayMissMove
+	})
 }
 
 // Views returns copies of what is known of the sources.

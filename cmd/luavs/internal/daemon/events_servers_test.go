@@ -285,6 +285,7 @@ func TestEventsAwaitTheSourcesOfAnUnchangedFile(t *testing.T) {
 		local function poll() return list end
 		local function grow() return os.time() > began + 30 and { "192.168.0.2:80" } or list end
 		local function stay(publish) publish(list) sleep "1h" end
+		local function skip(publish) publish(list, { skipped = { "x" } }) sleep "1h" end
 		local function fail(publish) assert(os.time() < began + 5) publish(list) sleep "5s" error "lost" end
 		virtual_server "10.0.0.2:80" { servers_from = source.lua { id = "other", %s } }`
 	)
@@ -292,6 +293,7 @@ func TestEventsAwaitTheSourcesOfAnUnchangedFile(t *testing.T) {
 		`poll, every = "1m"`: {"destroyed"},
 		`grow, every = "1m"`: nil,
 		"watch = stay":       {"destroyed"},
+		"watch = skip":       {"destroyed"},
 		"watch = fail":       nil,
 	} {
 		withEventRig(t, fields, site, func(r *eventRig) {
