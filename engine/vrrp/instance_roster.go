@@ -82,7 +82,7 @@ func (in *instance) sayBarred(now time.Time) {
 
 // sayFailed precedes the resignation of a dead or frozen proxy, so that the next master reports an unplanned failover.
 func (in *instance) sayFailed() {
-	if !in.loop.hasCrashed && !in.Fitness.Frozen {
+	if !in.loop.hasCrashed && in.Fitness.Freeze == notFrozen {
 		return
 	}
 	self := in.site.self

@@ -177,13 +177,20 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 	} else if !m.isReady() {
 		m.readySince = now
 	}
-	wasUnfit, wasFrozen := m.isUnfit(), m.fitness.Frozen
+	wasUnfit, formerFreeze := m.isUnfit(), m.fitness.Freeze
 	m.fitness = f
-	hasChanged := m.isUnfit() != wasUnfit || f.Frozen != wasFrozen
+	hasThawed := formerFreeze != notFrozen && !m.isFrozen()
+	if hasThawed && m.role == backup && m.wait.overdue {
+		// The master may have been frozen by the same cause, and be about to serve its waiting clients.
+		m.deadline = now.Add(listenTime(m.every))
+	}
+	hasChanged := m.isUnfit() != wasUnfit || f.Freeze != formerFreeze
 	if m.role != master || !hasChanged {
 		return
 	}
-	if f.Frozen {
+	if m.isFrozen() {
+		// The next advert must come after an eligible backup has taken over, but before any other does.
+		m.deadline = now.Add(m.every)
 		m.out.adverts = []uint8{noPriority}
 		return
 	}
@@ -198,6 +205,8 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 }
 
 func (m *machine) isUnfit() bool { return m.fitness.Unfit != "" }
+
+func (m *machine) isFrozen() bool { return m.fitness.Freeze != notFrozen }
 
 func (m *machine) isReady() bool { return !m.readySince.IsZero() }
 
@@ -240,7 +249,7 @@ func (m *machine) tick(now time.Time) {
 
 // endWait makes a backup take over, unless it has to wait for its group or its frozen daemon.
 func (m *machine) endWait(now time.Time) {
-	if m.member.isBlocked || m.fitness.Frozen {
+	if m.member.isBlocked || m.isFrozen() {
 		m.holds = m.holds && !m.member.mustRelease
 		m.wait.overdue = true
 		return
@@ -324,9 +333,9 @@ func (m *machine) advertise(now time.Time) {
 	m.send(m.advertisedPriority(now))
 }
 
-// send queues an advert, unless the director is frozen or one with that priority is queued already.
+// send queues an advert, unless the director is in a long freeze or one with that priority is queued already.
 func (m *machine) send(priority uint8) {
-	if !m.fitness.Frozen && !slices.Contains(m.out.adverts, priority) {
+	if m.fitness.Freeze != longFreeze && !slices.Contains(m.out.adverts, priority) {
 		m.out.adverts = append(m.out.adverts, priority)
 	}
 }

@@ -54,7 +54,7 @@ func (m *machine) receiveAsMaster(now time.Time, a advert) {
 		m.advertise(now)
 	case losesTie && m.leavesTieToGroup(now):
 		m.noteRival(now, a)
-	case a.priority > own || losesTie || m.fitness.Frozen:
+	case a.priority > own || losesTie || m.fitness.Freeze == longFreeze:
 		m.role = backup
 		m.receiveAsBackup(now, a)
 	default:

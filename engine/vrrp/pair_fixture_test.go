@@ -25,6 +25,9 @@ type wiredWorker struct {
 	// isSilent is true while the daemon sends no heartbeats.
 	isSilent bool
 
+	// isEligible is how the director has started.
+	isEligible bool
+
 	// The lock of the segment guards these.
 	status Status
 	events []event
@@ -34,6 +37,7 @@ type wiredWorker struct {
 func (w *segment) start(n byte, a assignment) *wiredWorker {
 	d := &wiredWorker{fakeHost: newFakeHost(), segment: w, received: make(chan instructions), failed: make(chan error, 1)}
 	d.inbox, d.arrived = make(chan packet, 1000), make(chan struct{}, 1)
+	d.isEligible = a.Fitness.Unfit == ""
 	w.mu.Lock()
 	w.workers = append(w.workers, d)
 	w.mu.Unlock()

@@ -58,7 +58,7 @@ func TestABackupReplacesAProxyThatHasEnded(t *testing.T) {
 			withEachPair(t, func(t *testing.T, w *segment, first, second *wiredWorker) {
 				first.isSilent = true
 				end(first)
-				w.pass(5 * time.Second)
+				w.pass(12 * time.Second)
 
 				expectStates(t, "afterwards", w, Backup, Master)
 				_, takeOver := second.state()
@@ -66,6 +66,18 @@ func TestABackupReplacesAProxyThatHasEnded(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The clients of a stalled master wait in its queue, so only a backup that is eligible is the better choice.
+func TestAShortFreezeMovesTheVIPsOnlyToAnEligibleBackup(t *testing.T) {
+	withEachPair(t, func(t *testing.T, w *segment, first, second *wiredWorker) {
+		first.isSilent = true
+		w.pass(9 * time.Second)
+
+		_, takeOver := second.state()
+		expect(t, "the backup has taken over", takeOver.Kind == Master, second.isEligible)
+		expect(t, "the failover is planned", takeOver.IsPlanned, false)
+	})
 }
 
 func TestAFrozenProxyTakesNoVIPs(t *testing.T) {
@@ -77,22 +89,30 @@ func TestAFrozenProxyTakesNoVIPs(t *testing.T) {
 		expectStates(t, "while both are frozen", w, Master, Backup)
 
 		second.isSilent = false
-		w.pass(time.Second)
+		w.pass(2 * time.Second)
 		expectStates(t, "once the backup continues", w, Backup, Master)
 	})
 }
 
 func TestAFrozenProxyThatNobodyHasReplacedStaysMaster(t *testing.T) {
-	withEachPair(t, func(t *testing.T, w *segment, first, second *wiredWorker) {
-		second.isSilent = true
-		w.pass(5 * time.Second)
-		first.isSilent = true
-		w.pass(20 * time.Second)
+	for name, order := range map[string][]int{"the master continues first": {0, 1}, "the backup continues first": {1, 0}} {
+		t.Run(name, func(t *testing.T) {
+			withEachPair(t, func(t *testing.T, w *segment, first, second *wiredWorker) {
+				second.isSilent = true
+				w.pass(5 * time.Second)
+				first.isSilent = true
+				w.pass(20 * time.Second)
 
-		first.isSilent = false
-		w.pass(heartbeatEvery)
-		second.isSilent = false
-		w.pass(20 * time.Second)
-		expectStates(t, "once both continue", w, Master, Backup)
-	})
+				for _, i := range order {
+					w.workers[i].isSilent = false
+					w.pass(heartbeatEvery)
+				}
+				w.pass(20 * time.Second)
+
+				expectStates(t, "once both continue", w, Master, Backup)
+				_, takeOver := second.state()
+				expect(t, "the backup has been master", takeOver.Kind == Master, false)
+			})
+		})
+	}
 }

@@ -13,6 +13,9 @@ const (
 	// timed, so that a pause of the whole machine is not held against the daemon.
 	missedUntilFrozen = 6
 
+	// missedUntilLongFreeze is after how many the freeze is a [longFreeze].
+	missedUntilLongFreeze = 20
+
 	frozenReason = "its proxy does not respond"
 )
 
@@ -70,14 +73,20 @@ func (g *guard) pass(latest instructions) {
 // countMissed marks the director as frozen when the daemon has missed enough heartbeats.
 func (g *guard) countMissed() {
 	g.missed++
-	if g.missed != missedUntilFrozen {
-		return
+	switch g.missed {
+	case missedUntilFrozen:
+		g.passFreeze(shortFreeze)
+	case missedUntilLongFreeze:
+		g.passFreeze(longFreeze)
 	}
+}
+
+func (g *guard) passFreeze(length freeze) {
 	frozen := g.last
 	frozen.All = slices.Clone(frozen.All)
 	for i := range frozen.All {
 		frozen.All[i].Fitness.Unfit = frozenReason
-		frozen.All[i].Fitness.Frozen = true
+		frozen.All[i].Fitness.Freeze = length
 	}
 	g.toLoop <- frozen
 }

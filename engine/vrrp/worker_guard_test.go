@@ -53,10 +53,13 @@ func TestAFrozenProxyIsIneligibleUntilItsNextHeartbeat(t *testing.T) {
 		expect(t, "instructions while heartbeats are late", g.passed(), nil)
 
 		pass(3 * time.Second)
-		frozen := []assignment{{Spec: testSpec(3), Fitness: fitness{Known: true, Unfit: frozenReason, Frozen: true}}}
+		frozen := []assignment{{Spec: testSpec(3), Fitness: fitness{Known: true, Unfit: frozenReason, Freeze: shortFreeze}}}
 		expect(t, "instructions after 3 s", g.passed(), []instructions{{All: frozen, Forwarder: DaemonForwards}})
 
 		pass(time.Minute)
+		frozen[0].Fitness.Freeze = longFreeze
+		expect(t, "instructions after a minute", g.passed(), []instructions{{All: frozen, Forwarder: DaemonForwards}})
+
 		g.received <- instructions{Kind: heartbeat}
 		passed := g.passed()
 		expect(t, "number of instructions after the thaw", len(passed), 1)
