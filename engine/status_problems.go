@@ -87,8 +87,11 @@ func (l policyLoop) isTroubled(s *service) bool {
 	if !serves || len(l.serviceProblems(s)) > 0 {
 		return true
 	}
-	if proxy, ok := l.kernel.(listeningDataplane); ok && proxy.Report(s.key()).Outage != "" {
-		return true
+	if proxy, ok := l.kernel.(listeningDataplane); ok {
+		report := proxy.Report(s.key())
+		if report.Outage != "" || report.Undecided {
+			return true
+		}
 	}
 	hasProblem := func(source model.SourceView) bool { return source.Problem != "" }
 	return slices.ContainsFunc(s.listed.Views(), hasProblem) ||

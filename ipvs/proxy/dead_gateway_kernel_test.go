@@ -58,7 +58,7 @@ func TestKernelADeadGatewayIsAnOutageIfClientsNeedIt(t *testing.T) {
 			onDirector(t, "route replace default via "+routerIP)
 			servertest.Await(t, func() error {
 				l.visitForASecond(c.clients)
-				return servertest.Want(l.proxy.Report(l.spec.ServiceKey) == Report{}, "still reported after the repair")
+				return servertest.Want(l.proxy.Report(l.spec.ServiceKey).Outage == "", "still reported after the repair")
 			})
 		})
 	}

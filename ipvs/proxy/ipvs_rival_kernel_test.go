@@ -43,7 +43,7 @@ func TestKernelAServiceInIPVSIsReportedWithItsCure(t *testing.T) {
 			_, cure, _ := strings.Cut(got.Advice, "run: ")
 			ipvstest.Command(t, "sh", "-c", cure)
 			servertest.Await(t, func() error {
-				return servertest.Want(l.proxy.Report(key) == Report{}, "still reported after %s", cure)
+				return servertest.Want(l.proxy.Report(key).Outage == "", "still reported after %s", cure)
 			})
 		})
 	}

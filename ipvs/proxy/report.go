@@ -16,7 +16,14 @@ type Report struct {
 	// Both are empty while it serves them, and if it merely has no destination.
 	Outage string `json:"outage,omitempty"`
 	Advice string `json:"advice,omitempty"`
+
+	// Undecided is true while an empty Outage does not show that an earlier one is over. The proxy needs time to find that
+	// again, as after a restart.
+	Undecided bool `json:"-"`
 }
+
+// doubtSeconds is how long the proxy waits for a client that shows whether an earlier outage lasts.
+const doubtSeconds = 30
 
 // Report returns the zero Report if there is no such service.
 func (p *Proxy) Report(key ipvs.ServiceKey) Report {
@@ -41,6 +48,7 @@ func (s *service) report(now int64) Report {
 	if why := s.spell.outage(now); why != nil {
 		r.Outage, r.Advice = "most new clients fail, because "+why.text, why.advice
 	}
+	r.Undecided = now < s.doubtUntil || s.spell.isUnderway(now)
 	return r
 }
 
@@ -50,13 +58,14 @@ func (s *service) noteServed(now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.spell.noteServed(now)
+	s.doubtUntil = 0
 }
 
-// noteWaiting notes that a client cannot be accepted yet. It is no failed connection, because it may still be served.
-func (s *service) noteWaiting(now int64) {
+// noteWaiting notes that clients cannot be accepted yet. They are no failed connections, because they may still be served.
+func (s *service) noteWaiting(count int, now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.spell.noteFailures(1, noFiles, now)
+	s.spell.noteQueue(count, now)
 }
 
 // noteUnanswered notes handshakes that a dead gateway has prevented. They have never become connections.
@@ -74,7 +83,10 @@ func (s *service) noteFailed(why *cause, now int64) {
 	isCandidate := func(d *destination) bool { return d.serves() && !d.isProxy }
 	if slices.ContainsFunc(s.destinations, isCandidate) {
 		s.spell.noteFailures(1, why, now)
-	} else {
-		s.spell = spell{} // The table shows this outage, which must end as soon as a server returns.
+		return
 	}
+	if s.spell.lasting != nil || now < s.doubtUntil {
+		s.doubtUntil = now + doubtSeconds
+	}
+	s.spell = spell{} // The table shows this outage, which must end as soon as a server returns.
 }

@@ -3,6 +3,7 @@ package proxy
 import (
 	"io"
 	"net"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -87,5 +88,72 @@ func TestReportNamesWhyClientsFail(t *testing.T) {
 				t.Errorf("got %+v, want %d failed and %d retried", got, c.failed*visits, c.retried*visits)
 			}
 		})
+	}
+}
+
+// At the limit of open files, clients count as failing only if more of them wait than are served.
+func TestAShortQueueIsNoOutage(t *testing.T) {
+	for waiting, isOutage := range map[int]bool{1: false, 2: true} {
+		r := newRig(t)
+		defer r.start()
+		l := r.service.firstListener()
+		r.files.connections.Store(0)
+		for range waiting {
+			r.dial()
+		}
+		servertest.Await(t, func() error { return servertest.Want(l.queued() == waiting, "the handshakes are incomplete") })
+
+		for range visits {
+			r.clock.Add(periodSeconds)
+			r.service.noteServed(r.second())
+			for range 5 {
+				r.accept(l)
+			}
+		}
+
+		if got := r.service.report(r.second()); (got.Outage != "") != isOutage {
+			t.Errorf("%d clients wait: got %+v", waiting, got)
+		}
+	}
+}
+
+// An outage needs time to be confirmed, so the proxy must say when its silence proves nothing.
+func TestWhenTheReportIsUndecided(t *testing.T) {
+	// Each character is a second, with a client that fails (x), one that finds no server in the table (0), one that is
+	// served (.), or none.
+	times := strings.Repeat
+	for _, c := range []struct {
+		name, history string
+		isUndecided   bool
+	}{
+		{"no client has come since the start", "     ", true},
+		{"servers are missing at the start", "00000", true},
+		{"the first client is served", "  .", false},
+		{"the site is idle", times(" ", 31), false},
+		{"clients fail after a quiet time", times(" ", 99) + "xxxxxxxxxxxx.", true},
+		{"few clients fail", times("..x", 20), false},
+		{"a failure is long past", times(" ", 99) + "x" + times(" ", 11), false},
+		{"all servers were down", times(".", 40) + "xxxxx" + times("0", 99), false},
+		{"they went down during an outage", times("x", 40) + times("0", 99), true},
+		{"a client is served after that", times("x", 40) + times("0", 99) + ".", false},
+		{"no client comes after that", times("x", 40) + times("0", 99) + times(" ", 31), false},
+	} {
+		s := newService(ipvs.Service{Scheduler: "rr"}, NoHeader)
+		server := netip.MustParseAddrPort("192.0.2.1:80")
+		for second, client := range c.history {
+			switch client {
+			case 'x':
+				s.setDestination(ipvs.Destination{Addr: server, Weight: 1}, server, false)
+				s.noteFailed(notAccepted, int64(second))
+			case '0':
+				s.setDestination(ipvs.Destination{Addr: server}, server, false)
+				s.noteFailed(notAccepted, int64(second))
+			case '.':
+				s.noteServed(int64(second))
+			}
+		}
+		if got := s.report(int64(len(c.history))); got.Undecided != c.isUndecided {
+			t.Errorf("%s: got %+v", c.name, got)
+		}
 	}
 }

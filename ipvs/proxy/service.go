@@ -25,6 +25,7 @@ type service struct {
 	known        map[netip.Addr]visit // clients, for persistence
 	failed       uint64               // see [Report]
 	spell        spell
+	doubtUntil   int64 // a second of the proxy; see [Report.Undecided]
 }
 
 // A visit is where persistence leads a client, until a second of the proxy.
@@ -34,7 +35,7 @@ type visit struct {
 }
 
 func newService(spec ipvs.Service, header Header) *service {
-	return &service{spec: spec, header: header, known: map[netip.Addr]visit{}}
+	return &service{spec: spec, header: header, known: map[netip.Addr]visit{}, doubtUntil: doubtSeconds}
 }
 
 func (s *service) addListener(l *listener) {

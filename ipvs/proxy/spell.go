@@ -40,6 +40,7 @@ func causeOf(errno unix.Errno) *cause {
 type spell struct {
 	periodStart    int64
 	served, failed int // in this period
+	longestQueue   int // of clients that have waited for a descriptor in this period
 	badPeriods     int
 	lastFailure    int64
 	lasting        *cause // nil while the spell is tolerated
@@ -57,6 +58,21 @@ func (s *spell) noteFailures(count int, why *cause, now int64) {
 	if s.badPeriods >= toleratedPeriods {
 		s.lasting = why
 	}
+}
+
+// noteQueue counts each place in the queue as one failure in a period. So most clients fail once they wait for longer
+// than a period, however often the proxy finds the queue.
+func (s *spell) noteQueue(length int, now int64) {
+	s.advance(now)
+	growth := max(0, length-s.longestQueue)
+	s.longestQueue += growth
+	s.noteFailures(growth, noFiles, now)
+}
+
+// isUnderway reports whether most clients are failing, even if that is still tolerated.
+func (s *spell) isUnderway(now int64) bool {
+	mostFail := s.badPeriods > 0 || s.failed > s.served
+	return mostFail && now-s.lastFailure <= periodSeconds
 }
 
 // outage returns the cause of a spell that is no longer tolerated, or nil.
@@ -79,5 +95,5 @@ func (s *spell) advance(now int64) {
 	default:
 		*s = spell{}
 	}
-	s.periodStart, s.served, s.failed = now, 0, 0
+	s.periodStart, s.served, s.failed, s.longestQueue = now, 0, 0, 0
 }
