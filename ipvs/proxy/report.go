@@ -80,13 +80,13 @@ func (s *service) noteFailed(why *cause, now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failed++
+	if s.spell.lasting != nil || now < s.doubtUntil {
+		s.doubtUntil = now + doubtSeconds
+	}
 	isCandidate := func(d *destination) bool { return d.serves() && !d.isProxy }
 	if slices.ContainsFunc(s.destinations, isCandidate) {
 		s.spell.noteFailures(1, why, now)
 		return
-	}
-	if s.spell.lasting != nil || now < s.doubtUntil {
-		s.doubtUntil = now + doubtSeconds
 	}
 	s.spell = spell{} // The table shows this outage, which must end as soon as a server returns.
 }

@@ -129,6 +129,7 @@ func TestWhenTheReportIsUndecided(t *testing.T) {
 		{"no client has come since the start", "     ", true},
 		{"servers are missing at the start", "00000", true},
 		{"the first client is served", "  .", false},
+		{"rare clients have failed since the start", times("x"+times(" ", 24), 2), true},
 		{"the site is idle", times(" ", 31), false},
 		{"clients fail after a quiet time", times(" ", 99) + "xxxxxxxxxxxx.", true},
 		{"few clients fail", times("..x", 20), false},
