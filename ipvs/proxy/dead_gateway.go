@@ -6,10 +6,6 @@ import (
 	"strconv"
 )
 
-// If a gateway does not respond to ARP, the kernel gives up the handshakes that it cannot answer, and counts them as
-// drops of the listener. Banned and forged clients cause drops too, so only both facts together show that clients fail.
-// With IPv6, the kernel counts nothing.
-
 // hasDeadGateway reports whether the kernel fails to find the hardware address of the default gateway.
 func hasDeadGateway() bool {
 	const addressColumn, flagsColumn = 0, 2
@@ -36,17 +32,4 @@ func defaultGateway() netip.Addr {
 		}
 	}
 	return netip.Addr{}
-}
-
-// newDrops returns how many handshakes over IPv4 the kernel has given up since the last call. It needs the proxy's lock.
-func (s *service) newDrops() (count int) {
-	if s.isUDP() || s.firstListener().addr.Addr().Is6() {
-		return 0
-	}
-	for _, l := range s.listeners {
-		total := l.drops()
-		count += int(total - l.knownDrops)
-		l.knownDrops = total
-	}
-	return count
 }

@@ -26,10 +26,7 @@ func (p *Proxy) watchNetwork() {
 	defer p.mu.Unlock()
 	p.inIPVS = inIPVS
 	for _, s := range p.services {
-		dropped := s.newDrops()
-		if dropped > 0 && isGatewayDead {
-			s.noteUnanswered(dropped, p.second())
-		}
+		s.judgeDrops(isGatewayDead, p.second())
 	}
 	if !p.isFinishing {
 		time.AfterFunc(watchNetworkEvery, p.watchNetwork)

@@ -68,13 +68,6 @@ func (s *service) noteWaiting(count int, now int64) {
 	s.spell.noteQueue(count, now)
 }
 
-// noteUnanswered notes handshakes that a dead gateway has prevented. They have never become connections.
-func (s *service) noteUnanswered(count int, now int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.spell.noteFailures(count, noGateway, now)
-}
-
 // noteFailed counts a client for which no server is left.
 func (s *service) noteFailed(why *cause, now int64) {
 	s.mu.Lock()
