@@ -27,6 +27,9 @@ type lineage struct {
 	// retries delays the next attempt after a failure that would hit any message, such as a timeout.
 	retries backoff
 
+	// hasUnseenFailure is true if a delivery has failed after a reload, when the status no longer shows its version.
+	hasUnseenFailure bool
+
 	// recoveries makes the end of a critical problem urgent.
 	recoveries recoveryWatch
 
@@ -90,3 +93,9 @@ func (n *Notifier) awaitTurn(ctx context.Context) bool {
 }
 
 func (l *lineage) endTurn() { <-l.turn }
+
+// handOnFailure leaves the failure of a version that was replaced during its run to the next version.
+func (n *Notifier) handOnFailure() {
+	hasFailed := n.retries.err != nil && !policyWasReplaced(n.retries.err)
+	n.hasUnseenFailure = hasFailed && n.newest.Load() != n
+}

@@ -224,6 +224,34 @@ func TestAWarningOnWhichAFunctionFailsBlocksNothingAfterItsEnd(t *testing.T) {
 	}
 }
 
+// withHangingPager is a receiver, except that the host pager never responds.
+type withHangingPager struct{ *receiver }
+
+func (w withHangingPager) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Host != "pager" {
+		return w.receiver.RoundTrip(r)
+	}
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
+// Each attempt outlasts the version of the policy that has begun it.
+func TestFrequentReloadsDoNotHideAHangingNotifier(t *testing.T) {
+	source := shopWithoutSpare("web1") + `notify.webhook { url = "http://pager/" } ` + chatWebhook
+	synctest.Test(t, func(t *testing.T) {
+		chat := &receiver{}
+		d := startDirector(t, &host.World{HTTP: withHangingPager{chat}}, source)
+		d.fail("web1")
+
+		for range 18 {
+			advance(10 * time.Second)
+			d.reload(source)
+		}
+
+		chat.wantAlerts(t, "problem service-affected", "problem server-down", "problem notifier-failed")
+	})
+}
+
 func TestAReloadDoesNotEndTheFailureOfAHangingNotifier(t *testing.T) {
 	for _, limits := range []string{"", `limits { reload_grace = "1m" } `} {
 		source := limits + shopWithoutSpare("web1") + `notify.call { function() sleep "1h" end } ` + chatWebhook
