@@ -12,6 +12,8 @@ local _, loader = ...
 ---@field skip_reason string? why the alarm last got no run
 ---@field retry_at number? the time before which a run that was skipped is not tried again
 ---@field orphaned_at number? when its server, a replica, was last seen without its primary
+---@field twin luavs.VirtualServer? the other protocol on the same address, whose run may repair this one too
+---@field follows_twin_until number? the time until which it waits for that
 local Alarm = {}
 Alarm.__index = Alarm
 
@@ -62,6 +64,7 @@ end
 ---@param now table?
 function Alarm:needs_repair(now)
   if not self:still_applies(now) then return false end
+  if self.follows_twin_until then return os.time() > self.follows_twin_until end
   if self.ev.kind ~= "down" then return true end
   return now.failed and not now.disputed and not now.only_held_down
 end
@@ -70,6 +73,20 @@ end
 ---way to tell whether it still matters.
 function Alarm:pass_over()
   if not STILL_APPLIES[self.ev.kind] then self.is_handled = true end
+end
+
+---Notes that the other protocol on the same address has had a run. Both are usually one program.
+---@param twin luavs.VirtualServer
+function Alarm:share_run(twin)
+  self.twin = twin
+  self:pass_over()
+end
+
+---Keeps the alarm waiting until its twin has recovered. If it does not follow soon, it is another program, and needs a
+---run of its own.
+---@param grace number seconds
+function Alarm:follow_twin(grace)
+  if self.twin and self.twin.quorum == "lost" then self.follows_twin_until = os.time() + grace end
 end
 
 ---Passes over the alarm, and adds the reason to the event history unless it is the same as last time.

@@ -252,6 +252,40 @@ virtual_server "10.0.0.1:53" {
 	})
 }
 
+func TestAProtocolThatDoesNotRecoverWithTheOtherGetsItsOwnRun(t *testing.T) {
+	const policy = `
+repairs = {}
+on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.service.name sleep "1m" end })
+virtual_server "10.0.0.1:53" { name = "tcp", check = asked, real_server "192.168.0.1:53", policy = policy.standard {} }
+virtual_server "10.0.0.1:53" {
+  name = "udp", protocol = "udp", check = asked, real_server "192.168.0.2:53", policy = policy.standard {},
+}`
+	for _, c := range []struct {
+		tcpReturnsAfter, udpFollowsAfter time.Duration
+		want                             string
+	}{
+		{10 * time.Second, 20 * time.Second, "tcp"},
+		{10 * time.Minute, 20 * time.Second, "tcp"},
+		{10 * time.Second, 5 * time.Minute, "tcp, udp"},
+		{10 * time.Minute, 5 * time.Minute, "tcp, udp"},
+	} {
+		policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+			l.Advance(3 * time.Second)
+			l.FailChecks("192.168.0.1:53")
+			l.Advance(5 * time.Second)
+			l.FailChecks("192.168.0.2:53")
+
+			l.Advance(c.tcpReturnsAfter)
+			l.PassChecks("192.168.0.1:53")
+			l.Advance(c.udpFollowsAfter)
+			l.PassChecks("192.168.0.2:53")
+			l.Advance(5 * time.Minute)
+
+			expectRepairs(l, fmt.Sprint("after ", c.tcpReturnsAfter, " and ", c.udpFollowsAfter), c.want)
+		})
+	}
+}
+
 func TestARemedyCountsTheRunsThatEarlierReleasesHaveSaved(t *testing.T) {
 	const template = `
 repairs = {}
