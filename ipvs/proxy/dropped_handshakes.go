@@ -1,7 +1,8 @@
 package proxy
 
 // The kernel counts a handshake as a drop of the listener if the queue is full, or if an IPv4 gateway does not respond
-// to ARP. Banned and forged clients cause drops too, so they count as failures only while the proxy sees such a cause.
+// to ARP. Banned and forged clients cause drops too, so drops count as failures only while some client waits for a
+// descriptor, or the gateway is dead.
 
 // synsPerPeriod is how many SYNs a Linux client that finds the queue full sends in one period, at most. Dividing by it
 // counts such a client like one in the queue, so that a few who retry do not pass for many.

@@ -77,8 +77,10 @@ end
 
 ---Notes that the other protocol on the same address has had a run. Both are usually one program.
 ---@param twin luavs.VirtualServer
-function Alarm:share_run(twin)
+---@param grace number seconds
+function Alarm:share_run(twin, grace)
   self.twin = twin
+  self.follows_twin_until = os.time() + grace
   self:pass_over()
 end
 

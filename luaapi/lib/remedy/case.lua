@@ -65,7 +65,7 @@ function Case:set_handled(alarm)
   if self.has_server then return end
   for _, other in ipairs(self.alarms) do
     local is_twin = other ~= alarm and other.ev.kind == alarm.ev.kind
-    if is_twin then other:share_run(alarm.ev.service) end
+    if is_twin then other:share_run(alarm.ev.service, self.o.grace) end
   end
 end
 

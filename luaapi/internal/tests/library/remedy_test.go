@@ -255,7 +255,7 @@ virtual_server "10.0.0.1:53" {
 func TestAProtocolThatDoesNotRecoverWithTheOtherGetsItsOwnRun(t *testing.T) {
 	const policy = `
 repairs = {}
-on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.service.name sleep "1m" end })
+on("quorum_lost", remedy { backoff = "5s", function(ev) repairs[#repairs + 1] = ev.service.name sleep "30s" end })
 virtual_server "10.0.0.1:53" { name = "tcp", check = asked, real_server "192.168.0.1:53", policy = policy.standard {} }
 virtual_server "10.0.0.1:53" {
   name = "udp", protocol = "udp", check = asked, real_server "192.168.0.2:53", policy = policy.standard {},
@@ -264,8 +264,8 @@ virtual_server "10.0.0.1:53" {
 		tcpReturnsAfter, udpFollowsAfter time.Duration
 		want                             string
 	}{
-		{10 * time.Second, 20 * time.Second, "tcp"},
-		{10 * time.Minute, 20 * time.Second, "tcp"},
+		{10 * time.Second, 50 * time.Second, "tcp"},
+		{10 * time.Minute, 50 * time.Second, "tcp"},
 		{10 * time.Second, 5 * time.Minute, "tcp, udp"},
 		{10 * time.Minute, 5 * time.Minute, "tcp, udp"},
 	} {
