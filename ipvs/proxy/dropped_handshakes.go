@@ -4,10 +4,6 @@ package proxy
 // to ARP. Banned and forged clients cause drops too, so drops count as failures only while some client waits for a
 // descriptor, or the gateway is dead.
 
-// synsPerPeriod is how many SYNs a Linux client that finds the queue full sends in one period, at most. Dividing by it
-// counts such a client like one in the queue, so that a few who retry do not pass for many.
-const synsPerPeriod = 7
-
 // judgeDrops notes the handshakes that the kernel has given up since the last call. They have never become connections.
 // It needs the proxy's lock.
 func (s *service) judgeDrops(isGatewayDead bool, now int64) {
@@ -20,7 +16,7 @@ func (s *service) judgeDrops(isGatewayDead bool, now int64) {
 	defer s.mu.Unlock()
 	switch {
 	case s.spell.longestQueue > 0:
-		s.spell.noteFailures(count/synsPerPeriod, noFiles, now)
+		s.spell.noteFailures(count, noFiles, now)
 	case isGatewayDead && isIPv4:
 		s.spell.noteFailures(count, noGateway, now)
 	}

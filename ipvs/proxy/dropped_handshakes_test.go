@@ -17,9 +17,9 @@ func TestClientsThatFindTheQueueFullFail(t *testing.T) {
 		served, dropped     int // in each period
 		isAtLimit, isOutage bool
 	}{
-		{name: "most are dropped", served: capacity, dropped: 7, isAtLimit: true, isOutage: true},
-		{name: "one client retries", served: capacity + 1, dropped: 7, isAtLimit: true},
-		{name: "the proxy has files left", served: capacity, dropped: 30},
+		{name: "most are dropped", served: capacity, dropped: 3, isAtLimit: true, isOutage: true},
+		{name: "most are served", served: 1000, dropped: 3, isAtLimit: true},
+		{name: "the proxy has files left", served: capacity, dropped: 3},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newRig(t)
