@@ -65,8 +65,8 @@ func (s *spell) noteFailures(count int, why *cause, now int64) {
 func (s *spell) noteQueue(length int, now int64) {
 	s.advance(now)
 	growth := max(0, length-s.longestQueue)
+	s.noteFailures(growth, noFiles, now) // This goes first, because it begins an empty period again.
 	s.longestQueue += growth
-	s.noteFailures(growth, noFiles, now)
 }
 
 // isUnderway reports whether most clients are failing, even if that is still tolerated.

@@ -51,3 +51,15 @@ func TestWhichSpellsAreOutages(t *testing.T) {
 		}
 	}
 }
+
+// The proxy looks at the queue many times a second, so such a look begins most periods.
+func TestAQueueCountsOnceInAPeriod(t *testing.T) {
+	const waiting = 16
+	var s spell
+	for now := range int64(3 * periodSeconds) {
+		s.noteQueue(waiting, now)
+		if s.failed != waiting {
+			t.Fatalf("second %d: %d clients count as failed, want %d", now, s.failed, waiting)
+		}
+	}
+}
