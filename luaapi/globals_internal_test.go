@@ -44,6 +44,7 @@ func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
 		release09: "b38bb058",
 		release10: "81f1468c",
 		release11: "e24135d8",
+		release12: "0e2e0fa4",
 	}
 	for version, commit := range commits {
 		releasedNames, err := os.ReadFile("../cmd/luavs/released/testdata/" + commit + "/lua.txt")

@@ -82,7 +82,8 @@ func startInVirtualTime(t *testing.T, dir, folder string) *virtualDaemon {
 		Dataplane: simulated.Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second,
 	}
 	kernel := ipvs.NewMemory()
-	server, serve, err := simulated.Simulate(config, simulated.Surroundings{World: &host.World{}}, kernel, slog.New(slog.DiscardHandler))
+	world := &host.World{Simulate: withBrokenMachine}
+	server, serve, err := simulated.Simulate(config, simulated.Surroundings{World: world}, kernel, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
