@@ -32,7 +32,7 @@ func (d *daemon) awaitSample(host, page, marker string) {
 }
 
 func TestExtendedKernelManualShowsRealStatusOfAPair(t *testing.T) {
-	const vrrpPage, sharePage = "reference/vrrp.md", "how-to/cluster.md"
+	const vrrpPage, sharePage = "reference/vrrp.md", failoverPage
 	p := newPair(t, "10.0.0.1")
 	p.policy("web.lua", p.withSecret(docs.Snippet(t, vrrpPage, "policy")+docs.Snippet(t, sharePage, "policy")))
 	master, backup := p.lb[0], p.lb[1]
