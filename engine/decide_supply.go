@@ -1,6 +1,11 @@
 package engine
 
-import "net/netip"
+import (
+	"net/netip"
+
+	"luavs/engine/model"
+	"luavs/ipvs"
+)
 
 // A supply counts what a service has in rotation, which decides whether a drain would leave enough servers. Counting
 // takes a pass over the whole pool, so the result is cached, and a policy can drain thousands of servers with one pass.
@@ -36,11 +41,22 @@ func (s *service) countSupply() *supply {
 		// A server that was just marked is still a member until the cycle applies its mark.
 		isMarked := len(s.marksInForce(member.Addr)) > 0
 		if !isMarked {
-			counted.weights[member.Addr] = member.Weight
-			counted.totalWeight += member.Weight
+			weight := weightTowards(s.floor(), view, member)
+			counted.weights[member.Addr] = weight
+			counted.totalWeight += weight
 		}
 	}
 	return counted
+}
+
+// weightTowards returns the weight with which a member counts towards a floor.
+func weightTowards(floor model.Floor, v *model.ServiceView, member ipvs.Destination) int {
+	srv := v.Server(member.Addr)
+	isRamping := srv != nil && srv.WithheldWeight > 0 && member.Weight > 0
+	if floor.FullWeights && isRamping {
+		return srv.Destination.Weight + srv.WithheldWeight
+	}
+	return member.Weight
 }
 
 // subtract removes a server that has been taken out of rotation. Subtracting it again changes nothing.

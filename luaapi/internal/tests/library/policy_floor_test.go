@@ -18,11 +18,11 @@ func TestADecisionHasTheFloorThatItsPolicyImplies(t *testing.T) {
 		want            model.Floor
 	}{
 		{`function(vs) return vs:up(), { keep = 2, keep_weight = 7 } end`, allUp, model.Floor{Servers: 2, Weight: 7}},
-		{`policy.standard { minimum_up = 4 }`, allUp, model.Floor{Servers: 4, Weight: 1}},
-		{`policy.standard { max_ejection = "20%" }`, allUp, model.Floor{Servers: 4, Weight: 1}},
-		{`policy.standard { panic = "70%" }`, allUp, model.Floor{Servers: 4, Weight: 1}},
-		{`policy.standard { panic = "70%" }`, twoDown, model.Floor{Servers: 5, Weight: 1}},
-		{`policy.standard { quorum = 4, hysteresis = 1 }`, allUp, model.Floor{Weight: 3}},
+		{`policy.standard { minimum_up = 4 }`, allUp, model.Floor{Servers: 4, Weight: 1, FullWeights: true}},
+		{`policy.standard { max_ejection = "20%" }`, allUp, model.Floor{Servers: 4, Weight: 1, FullWeights: true}},
+		{`policy.standard { panic = "70%" }`, allUp, model.Floor{Servers: 4, Weight: 1, FullWeights: true}},
+		{`policy.standard { panic = "70%" }`, twoDown, model.Floor{Servers: 5, Weight: 1, FullWeights: true}},
+		{`policy.standard { quorum = 4, hysteresis = 1 }`, allUp, model.Floor{Weight: 3, FullWeights: true}},
 		{`policy.standard { quorum = 4 }`, twoDown, model.Floor{}},
 		{
 			policy:  `policy.weighted { function() return 100 end, over = policy.standard { quorum = 4 } }`,
@@ -44,5 +44,17 @@ func TestADecisionHasTheFloorThatItsPolicyImplies(t *testing.T) {
 		if got != tt.want {
 			t.Errorf("%s with %s: got %+v, want %+v", tt.policy, tt.servers, got, tt.want)
 		}
+	}
+}
+
+func TestAServerInSlowStartCountsInFullWhenAQuorumBecomesANumberOfServers(t *testing.T) {
+	service := loadLetterService(t, `policy = policy.weighted { function() return 5 end, over = policy.standard { quorum = 18 } }`)
+	view := letterView(t, service, "a1 b9 c9", "")
+	view.Servers[0].WithheldWeight = 8
+
+	got := mustDecide(t, service, view).Floor
+
+	if want := (model.Floor{Servers: 2}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
