@@ -177,6 +177,24 @@ virtual_server "10.0.0.1:80" {
 	})
 }
 
+func TestAServerIsNotRepairedWhileItIsDrainedBehindAnotherVIP(t *testing.T) {
+	policy := remedyPolicy(`max = 1,`, "") + `
+shop = virtual_server "10.0.0.2:80" { name = "shop", real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+
+		l.RunLua(`assert(shop:find("192.168.0.1:80"):drain())`)
+		l.FailChecks("192.168.0.1:80")
+		l.Advance(time.Minute)
+		expectRepairs(l, "during the drain", "")
+		l.ExpectIn("history", remedyHistory(l, "192.168.0.1"), "it is also in shop, where it is kept out by")
+
+		l.RunLua(`assert(shop:find("192.168.0.1:80"):resume())`)
+		l.Advance(time.Minute)
+		expectRepairs(l, "after the drain", "server 1 at 0s")
+	})
+}
+
 func TestARepairThatRaisesAnErrorCountsAsARun(t *testing.T) {
 	policy := remedyPolicy(`max = 2, backoff = "10s",`, `error("no such host")`)
 	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
@@ -205,7 +223,7 @@ virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", poli
 	})
 }
 
-func TestEachAddressOrFirewallMarkHasOneRemedyForALostQuorum(t *testing.T) {
+func TestEachAddressOrFirewallMarkHasItsOwnCountOfRunsForALostQuorum(t *testing.T) {
 	const policy = `
 repairs = {}
 on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.service.addr or ev.service.name sleep "10s" end })
@@ -224,8 +242,9 @@ virtual_server "10.0.0.1:80" (farm { name = "udp", protocol = "udp" })`
 		l.Advance(10 * time.Minute)
 
 		l.RunLua(`table.sort(repairs)`)
-		expectRepairs(l, "after ten minutes", "10.0.0.1:80, mark1, mark2")
+		expectRepairs(l, "after ten minutes", "10.0.0.1:80, 10.0.0.1:80, mark1, mark2")
 		l.ExpectLogged("run=1 server=10.0.0.1:80\n", 1)
+		l.ExpectLogged("run=2 server=10.0.0.1:80\n", 1)
 	})
 }
 
@@ -250,40 +269,6 @@ virtual_server "10.0.0.1:53" {
 
 		expectRepairs(l, "after ten minutes", "udp")
 	})
-}
-
-func TestAProtocolThatDoesNotRecoverWithTheOtherGetsItsOwnRun(t *testing.T) {
-	const policy = `
-repairs = {}
-on("quorum_lost", remedy { backoff = "5s", function(ev) repairs[#repairs + 1] = ev.service.name sleep "30s" end })
-virtual_server "10.0.0.1:53" { name = "tcp", check = asked, real_server "192.168.0.1:53", policy = policy.standard {} }
-virtual_server "10.0.0.1:53" {
-  name = "udp", protocol = "udp", check = asked, real_server "192.168.0.2:53", policy = policy.standard {},
-}`
-	for _, c := range []struct {
-		tcpReturnsAfter, udpFollowsAfter time.Duration
-		want                             string
-	}{
-		{10 * time.Second, 50 * time.Second, "tcp"},
-		{10 * time.Minute, 50 * time.Second, "tcp"},
-		{10 * time.Second, 5 * time.Minute, "tcp, udp"},
-		{10 * time.Minute, 5 * time.Minute, "tcp, udp"},
-	} {
-		policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
-			l.Advance(3 * time.Second)
-			l.FailChecks("192.168.0.1:53")
-			l.Advance(5 * time.Second)
-			l.FailChecks("192.168.0.2:53")
-
-			l.Advance(c.tcpReturnsAfter)
-			l.PassChecks("192.168.0.1:53")
-			l.Advance(c.udpFollowsAfter)
-			l.PassChecks("192.168.0.2:53")
-			l.Advance(5 * time.Minute)
-
-			expectRepairs(l, fmt.Sprint("after ", c.tcpReturnsAfter, " and ", c.udpFollowsAfter), c.want)
-		})
-	}
 }
 
 func TestARemedyCountsTheRunsThatEarlierReleasesHaveSaved(t *testing.T) {

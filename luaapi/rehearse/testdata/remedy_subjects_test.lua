@@ -1,0 +1,89 @@
+local function start(t, declarations)
+  t:answer("exec.run", {}, { after = "10s" })
+  t:load "remedy_subjects.lua"
+  t:edit("-- DECLARATIONS", declarations)
+  t:wait "70s"
+end
+
+local function expect_restarts(t, name, times) t:expect_called("exec.run", { command = name }, times) end
+
+local two_protocols = [[
+virtual_server "10.0.0.1:80" { name = "vpn", protocol = "udp", check = page "vpn", policy = policy.standard {},
+  real_server "192.168.0.2:80" { name = "vpn1" } }
+on("quorum_lost", remedy { restart })]]
+
+for recovers, restarts in pairs { [true] = 0, [false] = 1 } do
+  test("the second protocol waits for the backoff; it recovers: " .. tostring(recovers), function(t)
+    start(t, two_protocols)
+    t:server("blog1"):refuses()
+    t:wait "4s"
+    t:server("vpn1"):refuses()
+    t:wait "50s"
+    expect_restarts(t, "vpn", 0)
+    if recovers then t:server("vpn1"):recovers() end
+    t:wait "40s"
+    expect_restarts(t, "blog", 1)
+    expect_restarts(t, "vpn", restarts)
+  end)
+end
+
+local tracked = [[
+vrrp "site" { interface = "eth0", id = 7, addresses = "10.0.0.1", track = { { check.tcp { port = 81 }, name = "proxy" } } }
+on("unfit", remedy { backoff = "2m", restart })]]
+
+for name, interrupt in pairs {
+  wait = function() end,
+  reload = function(t) t:reload() end,
+  restart = function(t) t:restart() end,
+} do
+  for recovers, restarts in pairs { [true] = 1, [false] = 2 } do
+    test(("an attempt for unfit is pending during a %s; it recovers: %s"):format(name, tostring(recovers)), function(t)
+      start(t, tracked)
+      t:track("proxy"):refuses()
+      t:wait "20s"
+      t:track("proxy"):recovers()
+      t:wait "20s"
+      t:track("proxy"):refuses()
+      t:wait "20s"
+      interrupt(t)
+      t:wait "20s"
+      expect_restarts(t, "site", 1)
+      if recovers then t:track("proxy"):recovers() end
+      t:wait "2m"
+      expect_restarts(t, "site", restarts)
+    end)
+  end
+end
+
+test("a reload does not repeat a finished attempt for unfit", function(t)
+  start(t, tracked)
+  t:track("proxy"):refuses()
+  t:wait "30s"
+  t:reload()
+  t:wait "3m"
+  expect_restarts(t, "site", 1)
+end)
+
+local unchecked_shop = [[
+virtual_server "10.0.0.2:80" { name = "shop", real_server "192.168.0.1:80" }
+on("down", remedy { restart })]]
+
+test("the last server of another VIP is spared until it is dead", function(t)
+  start(t, unchecked_shop)
+  t:server("blog1"):answers { status = 500 }
+  t:wait "30s"
+  expect_restarts(t, "blog", 0)
+  t:expect_logged "no other server is in rotation"
+  t:server("blog1"):refuses()
+  t:wait "30s"
+  expect_restarts(t, "blog", 1)
+end)
+
+test("a monitor has no clients for which its only server must be spared", function(t)
+  start(t, [[
+monitor "ssh" { check = check.tcp {}, real_server "192.168.0.1:22" }
+on("down", remedy { per = "machine", restart })]])
+  t:server("192.168.0.1:80"):answers { status = 500 }
+  t:wait "30s"
+  expect_restarts(t, "blog", 1)
+end)
