@@ -93,7 +93,7 @@ go-found:
 	@go list -m >/dev/null || { echo "LuaVS needs Go $$(sed -n 's/^go //p' go.mod) or later to be built. On Debian and Ubuntu, as root: make go. Elsewhere: https://go.dev/dl"; exit 1; }
 
 # The manual, and the files that it links to.
-MANUAL := examples docs README.md CHANGELOG.md UPGRADE-OLDER.md CONTRIBUTING.md SECURITY.md LICENSE
+MANUAL := examples docs README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE
 SITE   := build/site
 
 docs: export SITE_SOURCE = $(abspath $(SITE))-source
