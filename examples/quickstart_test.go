@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -47,12 +48,16 @@ func TestQuickstartDoesWhatItSays(t *testing.T) {
 		t.Errorf("8 requests without web1 got %v", got)
 	}
 	q.until("web1 left", func(serving string, _ []string) bool { return serving == "127.0.0.1:8082" })
+	q.expectOutput("status", `(?m)web1.* down .* connection refused$`)
+	q.expectOutput("why web1", "fail_open does not keep it")
+	q.expectOutput("status --json", "fail_open does not keep it")
+	q.expectOutput("doctor", "1 virtual server: 0 problems, 0 hints, 1 item not examined")
 	q.sh("examples/quickstart/web.sh 1 >/dev/null 2>&1")
 	q.until("web1 is back", func(serving string, _ []string) bool { return serving == "127.0.0.1:8081 127.0.0.1:8082" })
 
 	// The policy is edited, first well, then with a brace forgotten.
 	q.sh("sed -i 's/weight = 3/weight = 7/' examples/quickstart/policy.lua")
-	q.untilLogged("nat weight 7 (was nat weight 3)")
+	q.untilLogged("proxy weight 7 (was proxy weight 3)")
 	q.sh("sed -i 's/weight = 7 }/weight = 7/' examples/quickstart/policy.lua")
 	q.until("the mistake shows", func(_ string, problems []string) bool {
 		return len(problems) == 1 && strings.Contains(problems[0], "policy.lua:")
@@ -126,6 +131,17 @@ func (q *quickstart) sh(script string) {
 	cmd.Dir = q.tree
 	if err := cmd.Run(); err != nil {
 		q.t.Fatalf("%s: %v", script, err)
+	}
+}
+
+// expectOutput runs a command of luavs against the demo, and wants its output to match a pattern.
+func (q *quickstart) expectOutput(command, pattern string) {
+	q.t.Helper()
+	cmd := exec.Command("sh", "-c", "build/luavs "+command+" --listen build/quickstart/luavs.sock")
+	cmd.Dir = q.tree
+	out, err := cmd.CombinedOutput()
+	if !regexp.MustCompile(pattern).Match(out) {
+		q.t.Errorf("luavs %s does not print %q (%v):\n%s", command, pattern, err, out)
 	}
 }
 

@@ -62,7 +62,8 @@ func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
 	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, v.Problem, columns)...)
 	_, selected := s.choices()
 	lastReason := ""
-	for i, srv := range urgency.WorstFirst(v.Servers) {
+	brief := urgency.Brief(*v)
+	for i, srv := range urgency.WorstFirst(brief.Servers) {
 		kind := srv.StateText()
 		if kind == "up" && srv.Unchecked {
 			kind = "unknown"
@@ -82,7 +83,7 @@ func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
 		lastReason = srv.StateReason()
 	}
 	removed := map[string]string{}
-	for _, srv := range v.Removed {
+	for _, srv := range brief.Removed {
 		removed[srv.Addr] = srv.StateText() + ", " + srv.StateReason()
 	}
 	for _, m := range v.Members {

@@ -13,7 +13,7 @@ const checkTime = (s) => Math.max(0, ...s.checks.map((c) => c.took_ms));
 const hasOlderMark = (s) => s.mark && new Date(s.mark.since) < new Date(s.since); // A mark outlasts a restart.
 const stateSince = (s) => (s.suspect ?? (hasOlderMark(s) ? s.mark : s)).since;
 
-const stateReason = (s) => s.mark?.by ? `by ${s.mark.by}: ${s.reason}` : s.reason;
+const stateReason = (s, reason) => s.mark?.by ? `by ${s.mark.by}: ${reason}` : reason;
 const weightInRotation = (s) => s.serving ? s.effective_weight : 0;
 const isHealthy = (s) => ["up", "standby", "no checks"].includes(s.shown);
 const stateRank = (s) => Object.keys(STATE_SHAPES).indexOf(s.shown);
@@ -29,7 +29,7 @@ const COLUMNS = {
     cell: (s) => el("span", { "data-clients": s.clients }, s.clients),
   },
   For: { class: "tablet", isNumber: true, value: (s) => -Date.parse(stateSince(s)), cell: (s, now) => age(stateSince(s), now) },
-  Reason: { class: "reason tablet", value: stateReason, cell: stateReason },
+  Reason: { class: "reason tablet", value: (s) => stateReason(s, s.brief), cell: (s) => stateReason(s, s.brief) },
   Weight: { class: "tablet", isNumber: true, value: weightInRotation, cell: (s) => figure(weightInRotation(s)) },
   Active: {
     class: "tablet", title: "Active connections", isNumber: true, value: (s) => s.active_connections, cell: (s) => figure(s.active_connections),
@@ -66,11 +66,19 @@ function sorted(servers) {
   return servers.toSorted((a, b) => direction * compare(value(a), value(b)) || collator.compare(a.name, b.name));
 }
 
+// briefReason leaves out why fail_open does not keep a server, which matters only if no healthy one has the clients.
+function briefReason(s, reason) {
+  const refusal = s.why?.find((r) => r.rule.startsWith("fail-open-"));
+  return refusal ? reason.replace(`; ${refusal.text}`, "") : reason;
+}
+
 function serverTable({ service, details, now, outlook }, shown) {
+  const isServed = service.servers.some((s) => s.serving && s.state === "up" && !s.failed);
   const servers = service.servers.map((s) => {
     const { state, reason, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
     const clients = service.monitor ? "–" : s.serving ? "yes" : "no";
-    return { ...s, reason, clients, shortName: withoutDomain(s.name, outlook), shown: state === "up" && s.no_checks ? "no checks" : state, labels, outages, downtime_seconds };
+    const brief = isServed ? briefReason(s, reason) : reason;
+    return { ...s, reason, brief, clients, shortName: withoutDomain(s.name, outlook), shown: state === "up" && s.no_checks ? "no checks" : state, labels, outages, downtime_seconds };
   });
   const heading = ([name, column]) => el("th",
     { scope: "col", class: classOf(column), "aria-sort": name === sorting.column && (isDescending() ? "descending" : "ascending") },
@@ -96,7 +104,7 @@ function serverRows(s, now) {
 function serverDetails(s, now) {
   const outcomes = { ".": "pass", x: "fail", "~": "degraded" }, m = s.mark;
   return [
-    el("p", "", s.name !== s.addr && `${s.name} at `, `${s.addr} · ${s.shown} for ${age(stateSince(s), now)} · ${stateReason(s)}`,
+    el("p", "", s.name !== s.addr && `${s.name} at `, `${s.addr} · ${s.shown} for ${age(stateSince(s), now)} · ${stateReason(s, s.reason)}`,
       m?.until && `; remaining connections are closed at ${clock(m.until)}`),
     s.why?.map((r) => el("p", "soft", `Rule ${r.rule} applies until ${r.until}.`)),
     el("p", "soft", `Weight ${weightInRotation(s)} · ${plural(s.active_connections, "active connection")} · ${plural(s.outages, "outage")} in the last 7 days`,

@@ -104,7 +104,7 @@ func (o *doctorOptions) run(paths []string, env Env) error {
 	if o.asJSON {
 		err = json.NewEncoder(env.Out).Encode(map[string][]diagnosis.Finding{"findings": append([]diagnosis.Finding{}, findings...)})
 	} else {
-		printDiagnosis(env.Out, findings, len(d.site.Services))
+		printDiagnosis(env.Out, findings, len(d.site.Services)+len(d.site.Proxied))
 		printOtherProblems(env.Out, d.otherProblems())
 	}
 	if err == nil && slices.ContainsFunc(findings, diagnosis.Finding.IsProblem) {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,6 +35,9 @@ type LogConfig struct {
 	Output io.Writer
 	Format LogFormat
 	Level  slog.Level
+
+	// dataplane selects the words of the short format.
+	dataplane Dataplane
 }
 
 // logger returns a logger that never waits for the output. The caller must close the returned writer before the process
@@ -69,7 +73,7 @@ func (c LogConfig) formatter(w io.Writer) slog.Handler {
 	case LogJSON:
 		return slog.NewJSONHandler(w, &slog.HandlerOptions{Level: c.Level, ReplaceAttr: jsonAttr})
 	case LogShort:
-		return newShortHandler(w, c.Level)
+		return newShortHandler(w, c.Level, c.dataplane)
 	}
 	return slog.NewTextHandler(w, &slog.HandlerOptions{Level: c.Level, ReplaceAttr: clipAttr})
 }
@@ -121,7 +125,7 @@ var omittedInShortFormat = []string{"policy", "policies", "socket", "state", "ca
 
 // newShortHandler returns a handler for lines that people read while LuaVS runs. It uses colours on a terminal, shows
 // only the time of day, and leaves out paths and the level INFO.
-func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
+func newShortHandler(w io.Writer, level slog.Level, dataplane Dataplane) slog.Handler {
 	// The log goes to standard error, and w only wraps that, so the file itself is examined.
 	isTerminal := term.IsTerminal(int(os.Stderr.Fd()))
 	return tint.NewTextHandler(w, &tint.Options{
@@ -132,6 +136,10 @@ func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
 			isInfoLevel := a.Key == slog.LevelKey && a.Value.Any() == slog.LevelInfo
 			if isInfoLevel || slices.Contains(omittedInShortFormat, a.Key) {
 				return slog.Attr{}
+			}
+			// The proxy ignores the forwarding method, so the log names it as the status does.
+			if step, isStep := a.Value.Any().(plan.Step); isStep && dataplane == Proxy {
+				a.Value = slog.StringValue(strings.ReplaceAll(step.String(), " nat ", " proxy "))
 			}
 			// tint escapes attributes, but not the message.
 			if a.Key == slog.MessageKey {

@@ -32,7 +32,7 @@ func (b *browser) screenshot(name string) {
 
 func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	servertest.Installed(t, "chromium")
-	policy := writeTemp(t, `virtual_server "127.77.0.2:7023" { name = "shop", check = check.ttl { ttl = "14d", initial = "up" },
+	policy := writeTemp(t, `virtual_server "127.77.0.2:7023" { name = "shop", fail_open = true, check = check.ttl { ttl = "14d", initial = "up" },
 		real_server "127.77.1.1:80" { name = "web10", weight = 3 }, real_server "127.77.1.2:80" { name = "web9", weight = 5 },
 		real_server "127.77.1.3:80" { name = "web2" }, real_server "127.77.1.4:80" { name = "web1" } }
 	virtual_server "127.77.0.2:7024" { name = "site-109", real_server "127.77.1.1:81" }
@@ -67,7 +67,9 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	b.enter(`a.service[data-key$=":7023"]`, "")
 	wantTexts("#servers tbody tr:first-child .state", "down degraded drained up")
 	wantTexts("#servers [data-clients]", "no yes no yes")
+	wantTexts(`#servers [data-key="127.77.1.3:80"] .reason`, "status 503")
 	b.shows("side", "server-degraded")
+	b.shows("side", "Proxy table")
 	b.enter("#servers .discloser", "")
 	b.shows("servers", "Rule check-failed applies until its checks pass.")
 	b.shows("servers", "ttl 14d")

@@ -1,4 +1,4 @@
-// Package urgency orders real servers for "luavs status" and "luavs top".
+// Package urgency orders real servers and selects their reasons for "luavs status" and "luavs top".
 package urgency
 
 import (
