@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"time"
 
 	"luavs/checks/regularfile"
@@ -72,6 +73,19 @@ func readSource(path string, vet func(*os.File) error) (source, error) {
 // equal reports whether two versions have the same text, and have read the same files and values.
 func (s source) equal(other source) bool {
 	return s.sum == other.sum && s.hasFilesOf(other) && s.followed.Equal(other.followed)
+}
+
+// isEditOf reports whether the policy's Lua has changed. Data does not count, nor does a module that was emptied or that
+// only one of the versions requires, because a failed export can cause those.
+func (s source) isEditOf(before source) bool {
+	for name, old := range before.files {
+		text := s.files[name]
+		hasCode := filepath.Ext(name) == ".lua" && !isBlank(text)
+		if hasCode && !bytes.Equal(text, old) {
+			return true
+		}
+	}
+	return s.sum != before.sum
 }
 
 func (s source) hasFilesOf(other source) bool {

@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -268,6 +270,54 @@ func TestEventsSpareAMachineThatStays(t *testing.T) {
 				}
 
 				r.expectNews(tt.want...)
+			})
+		}
+	}
+}
+
+// A deleted source raises removed only after an edit of Lua, and not if the source that takes over skips entries.
+func TestEventsBelieveOnlyADeliberateDeletionOfASource(t *testing.T) {
+	const (
+		site = `on("removed", function(ev) tell(ev.server.ip) end)
+		function list(id, ...)
+		  local entries = { ... }
+		  return source.lua { id = id, function() return entries end }
+		end
+		wanted, heir, invalid = false, false, { "192.168.0.3:81", weight = -1 }
+		require "lib.site"
+		local pool = data.load("lib/site.json").pool
+		virtual_server "10.0.0.1:80" {
+		  real_server "192.168.0.1:80",
+		  servers_from = wanted and pool and list(pool, "192.168.0.2:80", "192.168.0.3:80") or nil,
+		}
+		virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80", servers_from = heir or nil }`
+		module, export = "lib/site.lua", "lib/site.json"
+	)
+	for name, tt := range map[string]struct{ file, text, want string }{
+		"a gap in an export":            {export, `{}`, ""},
+		"an emptied module":             {module, "\n", ""},
+		"an edited module":              {module, "-- retired", "192.168.0.2 192.168.0.3"},
+		"one machine moves":             {module, `heir = list("new", "192.168.0.2:81")`, "192.168.0.3"},
+		"one moves, and one is skipped": {module, `heir = list("new", "192.168.0.2:81", invalid)`, ""},
+		"an unrelated source skips":     {module, `heir = list("new", "192.168.1.1:81", { "192.168.1.2:81", weight = -1 })`, "192.168.0.2 192.168.0.3"},
+	} {
+		for way, apply := range map[string]func(*eventRig){"reload": (*eventRig).reload, "restart": (*eventRig).restart} {
+			withEventRig(t, name+","+way, `on("stop", print)`, func(r *eventRig) {
+				write := func(file, text string) {
+					must(r.T, os.WriteFile(filepath.Join(r.policyDir, file), []byte(text), 0o600))
+				}
+				must(r.T, os.Mkdir(filepath.Join(r.policyDir, "lib"), 0o700))
+				write(module, "wanted = true")
+				write(export, `{"pool": "shop"}`)
+				r.write(sitePolicy, site)
+				r.reload()
+				advance(10 * time.Second)
+
+				write(tt.file, tt.text)
+				apply(r)
+				advance(time.Minute)
+
+				r.expectNews(strings.Fields(tt.want)...)
 			})
 		}
 	}
