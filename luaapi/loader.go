@@ -137,7 +137,7 @@ func (d *draft) reset(env loadEnv) {
 		checks:        checkCollector{loadEnv: env, inUse: map[*checkObject]bool{}},
 		servers:       serverCollector{loadEnv: env, checks: &d.checks},
 		tracks:        trackCollector{loadEnv: env, checks: &d.checks, ids: map[*checkObject]string{}},
-		handlers:      handlerCollector{rt: env.rt, byKind: map[model.EventKind][]*handler{}},
+		handlers:      handlerCollector{rt: env.rt, byKind: map[model.EventKind][]*handler{}, lines: lineCounts{}},
 		isolationRule: defaultIsolation,
 		byKey:         map[ipvs.ServiceKey]*declaredService{},
 		firstCalls:    map[string]host.Position{},

@@ -64,4 +64,7 @@ type WorkOrigin struct {
 	// NeedsWarning is false if an interruption makes LuaVS repeat the work. A job that is due again soon gets no
 	// warning either.
 	NeedsWarning bool
+
+	// Advice replaces [Interruption.Advice] in the warning, unless it is empty.
+	Advice string
 }

@@ -11,6 +11,7 @@ import (
 )
 
 func TestWhichInterruptionsAreWarnings(t *testing.T) {
+	const window = `window { name = "w", timezone = "UTC", cron = "0 0 * * *", duration = "1h", enter = `
 	tests := []struct{ name, code, want string }{
 		{"a nightly job", `nightly(slow)`, "job-failed: job nightly was interrupted"},
 		{"its line and the option", `nightly(slow)`, "waiting at web.lua:8 for 4s; limits { reload_grace"},
@@ -18,15 +19,17 @@ func TestWhichInterruptionsAreWarnings(t *testing.T) {
 		{"a handler", `on("down", slow)`, "function-failed: handler web.lua:9"},
 		{"a timer of a handler", `on("down", function() after("1m", slow) end)`, "function-failed: after web.lua:9"},
 		{"a job that a handler has created", `on("down", function() every("1m", slow) end)`, "write a loop with sleep"},
+		{"a job of a window", window + `function() every("1m", slow) end }`, "tests window.active"},
+		{"a task of a window", window + `function() spawn(slow) end }`, "function-failed: task web.lua:9"},
 
 		{"such a job that has ended", `on("down", function() every("1m", slow):cancel() end)`, ""},
-		{"a job that set-up code has created", `on("start", function() every("1m", slow) end)`, ""},
+		{"a job that set-up code has created", `on({ "start", "reload" }, function() every("1m", slow) end)`, ""},
 		{"a handler that is also set-up code", `on({ "start", "reload" }, slow) on("down", slow)`, ""},
 		{"a frequent job", `every("5m", { name = "nightly" }, slow)`, ""},
-		{"set-up code", `on("start", function() spawn(slow) after("1m", slow) slow() end) after("1m", slow)`, ""},
+		{"set-up code", `on({ "start", "reload" }, function() spawn(slow) after("1m", slow) slow() end) after("1m", slow)`, ""},
 		{"leader.run", `leader.run("x", slow)`, ""},
 		{"a remedy", `on("down", remedy { slow })`, ""},
-		{"a window", `window { name = "w", timezone = "UTC", cron = "0 0 * * *", duration = "1h", enter = slow }`, ""},
+		{"an unfinished handler of a window", window + `function() every("1m", slow) spawn(slow) slow() end }`, ""},
 	}
 	interruptions := map[string]func(*editedPolicy){"edit": (*editedPolicy).edit, "restart": (*editedPolicy).reboot}
 	for _, test := range tests {
@@ -40,6 +43,49 @@ func TestWhichInterruptionsAreWarnings(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestAReloadReportsTheLostWorkOfAStartHandler(t *testing.T) {
+	for _, body := range []string{`every("1m", slow)`, `after("1m", slow)`, `spawn(slow)`, `slow()`, `after(0, function() spawn(every, "1m", slow) end)`} {
+		for _, option := range []string{withoutGrace, withGrace} {
+			t.Run(option+body, func(t *testing.T) {
+				withEditedPolicy(t, option, `on("start", function() `+body+` end)`, func(p *editedPolicy) {
+					p.reboot()
+					pass(5 * time.Second)
+					p.expectWarning("")
+
+					p.edit()
+					p.expectWarning(`on({ "start", "reload" }, f)`)
+
+					p.reboot()
+					pass(5 * time.Second)
+					p.expectWarning("")
+
+					must(p.t, p.set.ReloadNow(p.t.Context()))
+					p.expectWarning("")
+				})
+			})
+		}
+	}
+}
+
+func TestHandlersOfOneLineKeepTheirOwnErrors(t *testing.T) {
+	const maker = `local function claim(n) return function() sleep(n) assert(n ~= 2 or store.get "repaired", "refused") end end `
+	for name, handler := range map[string]string{"functions": `claim(n)`} {
+		t.Run(name, func(t *testing.T) {
+			withEditedPolicy(t, withoutGrace, maker+`for n = 1, 3 do on("down", `+handler+`) end`, func(p *editedPolicy) {
+				p.breakServer()
+				pass(10 * time.Second)
+				p.expectWarning("web.lua:9#2 failed")
+
+				p.eval("web.lua", `store.set("repaired", true)`)
+				p.setBroken("a", false)
+				p.setBroken("b", true)
+				pass(time.Minute)
+				p.expectWarning("")
+			})
+		})
 	}
 }
 

@@ -1,6 +1,7 @@
 package running
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -33,7 +34,8 @@ func (s *Supervisor) Interrupted(all []model.Work, cause model.Interruption) {
 			s.remember(w, now)
 		}
 		if w.Origin.NeedsWarning && cause.Advice != "" {
-			evidence := fmt.Sprintf("%s was interrupted because %s; %s; %s", w.Title(), cause.Why, progressOf(w, now), cause.Advice)
+			advice := cmp.Or(w.Origin.Advice, cause.Advice)
+			evidence := fmt.Sprintf("%s was interrupted because %s; %s; %s", w.Title(), cause.Why, progressOf(w, now), advice)
 			warn(s.Policy, w.Origin, evidence, now)
 		}
 	}
