@@ -3,6 +3,7 @@ package daemon
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -104,6 +105,121 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 			advance(time.Minute)
 
 			r.expectNews(tt.want...)
+		})
+	}
+}
+
+// twoVIPs follows assignments to its variables. The event stops_at stops a worker, which the event master starts.
+const twoVIPs = `
+if grace then limits { reload_grace = grace } end
+local function fit() return not store.get "outage" end
+if anycast then
+  announce "10.0.0.1" { fit = fit }
+else
+  vrrp(renamed or "web") { interface = "eth0", id = 5, fit = fit }
+end
+if not deleted then vrrp "old" { interface = "eth0", id = 6 } end
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+on("master", function(ev) tell("start", ev.vip.name) end)
+if stops_at then on(stops_at, function(ev) sleep(takes or "1ms") tell("stop", ev.vip.name) end) end
+`
+
+// If a handler has seen backup or unfit, but the director still is master, the event master follows when that is over.
+func TestEventsOfAMasterThatStays(t *testing.T) {
+	servertest.Slow(t)
+	const (
+		variables = "local grace, anycast, renamed, deleted, stops_at, takes "
+		backup    = `stops_at = "backup" `
+		unfit     = `stops_at = "unfit" `
+		both      = `stops_at = { "backup", "unfit" } `
+		slow      = `takes, grace = "9s", "20s" `
+		deleted   = "deleted = true "
+		renamed   = `renamed = "www" `
+	)
+	for name, tt := range map[string]struct{ settings, steps, want string }{
+		"the other is deleted":          {backup, deleted, "stop old, start web"},
+		"and this one is renamed":       {backup, deleted + renamed, "stop old, start www"},
+		"and was renamed before":        {backup, renamed + ";" + deleted, "stop old, start www"},
+		"and the file is renamed":       {backup, "move;" + deleted, "stop old, start web"},
+		"with a slow handler":           {backup + slow, deleted, "stop old, start web"},
+		"which outlasts a rename":       {backup + slow, deleted + ";" + renamed, "stop old, start www"},
+		"which a later edit cancels":    {backup + slow, deleted + ";grace = nil", "start web"},
+		"which the same edit cancels":   {backup + `takes = "9s" `, deleted, "start web"},
+		"without a handler of backup":   {unfit, deleted, ""},
+		"only a rename":                 {both, renamed, ""},
+		"an outage":                     {unfit, "fail;recover", "stop web, start web"},
+		"two outages":                   {unfit, "fail;recover;fail;recover", "stop web, start web, stop web, start web"},
+		"an outage with a slow handler": {unfit + slow, "fail;recover", "stop web, start web"},
+		"an outage with a rename":       {unfit, "fail;" + renamed + ";recover", "stop web, start www"},
+		"an outage with a deletion":     {both, "fail;" + deleted + ";recover", "stop web, stop old, start web"},
+		"a lasting one with a deletion": {both, "fail;" + deleted, "stop web, stop old"},
+		"without a handler of unfit":    {backup, "fail;recover", ""},
+		"an address that comes back":    {unfit + "anycast = true ", "fail;recover", "stop 10.0.0.1/32, start 10.0.0.1/32"},
+		"an address that is withdrawn":  {backup + "anycast = true ", "fail;" + deleted, "stop 10.0.0.1/32, stop old"},
+	} {
+		file, settings := sitePolicy, variables+tt.settings
+		withEventRig(t, name, settings+twoVIPs, func(r *eventRig) {
+			advance(20 * time.Second)
+			r.news()
+
+			for step := range strings.SplitSeq(tt.steps, ";") {
+				switch step {
+				case "fail":
+					r.eval(`store.set("outage", true)`)
+				case "recover":
+					r.eval(`store.delete "outage"`)
+				case "move":
+					must(r.T, os.Remove(filepath.Join(r.policyDir, file)))
+					file = "other.lua"
+				default:
+					settings += step
+					r.write(file, settings+twoVIPs)
+					r.reload()
+				}
+				advance(3 * time.Second)
+			}
+			advance(30 * time.Second)
+
+			if got := strings.Join(r.news(), ", "); got != tt.want {
+				r.Errorf("got %q, want %q\n%s", got, tt.want, &r.logged)
+			}
+		})
+	}
+}
+
+// The work that a master handler has begun is reported as lost, unless the handler runs again.
+func TestEventsOfAMasterWhoseWorkEnds(t *testing.T) {
+	servertest.Slow(t)
+	const (
+		site = `vrrp "web" { interface = "eth0", id = 5 }
+		virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+		on("problem", function(ev) if ev.name == "function-failed" then tell(ev.reason:match "vip.state" or ev.reason) end end)
+		local function slow() sleep "1h" end
+		local function job() tell "ran" every("1m", slow) end `
+		grace        = `limits { reload_grace = "20s" } `
+		lost, repeat = "vip.state", "ran"
+	)
+	for name, tt := range map[string]struct{ code, afterEdit string }{
+		"a job":                    {`on("master", job)`, lost},
+		"a job, with grace":        {grace + `on("master", job)`, lost},
+		"a task":                   {`on("master", function() tell "ran" spawn(slow) end)`, lost},
+		"a timer beyond the grace": {grace + `on("master", function() tell "ran" after("1h", slow) end)`, lost},
+		"a timer within it":        {grace + `on("master", function() tell "ran" after("15s", print) end)`, ""},
+		"an unfinished handler":    {`on("master", function() job() slow() end)`, repeat},
+		"a handler of reload too":  {`on({ "master", "reload" }, job)`, repeat},
+	} {
+		withEventRig(t, name+",edit", site+tt.code, func(r *eventRig) {
+			r.expectNews("ran")
+			r.write(sitePolicy, site+tt.code+" -- edited")
+			r.reload()
+			advance(time.Minute)
+			r.expectNews(strings.Fields(tt.afterEdit)...)
+		})
+		withEventRig(t, name+",restart", site+tt.code, func(r *eventRig) {
+			r.expectNews("ran")
+			r.restart()
+			advance(time.Minute)
+			r.expectNews(repeat)
 		})
 	}
 }
