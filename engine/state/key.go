@@ -34,17 +34,19 @@ func (s *Store) loadEncryptionKey() error {
 		}
 		s.unsavedKey = key[:]
 	}
+	s.key = key[:]
 	secret.Use(key)
 	return nil
 }
 
-// saveEncryptionKey writes the key if it is new. It must be called only after a state file was written, so that a key
-// without a state file proves that the state file was lost.
+// saveEncryptionKey writes the key if it is new or missing. It must be called only after a state file was written, so
+// that a key without a state file proves that the state file was lost.
 func (s *Store) saveEncryptionKey() error {
-	if s.unsavedKey == nil {
+	_, err := os.Lstat(s.keyPath())
+	if s.unsavedKey == nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err := replaceFile(s.keyPath(), s.unsavedKey); err != nil {
+	if err := replaceFile(s.keyPath(), s.key); err != nil {
 		return fmt.Errorf("state: write %s: %w", s.keyPath(), err)
 	}
 	s.unsavedKey = nil

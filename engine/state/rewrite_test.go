@@ -167,3 +167,23 @@ func makePagesOverlap(t *testing.T, path string) {
 		must(t, err)
 	}
 }
+
+func TestTheKeyIsRewrittenWithTheStateFile(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir)
+	s.Keep(vip(1), serviceOf("a.lua"))
+	s.sync()
+	want, err := os.ReadFile(s.keyPath())
+	must(t, err)
+	must(t, os.Remove(s.keyPath()))
+	must(t, os.Remove(filepath.Join(dir, fileName)))
+
+	s.Keep(vip(2), serviceOf("a.lua"))
+	s.sync()
+
+	got, err := os.ReadFile(s.keyPath())
+	must(t, err)
+	if !bytes.Equal(got, want) {
+		t.Error("got another key, want the one that has encrypted the state")
+	}
+}

@@ -88,6 +88,9 @@ type writerState struct {
 	// unsavedKey is a newly generated encryption key, until it is on the disk.
 	unsavedKey []byte
 
+	// key is the encryption key in use, which is written again if its file is deleted with the state file.
+	key []byte
+
 	// noticeUnsaved is true if the file that lists the losses could not be written. An operator acknowledges losses by
 	// deleting that file, and a file that was never written must not be mistaken for a deleted one.
 	noticeUnsaved bool
