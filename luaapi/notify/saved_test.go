@@ -116,21 +116,21 @@ func TestUndeliveredOutagesThatDoNotFitIntoTheStoreAreSentAfterAReload(t *testin
 	})
 }
 
-// fillStore leaves no room in the store of the policy. It returns a function that makes room again.
+// fillStore leaves no room for the values of notifiers. It returns a function that makes room again.
 func (r *rig) fillStore() (makeRoom func()) {
 	values := r.notifier.storedValues()
 	var never time.Time
 	stored := 0
 	for size := state.MaxValue; size > 0; {
 		digits := strings.Repeat("1", size)
-		err := values.Set(fmt.Sprint("filler ", stored), []byte(digits), never)
+		err := values.Set(fmt.Sprint("notify.call 00000000 ", stored), []byte(digits), never)
 		if err == nil {
 			stored++
 		} else {
 			size /= 2
 		}
 	}
-	return func() { values.Delete("filler 0") }
+	return func() { values.Delete("notify.call 00000000 0") }
 }
 
 func TestAProblemThatDidNotFitIntoTheStoreIsSavedWithTheNextMessage(t *testing.T) {

@@ -63,7 +63,7 @@ func TestPrimaryKeepsItsChoiceIfItsVirtualServerReturnsWithoutItsStore(t *testin
 		l.FailChecks("192.168.0.1:80")
 		l.Advance(3 * time.Second)
 		l.Load(``)
-		l.RunLua(`for _, key in ipairs(store.keys()) do store.delete(key) end`)
+		l.RunLua(`for _, key in ipairs(store.keys("policy.primary ")) do store.delete(key) end`)
 		l.Advance(9 * time.Minute)
 
 		l.Load(policy)

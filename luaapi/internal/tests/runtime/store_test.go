@@ -61,3 +61,42 @@ func TestAReplacedPolicyCannotChangeTheStore(t *testing.T) {
 		l.ExpectLua("the value", `return store.get("n")`, "7")
 	})
 }
+
+func TestClearingOrFillingTheStoreSparesTheRecordsOfLuaVS(t *testing.T) {
+	const src = `
+		virtual_server "10.0.0.1:80" {
+			check = asked, policy = policy.primary {}, real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+		}
+		window { name = "night", cron = "* * * * *", duration = "2h", leave = function() log.info "has left" end }
+		on("down", remedy { settle = "1h", backoff = "1h", function() log.info "has repaired" end })
+		notify.call { function() log.info "has paged" end }`
+	const clearStore = `for _, prefix in ipairs { "", "remedy/", "notify.", "luavs" } do
+		for _, key in ipairs(store.keys(prefix)) do store.delete(key) end
+	end`
+	const fillStore = `local n = 0
+	for bits = 15, 0, -1 do
+		while store.set(tostring(n), ("x"):rep(2 ^ bits)) do n = n + 1 end
+	end`
+	tests := map[string]struct{ before, after string }{"cleared": {after: clearStore}, "full": {before: fillStore}}
+	for name, tt := range tests {
+		t.Run(name, func(t *testing.T) {
+			policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
+				l.Advance(5 * time.Second)
+				l.ExpectLua("the keys", `return table.concat(store.keys(), ", ")`, "")
+				l.RunLua(tt.before)
+				l.FailChecks("192.168.0.2:80")
+				l.Advance(2 * time.Minute)
+				l.RunLua(tt.after)
+
+				l.Load(src + ` health["192.168.0.2:80"] = false`)
+				l.Advance(2 * time.Minute)
+				l.ExpectLogged("has repaired", 1)
+				l.ExpectLogged("has paged", 1)
+
+				pauseFor(l, "1h", "night")
+				l.Advance(time.Second)
+				l.ExpectLogged("has left", 1)
+			})
+		})
+	}
+}
