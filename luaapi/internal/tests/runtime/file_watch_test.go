@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/engine/logtest"
+	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/scripttest"
@@ -155,4 +156,23 @@ func TestFileWatchNeedsAFunction(t *testing.T) {
 	src := fmt.Sprintf(`file.watch(%q)`, file.path)
 
 	policytest.ExpectLoadError(t, src, file.policyOptions(), "file.watch: argument 2: want a function, got nil")
+}
+
+func TestAWatchThatCannotExamineItsFileIsAProblemUntilItCan(t *testing.T) {
+	file := newWatchedFile(t)
+	if err := os.Symlink(filepath.Base(file.path), file.path); err != nil {
+		t.Fatal(err)
+	}
+	l := policytest.StartInRealTime(t, fmt.Sprintf(`file.watch(%q, function() end)`, file.path))
+
+	servertest.Await(t, func() error {
+		got := l.ProblemsNamed(model.ProblemFunctionFailed)
+		return servertest.Want(strings.Contains(got, "symbolic links"), "got the problems %q, want the loop of links", got)
+	})
+
+	file.remove()
+	servertest.Await(t, func() error {
+		got := l.ProblemsNamed(model.ProblemFunctionFailed)
+		return servertest.Want(got == "", "got the problems %q for a missing file, want none", got)
+	})
 }
