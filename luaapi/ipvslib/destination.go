@@ -19,6 +19,12 @@ type dest struct {
 // changes the kernel.
 func (d *dest) inService() bool { return d.service != nil && !d.service.deleted }
 
+// isSameAs reports whether two objects stand for one destination of one service.
+func (d *dest) isSameAs(other *dest) bool {
+	shareService := d.inService() && other.inService() && d.service.key == other.service.key
+	return shareService && d.spec.Addr == other.spec.Addr
+}
+
 // DestClass returns the class of the objects that ipvs.dest makes.
 func (m *Module) DestClass() object.Class[*dest] {
 	number := func(get func(*dest) float64) func(*lua.LState, *dest) lua.LValue {
@@ -30,6 +36,7 @@ func (m *Module) DestClass() object.Class[*dest] {
 	return object.Class[*dest]{
 		Name:  "destination",
 		Print: func(d *dest) string { return d.spec.Addr.String() },
+		Equal: (*dest).isSameAs,
 		Write: m.writeDest,
 		Fields: map[string]func(*lua.LState, *dest) lua.LValue{
 			"addr":                   func(_ *lua.LState, d *dest) lua.LValue { return lua.LString(d.spec.Addr.Addr().String()) },

@@ -208,6 +208,14 @@ func TestFieldsOfIPVSObjects(t *testing.T) {
 		{Name: "services are equal by their key", Script: pair + `
 			print(s == ipvs.find("tcp 10.0.0.1:80"), s == ipvs.service { addr = "10.0.0.1:80", scheduler = "rr" }, s == ipvs.service { addr = "10.0.0.1:81" })`,
 			Want: "true\ttrue\tfalse"},
+		{Name: "destinations are equal by their service and address", Script: pair + `
+			local other = ipvs.service { addr = "10.0.0.2:80" }
+			local twin = ipvs.dest { addr = tostring(a) }
+			print(a == ipvs.find("tcp 10.0.0.1:80").dests[1], a == s.dests[2], a == twin)
+			other:add()
+			other:add_dest(twin)
+			print(a == twin)`,
+			Want: "true\tfalse\tfalse\nfalse"},
 		{Name: "find takes a text or a table", Script: pair + `
 			ipvs.service { fwmark = 7, family = "inet6" }:add()
 			print(ipvs.find("10.0.0.1:80"), ipvs.find("udp 10.0.0.1:80"), ipvs.find { addr = "10.0.0.1", port = 80 }, ipvs.find { fwmark = 7, family = "inet6" })
