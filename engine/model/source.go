@@ -59,6 +59,10 @@ type Listing struct {
 	// Lenient enables [Discovery.Lenient] for this list alone. It is for a source that can tell only from the content
 	// whether a person has written it.
 	Lenient bool
+
+	// Renew returns the same list with its host names resolved again. Unless it is nil, it takes the place of the
+	// earlier poll that Keep asks for. It is ignored for a [Watcher].
+	Renew func(context.Context) (Listing, error)
 }
 
 // Discovery attaches a [Source] to a service, and says how it is polled. If a list is invalid, the last valid one

@@ -17,6 +17,9 @@ func resolveTargets(ctx context.Context, answer dns.Answer, names Names) (model.
 	entries := Entries{List: targetEntries(targets(answer)), Names: names}
 	listing, err := entries.resolve(ctx)
 	listing.Members = firstAtEachAddr(listing.Members)
+
+	// The SRV records expire too, so only a new poll can renew the list.
+	listing.Renew = nil
 	return listing, err
 }
 

@@ -87,8 +87,8 @@ func TestDNSWithNSD(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.dns.Resolver = resolver
-			if got := listed(t, tt.dns, tt.want); got.Keep != tt.keep {
-				t.Errorf("is valid for %v, want %v", got.Keep, tt.keep)
+			if got := listed(t, tt.dns, tt.want); got.Keep != tt.keep || got.Renew != nil {
+				t.Errorf("got %+v, want a new poll after %v", got, tt.keep)
 			}
 		})
 	}

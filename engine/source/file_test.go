@@ -1,11 +1,15 @@
 package source
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestFile(t *testing.T) {
@@ -75,4 +79,33 @@ func TestFileChanges(t *testing.T) {
 	link("3")
 	write(t, path("3/web.json"), `["192.168.0.6:80"]`)
 	awaitServer(t, kernel, "after both", "192.168.0.6:80")
+}
+
+func TestAHungFileFailsInTimeAndIsNotReadAgainMeanwhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var reads atomic.Int32
+		file := fileWith(t, `["192.168.0.1:80"]`, Names{})
+		file.Open = func(path string) (*os.File, error) {
+			if reads.Add(1) == 1 {
+				time.Sleep(time.Hour)
+			}
+			return os.Open(path)
+		}
+
+		for range 3 {
+			began := time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			_, err := file.List(ctx)
+			cancel()
+			if took := time.Since(began); err == nil || took > time.Second {
+				t.Errorf("got the error %v after %v, want one within 1s", err, took)
+			}
+		}
+		if got := reads.Load(); got != 1 {
+			t.Errorf("got %d reads, want 1", got)
+		}
+
+		time.Sleep(time.Hour)
+		listed(t, file, "192.168.0.1:80*1")
+	})
 }

@@ -49,6 +49,10 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 		return model.Listing{}, err
 	}
 	listing := model.Listing{Members: make([]model.Member, 0, len(e.List))}
+	if len(hosts) > 0 {
+		// This copies e, before the failures of the present lookups are added to it.
+		listing.Renew = e.resolve
+	}
 	e.Skipped = slices.Clone(e.Skipped)
 	for _, entry := range e.List {
 		if entry.Host == "" {

@@ -148,3 +148,24 @@ func TestTheCacheForgetsTheNamesThatWereUsedLongestAgo(t *testing.T) {
 	left := cache.get(Names{}, []string{"used", "unused"})
 	compare(t, fmt.Sprint(slices.Collect(maps.Keys(left))), nil, "[used]")
 }
+
+func TestARenewalAsksOnlyTheNameServer(t *testing.T) {
+	server := &nameServer{}
+	file := fileWith(t, `[{"targets": ["web.example:80", "other.example:80"]}]`, server.start(t))
+	first, err := file.List(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(t, file.Path, "{")
+	server.code.Store(int32(dnsmessage.RCodeNameError))
+	queries := server.queries.Load()
+
+	got, err := first.Renew(t.Context())
+
+	if err != nil || len(got.Skipped) != 2 || !got.Lenient || got.Renew == nil {
+		t.Errorf("got %+v and the error %v, want a lenient, renewable list that skips both names", got, err)
+	}
+	if server.queries.Load() == queries {
+		t.Error("got no query for the expired name, want one")
+	}
+}
