@@ -31,7 +31,7 @@ func TestTheCheckOfTheAPI(t *testing.T) {
 		{"another token", "secret", fine, 200, 0, checks.Fail, "status 401, want 200-299"},
 		{"no database", "change-me", strings.Replace(fine, "true", "false", 1), 200, 0, checks.Fail, "json: db.connected is false, want true"},
 		{"a long queue", "change-me", strings.Replace(fine, "3", "300", 1), 200, 0, checks.Fail, "json: queues[0].depth is 300, want at most 100"},
-		{"overloaded", "change-me", fine, 429, 0, checks.Degraded, "status 429"},
+		{"overloaded", "change-me", "Too Many Requests", 429, 0, checks.Fail, "status 429"},
 		{"slow", "change-me", fine, 200, 310 * time.Millisecond, checks.Degraded, "took "},
 	}
 	for _, tt := range tests {

@@ -68,6 +68,12 @@ func TestHTTPHeadersAndJSON(t *testing.T) {
 			checktest.Degraded(check.Status, "status 429"),
 		},
 		{
+			"a degraded status decides alone under HAProxy's rules",
+			HTTP{DegradedStatus: statusSet(t, "404"), BodyContains: "x", HeaderWants: []HeaderWant{{Name: "X"}}, PartialBody: true},
+			"HTTP/1.1 404 No\r\n\r\n",
+			checktest.Degraded(check.Status, "status 404"),
+		},
+		{
 			"a degraded status without the text",
 			HTTP{DegradedStatus: statusSet(t, "429"), BodyContains: "x"},
 			"HTTP/1.1 429 Busy\r\n\r\n",
@@ -189,4 +195,12 @@ func TestSimulatedResponses(t *testing.T) {
 			checktest.Expect(t, got, tt.want)
 		})
 	}
+}
+
+func TestASimulatedSoftStopNeedsNoBody(t *testing.T) {
+	c := checktest.Made(t, NewHTTP, HTTP{DegradedStatus: statusSet(t, "404"), BodyContains: "ready", PartialBody: true})
+
+	got := c.Simulate(t.Context(), check.Target{}, check.Reply{Status: 404, Body: new("not found")})
+
+	checktest.Expect(t, got, checktest.Degraded(check.Status, "status 404"))
 }

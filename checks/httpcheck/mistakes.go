@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"unicode"
 
 	"luavs/checks/check"
 	"luavs/checks/secret"
@@ -27,12 +28,15 @@ func (settings HTTP) mistakes() error {
 func (settings HTTP) requestMistake() error {
 	hasValidStart := settings.AnyPath || strings.HasPrefix(settings.Path, "/")
 	redactedPath := secret.Path(settings.Path)
+	encodingAdvice := "write spaces and control characters as %20"
+	if strings.ContainsFunc(settings.Path, func(r rune) bool { return r > unicode.MaxASCII }) {
+		encodingAdvice = "percent-encode characters outside ASCII, as in %C3%A9 for é"
+	}
 	return errors.Join(
 		check.MistakeUnless(isToken(settings.Method), "method %q: want a word such as GET", settings.Method),
 		check.MistakeUnless(settings.Method != http.MethodConnect, "method CONNECT: see through and proxy_for"),
 		check.MistakeUnless(hasValidStart, "path %q: want one that starts with /", redactedPath),
-		check.MistakeUnless(check.IsVisibleASCII(settings.Path),
-			"path %q: write spaces and control characters as %%20", redactedPath),
+		check.MistakeUnless(check.IsVisibleASCII(settings.Path), "path %q: %s", redactedPath, encodingAdvice),
 		check.MistakeUnless(check.IsVisibleASCII(settings.Host),
 			"host %q: want a name or an address, perhaps with :port", settings.Host),
 	)

@@ -71,7 +71,8 @@ type HTTP struct {
 	// BodyLimit is how many bytes of the body are read. It defaults to [check.DefaultLimit].
 	BodyLimit int
 
-	// PartialBody evaluates the body as far as it has arrived, even if it ends early or never.
+	// PartialBody evaluates the body as far as it has arrived, even if it ends early or never. As in HAProxy, a
+	// response with a DegradedStatus then need not meet the conditions on its headers and its body.
 	PartialBody bool
 
 	// A run is degraded if it takes longer than DegradedLatency, and fails after MaxLatency. Zero means no limit.
