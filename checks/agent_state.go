@@ -146,6 +146,9 @@ func (s agentState) withoutLine(result check.Result, memory string) check.Result
 	if memory == "" && result.Outcome == check.Fail {
 		pass := check.PassResult("no agent reply so far: %s", result.Reason)
 		pass.NoReply = result.Cause == check.Timeout || result.Cause == check.Unreachable
+		if result.IsLate() {
+			pass.Contact = check.Accepted
+		}
 		return pass
 	}
 	result.Outcome = check.Unknown

@@ -211,7 +211,9 @@ func TestUnreachableAgent(t *testing.T) {
 		})
 		t.Run(tt.name+" from the start", func(t *testing.T) {
 			want := checktest.Passing("no agent reply so far: " + tt.reason)
-			want.NoReply = tt.cause == check.Timeout
+			if tt.cause == check.Timeout {
+				want.NoReply, want.Contact = true, check.Accepted
+			}
 			expectAgentResult(t, check.Target{Addr: tt.addr}, want)
 		})
 	}

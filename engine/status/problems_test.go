@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/tabletest"
@@ -28,6 +29,8 @@ func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 	expiring := checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Reason: "expires soon"}
 	busy := checks.Result{Outcome: checks.Fail, Busy: true}
 	broken := checks.Result{Outcome: checks.Unknown}
+	absentAgent := checks.Result{Outcome: checks.Pass, NoReply: true}
+	lateAgent := checks.Result{Outcome: checks.Pass, NoReply: true, Contact: check.Accepted}
 	doubted := func(state health.State, doubt model.Doubt) model.ServerView {
 		return model.ServerView{State: state, Doubt: doubt}
 	}
@@ -40,6 +43,9 @@ func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 		{"healthy", checkedServer(up, checks.Result{Outcome: checks.Pass}), is{Serving: true}, nil},
 		{"broken", checkedServer(up, broken), is{}, problemNames{model.ProblemCheckBroken}},
 		{"broken and drained", checkedServer(draining, broken), is{KeptOut: true}, nil},
+		{"an absent agent", checkedServer(up, absentAgent), is{}, nil},
+		{"a late agent", checkedServer(up, lateAgent), is{}, problemNames{model.ProblemCheckBroken}},
+		{"a late agent of a drained server", checkedServer(draining, lateAgent), is{KeptOut: true}, nil},
 		{"a broken combiner", model.ServerView{Combined: &broken}, is{}, problemNames{model.ProblemCheckBroken}},
 		{"slow", checkedServer(up, slow), is{Degraded: true}, problemNames{model.ProblemServerDegraded}},
 		{"expiring", checkedServer(up, expiring), is{Degraded: true}, problemNames{model.ProblemCertificateExpiring}},
