@@ -1,11 +1,40 @@
 package outlook
 
 import (
+	"net/netip"
+	"strings"
 	"testing"
 
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
+
+func TestALateRoleCheckGetsAdviceBesideADeadPrimary(t *testing.T) {
+	refused := check.Result{Outcome: check.Fail, Cause: check.Refused}
+	late := check.Result{Outcome: check.Fail, Cause: check.Timeout, Contact: check.Accepted}
+	for _, tt := range []struct {
+		role        model.Role
+		second      check.Result
+		wantsAdvice bool
+	}{
+		{model.RolePrimary, late, true},
+		{model.RolePrimary, refused, false},
+		{model.NoRole, late, false},
+	} {
+		s := service("a", "xx")
+		s.View = &model.ServiceView{}
+		for i, result := range []check.Result{refused, tt.second} {
+			srv := &model.ServerView{WhyDown: model.CheckFailed, Checks: []model.CheckView{{Role: tt.role, Last: result}}}
+			srv.Destination.Addr = netip.AddrPortFrom(netip.IPv6Loopback(), uint16(i))
+			s.View.Servers = append(s.View.Servers, srv)
+		}
+		outage, _ := firstNamed(RowOf("p.lua", &s).Open, model.ProblemServiceAffected)
+		if strings.Contains(outage.Evidence, "raise its timeout") != tt.wantsAdvice {
+			t.Errorf("%+v: got %s", tt, outage.Evidence)
+		}
+	}
+}
 
 func TestAnOutageHasItsCause(t *testing.T) {
 	markedBy := func(owner model.Owner, by string) func(*status.ServiceStatus) {

@@ -261,11 +261,20 @@ func (d *director) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 		return nil, reply.Await(ctx)
 	}
 	ours, theirs := net.Pipe()
+	// Unlike a socket, a pipe has no buffer for the responses to commands that are sent together.
+	const maxCommands = 3
+	responses := make(chan string, maxCommands)
 	go func() {
 		defer theirs.Close()
+		for response := range responses {
+			io.WriteString(theirs, response)
+		}
+	}()
+	go func() {
+		defer close(responses)
 		for lines := bufio.NewScanner(theirs); lines.Scan(); {
 			if response := d.redisResponse(n, lines.Text()); response != "" {
-				io.WriteString(theirs, response)
+				responses <- response
 			}
 		}
 	}()

@@ -1,0 +1,29 @@
+package checks_test
+
+import (
+	"bufio"
+	"io"
+	"net"
+	"testing"
+
+	"luavs/luaapi/scripttest"
+)
+
+// The server responds only when it has the last command, and never gives its run ID.
+func TestRedisNamesItsRoleInOneRoundTrip(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ role, lastWord, info, want string }{
+		{"master", "server", "$11\r\nrole:master\r\n", "pass"},
+		{"replica", "replication", "$33\r\nrole:slave\r\nmaster_link_status:up\r\n", "pass"},
+	} {
+		addr := scripttest.Listener(t, func(conn net.Conn) {
+			for lines := bufio.NewScanner(conn); lines.Scan(); {
+				if lines.Text() == tt.lastWord {
+					io.WriteString(conn, "+PONG\r\n"+tt.info)
+				}
+			}
+		})
+
+		expectResult(t, addr, `check.redis { role = "`+tt.role+`" }`, tt.want)
+	}
+}
