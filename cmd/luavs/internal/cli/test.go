@@ -136,7 +136,12 @@ func (t *testRun) add(r rehearse.Result) (more bool) {
 	} else if r.IsIncomplete {
 		verdict, t.incomplete = "incomplete", t.incomplete+1
 	}
-	fmt.Fprintf(t.out, "%s %s: %s (%v simulated in %v)\n", verdict, r.File, terminal.Line(r.Name), r.Played, r.Took.Round(time.Millisecond))
+	took := r.Took.Round(time.Millisecond)
+	times := fmt.Sprintf("%v simulated in %v", r.Played, took)
+	if errors.Is(r.Err, rehearse.ErrTooLong) && r.Played == 0 {
+		times = fmt.Sprintf("stopped after %v", took) // Only a test that ends knows its simulated time.
+	}
+	fmt.Fprintf(t.out, "%s %s: %s (%s)\n", verdict, r.File, terminal.Line(r.Name), times)
 	for _, note := range slices.Concat(r.Gaps, r.Remarks) {
 		fmt.Fprintln(t.out, "    NOTE", terminal.Line(note))
 	}
