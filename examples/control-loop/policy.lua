@@ -21,16 +21,16 @@ local function service()
   return svc
 end
 
-local function healthy(ip)
+-- Returns whether a server is healthy, and the cause if it did not respond.
+local function probe(ip)
   -- Only a new connection shows that the server still accepts clients.
-  local res = http.get("http://" .. ip .. "/", { timeout = "1s", headers = { Connection = "close" } })
-  return res ~= nil and res.status == 200
+  local res, _, cause = http.get("http://" .. ip .. "/", { timeout = "1s", headers = { Connection = "close" } })
+  return res ~= nil and res.status == 200, cause
 end
 
--- Many inactive connections and few active ones indicate a hung web server.
-local function is_hung(held)
-  return held.inactive_connections > 500 and held.active_connections < 50
-end
+-- A server is hung after this many timeouts in a row. One that was stopped refuses connections instead.
+local hung_after = 3
+local timeouts   = {} -- by IP address
 
 local function restart(ip)
   log.warn("restarting a hung web server", { ip = ip })
@@ -41,23 +41,24 @@ local function restart(ip)
 end
 
 every("2s", function()
-  local svc, serving, hung = service(), 0, {}
+  local svc, serving = service(), 0
   for _, ip in ipairs(webs) do
     local addr = ip .. ":80"
     local held = svc:find_dest(addr)
-    if healthy(ip) then
+    local healthy, cause = probe(ip)
+    if healthy then
       serving = serving + 1
       if not held then svc:add_dest(ipvs.dest { addr = addr }) end
     elseif held then
-      if is_hung(held) then hung[#hung + 1] = ip end
       svc:del_dest(held)
     end
+
+    -- A restart takes time, so it runs in a task of its own while the checks continue.
+    timeouts[ip] = cause == "timeout" and (timeouts[ip] or 0) + 1 or 0
+    if timeouts[ip] == hung_after then spawn(restart, ip) end
   end
 
   local apology = svc:find_dest(sorry)
   if serving == 0 and not apology then svc:add_dest(ipvs.dest { addr = sorry }) end
   if serving > 0 and apology then svc:del_dest(apology) end
-
-  -- A restart takes time, so it comes after the changes to the table.
-  for _, ip in ipairs(hung) do restart(ip) end
 end)

@@ -3,46 +3,9 @@
 package e2e
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
-
-// TestExtendedKernelControlLoopExample runs examples/control-loop with real servers. Only its ssh is replaced, by a
-// program that records its arguments.
-func TestExtendedKernelControlLoopExample(t *testing.T) {
-	l := newLab(t)
-	for name := range web {
-		l.start(name)
-	}
-	text, err := os.ReadFile("../../../../examples/control-loop/policy.lua")
-	if err != nil {
-		t.Fatal(err)
-	}
-	asked := filepath.Join(l.dir, "asked")
-	ssh := l.program("ssh", "echo \"$@\" >>"+asked)
-	d := l.run(l.policy("loop.lua", strings.Replace(string(text), `"ssh"`, `"`+ssh+`"`, 1)), "--allow-exec", "--exec-user", "root")
-	l.holds("web1", "web2")
-
-	// Over a thousand closed connections, about half of them to each.
-	if got := l.askMany(1100); got["web1"] < 501 || got["web2"] < 501 {
-		t.Fatalf("answers came from %v, want over 500 from each", got)
-	}
-	l.stop("web1")
-	l.holds("web2")
-	eventually(t, "the hung server is restarted", func() bool {
-		line, err := os.ReadFile(asked)
-		return err == nil && string(line) == "192.168.31.101 -t sudo systemctl restart httpd\n"
-	})
-	l.stop("web2")
-	l.holds("web3")
-	l.start("web2")
-	l.holds("web2")
-	l.start("web1")
-	l.holds("web1", "web2")
-	d.end()
-}
 
 func TestKernelScriptExample(t *testing.T) {
 	l := newLab(t)

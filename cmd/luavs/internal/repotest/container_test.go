@@ -29,7 +29,7 @@ podman() {
 `
 
 // TestExtendedContainer builds the image, and forwards traffic in a container without capabilities, as
-// docs/how-to/deploy.md says.
+// docs/how-to/deploy.md says. A drain must outlast the container.
 func TestExtendedContainer(t *testing.T) {
 	servertest.Extended(t)
 	servertest.Installed(t, "busybox-static", "catatonit", "podman")
@@ -42,11 +42,17 @@ func TestExtendedContainer(t *testing.T) {
 	}
 	// The deadline starts when the image is built.
 	script := containerHost + build + `export dir; export -f podman; timeout 300 bash -euc "$2"`
-	steps := strings.Replace(run, "/etc/luavs:", `"$dir":`, 1) + `
+	run = strings.Replace(run, "/etc/luavs:", `"$dir":`, 1)
+	steps := run + `
 until podman exec luavs luavs status | grep 'status 200'; do sleep 0.1; done
 exec 3<>/dev/tcp/127.0.0.1/80
 printf 'GET / HTTP/1.0\r\n\r\n' >&3
 grep web1 <&3
+podman exec luavs luavs drain 10.88.0.1 --why 'new disk'
+podman stop luavs
+podman rm luavs
+` + run + `
+until podman exec luavs luavs status | grep 'new disk'; do sleep 0.1; done
 podman stop luavs
 `
 	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--cgroup", "--pid", "--fork", "--kill-child", "--mount-proc",

@@ -31,7 +31,9 @@ test("the spare server is in rotation while the site is busy", function(t)
   t:server(web1):stats { connection_rate = 600 }
   t:expect(web, { web1, web2, "192.168.0.3:80" }, { within = "30s" })
   t:server(web1):stats { connection_rate = 50 }
-  t:expect(web, { web1, web2 }, { within = "30s" })
+  t:wait "50s"
+  t:expect(web, { web1, web2, "192.168.0.3:80" })
+  t:expect(web, { web1, web2 }, { within = "40s" })
 end)
 
 test("restarts that help for a while count towards the limit", function(t)
