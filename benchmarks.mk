@@ -2,7 +2,7 @@
 # and their methods.
 
 ##@ Benchmarks
-.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-share bench-switchover
+.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-schedulers bench-share bench-switchover
 
 # These report times by the clock of the guest, which must not make its CPU seem faster than it is.
 bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switchover: export LUAVS_KERNEL_SPEED := 1
@@ -43,6 +43,9 @@ bench-reload: ## how soon a change of one weight is in the kernel, the start and
 
 bench-scale: ## time and memory of commands with 1,000 and 10,000 virtual servers, and with 1,000 files
 	go test -tags soak -run '^$$' -bench Scale -benchtime 1x -exec "unshare -rn sh -c 'ip link set lo up && exec \"\$$@\"' sh" $(E2E)
+
+bench-schedulers: ## the share that wlc, wrr and sed give a server in slow start and a canary, with both data planes
+	LUAVS_KERNEL_TIMEOUT=3600 go test -count=1 -v -timeout 1h -tags kernel,soak -run KernelSchedulerShares -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
 
 bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then faults with a real etcd (ten minutes)
 	go test -count=1 -v -timeout 30m -run TenDirectors ./engine -targets 100000
