@@ -1,0 +1,76 @@
+package monitor
+
+import (
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/schedule"
+)
+
+// An action against a server, such as a restart, becomes due by a timer, when the last result may be hours old. It
+// therefore waits for a current result. In this file, due is the time at which the action became due.
+const (
+	// maxResultAge is how long before an action a result is still current. Checks with the default interval always have
+	// such a result.
+	maxResultAge = 3 * time.Second
+
+	// resultMargin is added to the time that runs should take, for a busy director and for the votes of a cluster.
+	resultMargin = 10 * time.Second
+)
+
+// Postpones reports whether an action has to wait, because the check has no current result, or is down but passes.
+// Either wait ends when the result or the recovery is overdue, and the action then goes by the state of the check.
+func (m *Monitor) Postpones(due, now time.Time) bool {
+	if m.isPassive() {
+		// Only a saved state is in doubt, and the check fails by itself if no report replaces that.
+		return !m.hasResult
+	}
+	// A run from before a repair may have to end first.
+	resultBy := due.Add(2*m.check.Timeout + resultMargin)
+	if !m.hasCurrentResult(due) {
+		return now.Before(resultBy)
+	}
+	hasPassed := isPassing(m.ownResult().Outcome) || m.isResting() && m.voting.restsAfterPass
+	isRecovering := m.State() == health.StateDown && hasPassed
+	return isRecovering && now.Before(m.risesBy(resultBy))
+}
+
+// RunFor runs the check early for an action, unless it has a current result or is about to get one.
+func (m *Monitor) RunFor(due time.Time) {
+	if m.hasResult && m.isQueued() && !m.hasCurrentResult(due) {
+		m.RunNow()
+	}
+}
+
+func (m *Monitor) hasCurrentResult(due time.Time) bool {
+	predatesRepair := m.failures != nil && !m.lastRun.startedAt().After(m.failures.repairedAt)
+	return m.hasResult && due.Sub(m.At()) <= maxResultAge && !predatesRepair
+}
+
+// risesBy returns when the check is up at the latest if its server is healthy from t on. That includes the other
+// directors of a cluster, which keep to their schedule. If they still vote down then, this director is outvoted.
+func (m *Monitor) risesBy(t time.Time) time.Time {
+	t = t.Add(m.check.Slow + m.check.Jitter)
+	for range m.check.Limits.Rise {
+		t = schedule.Latest(t, m.check.Schedule.Next(t)).Add(m.check.Timeout)
+	}
+	return t
+}
+
+// lastWell returns when the server was last seen without a fault; see [model.CheckView.LastWell].
+func (m *Monitor) lastWell() time.Time {
+	if m.hasResult && m.last != nil && showsNoFault(*m.last) {
+		return m.At()
+	}
+	if m.failures == nil {
+		return time.Time{}
+	}
+	return m.failures.lastWell
+}
+
+// showsNoFault is true for a pass, and if a database has responded that it is a standby or full.
+func showsNoFault(result checks.Result) bool {
+	isStandby := result.Standby && result.Cause == checks.Verdict
+	return isPassing(result.Outcome) || isStandby || result.Busy
+}

@@ -1,0 +1,52 @@
+package server
+
+import (
+	"slices"
+	"time"
+
+	"luavs/engine/health"
+	"luavs/engine/monitor"
+)
+
+// ConfirmFailure implements [model.Handle.ConfirmFailure].
+func (srv *Server) ConfirmFailure(due, now time.Time) bool {
+	isOnlyHeldDown := srv.recovery != nil && srv.isOnlyHeldDown()
+	if srv.health != health.StateDown || isOnlyHeldDown {
+		return false
+	}
+	// A registry reports each change by itself, so a failure that only it sees is always current.
+	if srv.checkedHealth().state != health.StateDown || srv.checksConfirmFailure(due, now) {
+		return true
+	}
+	for _, m := range srv.checks {
+		// A Combiner can object to the result of a check that is up.
+		if m.State() == health.StateDown || srv.combined != nil {
+			m.RunFor(due)
+		}
+	}
+	return false
+}
+
+// checksConfirmFailure reports whether the server is down even without the checks that postpone an action.
+func (srv *Server) checksConfirmFailure(due, now time.Time) bool {
+	postpones := func(m *monitor.Monitor) bool { return m.Postpones(due, now) }
+	if c := srv.combined; c != nil {
+		// Frequent results can keep a Combiner running all the time, so only a call that is not yet repeated counts.
+		isDeciding := c.isRunning && !c.needsRerun
+		return !isDeciding && !slices.ContainsFunc(srv.checks, postpones)
+	}
+	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
+		if postpones(m) {
+			return health.StateUnknown
+		}
+		return m.State()
+	})
+	return state == health.StateDown
+}
+
+// AwaitHealth has the checks run often enough to find the server healthy by the deadline of a roll.
+func (srv *Server) AwaitHealth(deadline, now time.Time) {
+	for _, m := range srv.checks {
+		m.AwaitHealth(deadline, now)
+	}
+}
