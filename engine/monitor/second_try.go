@@ -26,8 +26,23 @@ func (m *Monitor) needsSecondTry(result checks.Result) bool {
 // waits until its own timeout has passed since the first one began, to give the fault time to clear.
 func (s *Set) scheduleSecondTry(m *Monitor, first checks.Result, now time.Time) {
 	m.triedTwice = true
+	m.ensureFailures().firstTry = &first
 	due := timesOf(first, now).startedAt().Add(m.timeout())
 	s.Queue.Schedule(m, schedule.Latest(now, due))
+}
+
+// withReasonOfFirstTry lets a second try that has timed out like the first name the declared timeout, and not its own
+// shorter one. It returns any other result as it is.
+func (m *Monitor) withReasonOfFirstTry(result checks.Result) checks.Result {
+	if m.hasResult || m.failures == nil || m.failures.firstTry == nil {
+		return result
+	}
+	first := m.failures.firstTry
+	bothTimedOut := first.Cause == checks.Timeout && result.Cause == checks.Timeout
+	if bothTimedOut && first.Contact == result.Contact {
+		result.Reason = first.Reason
+	}
+	return result
 }
 
 // timeout returns the time limit of the next run.
