@@ -45,7 +45,14 @@ func (m *Monitor) RunFor(due time.Time) {
 
 func (m *Monitor) hasCurrentResult(due time.Time) bool {
 	predatesRepair := m.failures != nil && !m.lastRun.startedAt().After(m.failures.repairedAt)
-	return m.hasResult && due.Sub(m.At()) <= maxResultAge && !predatesRepair
+	return m.hasResult && due.Sub(m.At()) <= maxResultAge && !predatesRepair && !m.wasCutShort()
+}
+
+// wasCutShort reports whether the last run was a second try that has timed out sooner than the check allows. That keeps
+// a server out of rotation, but a slow one may well be healthy.
+func (m *Monitor) wasCutShort() bool {
+	wasSecondTry := m.triedTwice && m.runs == 1
+	return wasSecondTry && m.check.Timeout > maxSecondTryTimeout && m.ownResult().Cause == checks.Timeout
 }
 
 // risesBy returns when the check is up at the latest if its server is healthy from t on. That includes the other
