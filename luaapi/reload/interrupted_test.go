@@ -72,7 +72,7 @@ func TestAReloadReportsTheLostWorkOfAStartHandler(t *testing.T) {
 
 func TestHandlersOfOneLineKeepTheirOwnErrors(t *testing.T) {
 	const maker = `local function claim(n) return function() sleep(n) assert(n ~= 2 or store.get "repaired", "refused") end end `
-	for name, handler := range map[string]string{"functions": `claim(n)`} {
+	for name, handler := range map[string]string{"functions": `claim(n)`, "remedies": `remedy { claim(n), grace = "1s" }`} {
 		t.Run(name, func(t *testing.T) {
 			withEditedPolicy(t, withoutGrace, maker+`for n = 1, 3 do on("down", `+handler+`) end`, func(p *editedPolicy) {
 				p.breakServer()
