@@ -10,6 +10,7 @@
 //   - world_test.go, servers_test.go, registry_test.go, director_test.go and kernel_test.go are the world.
 //   - Each rule has a file rule_NAME_test.go, and passages_test.go applies them to servers that leave and return.
 //   - exceptions_test.go lists where the rules do not apply, and the violations that are not fixed yet.
+//   - schedules_test.go plays fixed stories on several directors whose checks are slow.
 //   - reach_test.go counts what the fixed seeds reach.
 //   - faults_test.go lists the faults that the simulator has found, and that are fixed.
 package simulation

@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -35,6 +36,9 @@ type site struct {
 
 	service netip.AddrPort
 	addrs   []netip.AddrPort // The first is that of server 1.
+
+	// timing replaces the usual schedule of the checks, on which the deadlines of the five rules depend.
+	timing string
 
 	// example has the policy if that is not drawn.
 	example *example
@@ -164,7 +168,7 @@ func (s site) hasAlerts() bool { return s.example == nil || !s.example.isScript 
 const secretFile, tokenFile, pageFile = "secret", "token", "sorry.html"
 
 func (s site) checkText(dir string) string {
-	const timing = `every = "3s", timeout = "2s"`
+	timing := cmp.Or(s.timing, `every = "3s", timeout = "2s"`)
 	switch {
 	case s.isDatabase:
 		return fmt.Sprintf(`check.redis { role = "master", %s }`, timing)
