@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"luavs/engine/status"
 )
 
 func TestWhichServersMustReturn(t *testing.T) {
@@ -20,6 +22,17 @@ func TestWhichServersMustReturn(t *testing.T) {
 		expected, _ := d.EndUpdate(t.Context())
 
 		expect(t, snapshot, names(expected), want)
+	}
+}
+
+func TestAServerHasNotRecoveredWhileACheckIsFalling(t *testing.T) {
+	d := begin(Roll{}, services("up"))
+	d.Next(d.skip)
+	d.EndUpdate(t.Context())
+	d.snapshot.servers[keyOf(a1)].ServerStatus.Checks = []status.CheckStatus{{}, {Falling: true}}
+
+	if d.HasRecovered(a1) {
+		t.Error("the server counts as recovered")
 	}
 }
 

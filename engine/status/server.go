@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/share"
@@ -115,6 +116,9 @@ type CheckStatus struct {
 	Next     time.Time `json:"next,omitzero"`
 	Retrying bool      `json:"retrying,omitempty"`
 
+	// Falling is true if the check is up, but its last run has failed and counts towards fall.
+	Falling bool `json:"falling,omitempty"`
+
 	// Votes are the results of the directors that run this check for a cluster.
 	Votes []share.Opinion `json:"votes,omitempty"`
 
@@ -183,6 +187,7 @@ func checkStatus(c model.CheckView) CheckStatus {
 		Last:     c.Recent.String(),
 		Next:     c.Next,
 		Retrying: c.Retrying,
+		Falling:  c.State == health.StateUp && c.Streak > 0 && c.Last.Outcome == checks.Fail,
 		Votes:    c.Votes.Opinions(),
 	}
 	if c.Label != c.ID {
