@@ -16,7 +16,8 @@ func (l *loop) watchFiles(dependent fileDependent, files []string) {
 	if l.files == nil {
 		watcher := filewatch.New[fileDependent](l.log)
 		notify := func(changed fileDependent) { l.send(changed.FilesChanged) }
-		l.tasks.Go(func() { watcher.Run(l.ctx, notify) })
+		// The loop must not wait for the watcher to end, because a hung file system can block it for ever.
+		go watcher.Run(l.ctx, notify)
 		l.files = watcher
 	}
 	l.files.Follow(dependent, files)
