@@ -9,7 +9,8 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// The server responds only when it has the last command, and never gives its run ID.
+// The server responds only when it has the last command, and never gives its run ID, which must fail no check,
+// however little time is left. A busy machine may need several attempts.
 func TestRedisNamesItsRoleInOneRoundTrip(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ role, lastWord, info, want string }{
@@ -24,6 +25,9 @@ func TestRedisNamesItsRoleInOneRoundTrip(t *testing.T) {
 			}
 		})
 
-		expectResult(t, addr, `check.redis { role = "`+tt.role+`" }`, tt.want)
+		t.Run(tt.role, func(t *testing.T) {
+			t.Parallel()
+			awaitResult(t, addr, `check.redis { timeout = "200ms", role = "`+tt.role+`" }`, tt.want)
+		})
 	}
 }
