@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/netip"
 	"time"
 
@@ -12,6 +13,10 @@ import (
 
 // defaultGrace is how long a server that was added or resumed may take to start. Remedies have the same default.
 const defaultGrace = time.Minute
+
+// confirmTimeout limits how long one run waits for a busy engine, because all other problems wait too. The remaining
+// servers are then reported by their last results.
+const confirmTimeout = 5 * time.Second
 
 // A lateStart is the outage of a server that has used up its time to start.
 type lateStart struct {
@@ -24,6 +29,8 @@ type lateStart struct {
 // withoutStarting returns a list in which the outage of a server that was added or resumed is undecided until its grace
 // is over, and a check has then found it failing.
 func (n *Notifier) withoutStarting(ctx context.Context, list *model.ProblemList) *model.ProblemList {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
 	undecided := map[model.ProblemKey]bool{}
 	lateStarts := map[model.ProblemKey]lateStart{}
 	for _, p := range list.Open {
@@ -53,7 +60,8 @@ func (n *Notifier) confirm(ctx context.Context, p model.Problem, late lateStart)
 	service, _ := ipvs.ParseServiceKey(p.Service)
 	addr, _ := netip.ParseAddrPort(p.Addr)
 	late.noticed = cmp.Or(late.noticed, time.Now())
-	late.isConfirmed = n.newest.Load().host.Handle.ConfirmFailure(ctx, service, addr, late.noticed)
+	isFailing := n.newest.Load().host.Handle.ConfirmFailure(ctx, service, addr, late.noticed)
+	late.isConfirmed = isFailing || errors.Is(ctx.Err(), context.DeadlineExceeded)
 	return late
 }
 
