@@ -23,8 +23,8 @@ const (
 // Either wait ends when the result or the recovery is overdue, and the action then goes by the state of the check.
 func (m *Monitor) Postpones(due, now time.Time) bool {
 	if m.isPassive() {
-		// Only a saved state is in doubt, and the check fails by itself if no report replaces that.
-		return !m.hasResult
+		// It cannot be run, and its next report may be hours away.
+		return false
 	}
 	// A run from before a repair may have to end first.
 	resultBy := due.Add(2*m.check.Timeout + resultMargin)

@@ -33,7 +33,10 @@ func (srv *Server) checksConfirmFailure(due, now time.Time) bool {
 	if c := srv.combined; c != nil {
 		// Frequent results can keep a Combiner running all the time, so only a call that is not yet repeated counts.
 		isDeciding := c.isRunning && !c.needsRerun
-		return !isDeciding && !slices.ContainsFunc(srv.checks, postpones)
+		// Only the Combiner knows which checks matter, so one that recovers must not hide the failure of another.
+		stillFails := func(m *monitor.Monitor) bool { return m.State() == health.StateDown && !postpones(m) }
+		isCurrent := slices.ContainsFunc(srv.checks, stillFails) || !slices.ContainsFunc(srv.checks, postpones)
+		return !isDeciding && isCurrent
 	}
 	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
 		if postpones(m) {

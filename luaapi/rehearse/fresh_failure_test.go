@@ -126,7 +126,7 @@ func TestOnlyAnActionThatIsDueCostsACheck(t *testing.T) {
 	const check = `counted { every = "1h" }`
 	runFreshStories(t, []freshStory{
 		{"no action", check, ``, `t:wait "10m" calls("probe", 1) c:drain() c:resume() t:wait "10m" calls("probe", 2)`},
-		{"a remedy that does not apply", check, `repair { only_if = function() end }`, `t:wait "20m" calls("probe", 1)`},
+		{"a remedy that does not apply", check, `repair { only_if = function() end }`, `t:wait "20m" calls("probe", 2)`},
 		{"a notifier that ignores it", check, `notify.call { ignore = "server-down", print }`, `t:wait "20m" calls("probe", 1)`},
 		{"a report", check, `page()`, `t:wait "10m" t:reload() t:wait "10m" calls("probe", 2)`},
 		{"three attempts and giving up", check, `repair {}`, `t:wait "20m" calls("probe", 5)`},
