@@ -34,12 +34,14 @@ local function new_site(t, needs)
   s.backoff = math.max(s.backoff, s.grace)
   local timeout = s.timeout or 1
   local interval = math.max(s.interval or s.every or 2, timeout)
+  -- A run that times out after a whole interval skips the next one.
+  local between_failures = timeout < interval and interval or 2 * interval
   return setmetatable({
     t = t, settings = s, objects = {}, lives = {}, rotation = {}, has_entered = {}, repairs = 0, updates = 0,
     interval = interval,
     warm_up = 40 + s.phase * math.max(interval, 20),
     to_boot = s.boot,
-    to_fall = (s.fall or 3) * interval + timeout + SLACK,
+    to_fall = interval + ((s.fall or 3) - 1) * between_failures + timeout + SLACK,
     to_rise = math.max(interval, s.downinter or 0) + (s.rise or 2) * interval + timeout + SLACK,
     fallback = s.has_backup and BACKUP or SORRY,
   }, Site)
