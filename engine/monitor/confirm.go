@@ -39,6 +39,9 @@ func (m *Monitor) Postpones(due, now time.Time) bool {
 // RunFor runs the check early for an action, unless it has a current result or is about to get one.
 func (m *Monitor) RunFor(due time.Time) {
 	if m.hasResult && m.isQueued() && !m.hasCurrentResult(due) {
+		if m.State() == health.StateDown {
+			m.ensureFailures().mayRiseEarly = true
+		}
 		m.RunNow()
 	}
 }
