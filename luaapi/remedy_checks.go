@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -51,4 +52,13 @@ func failingFor(server *model.ServerView) time.Duration {
 		return 0
 	}
 	return time.Since(lastWell)
+}
+
+// maxPassAge is how long a pass shows that a server works. It leaves no gaps for a check that runs every minute.
+const maxPassAge = 90 * time.Second
+
+// passesChecks reports whether a server is healthy, and a check has recently confirmed that.
+func passesChecks(server *model.ServerView) bool {
+	hasRecentPass := func(c model.CheckView) bool { return time.Since(c.LastWell) < maxPassAge }
+	return server.Health == health.StateUp && slices.ContainsFunc(server.Checks, hasRecentPass)
 }

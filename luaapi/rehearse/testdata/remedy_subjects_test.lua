@@ -64,20 +64,33 @@ test("a reload does not repeat a finished attempt for unfit", function(t)
   expect_restarts(t, "site", 1)
 end)
 
-local unchecked_shop = [[
-virtual_server "10.0.0.2:80" { name = "shop", real_server "192.168.0.1:80" }
-on("down", remedy { restart })]]
+local shop = [[
+virtual_server "10.0.0.2:80" { name = "shop", real_server "192.168.0.1:80", %s }
+on("down", remedy { per = %q, max = 1, restart })]]
 
-test("the last server of another VIP is spared until it is dead", function(t)
-  start(t, unchecked_shop)
-  t:server("blog1"):answers { status = 500 }
-  t:wait "30s"
-  expect_restarts(t, "blog", 0)
-  t:expect_logged "no other server is in rotation"
-  t:server("blog1"):refuses()
-  t:wait "30s"
-  expect_restarts(t, "blog", 1)
-end)
+local faults = {
+  fails = function(server) server:answers { status = 503 } end,
+  hangs = function(server) server:hangs() end,
+  refuses = function(server) server:refuses() end,
+}
+
+for _, row in ipairs {
+  { "fails", 'check = check.tcp { every = "1m" }', restarts = 0 },
+  { "hangs", "check = check.tcp {}", restarts = 1 },
+  { "fails", 'check = check.http { cron = "0 3 1 6 *" }', restarts = 1 },
+  { "fails", 'check = page "shop", fail_open = true', restarts = 1 },
+  { "fails", "", restarts = 1 },
+  { "refuses", "", restarts = 1 },
+  { "refuses", "", per = "machine", restarts = 0 },
+} do
+  local fault, fields, per = row[1], row[2], row.per or "server"
+  test(("the last %s of another VIP with {%s} %s"):format(per, fields, fault), function(t)
+    start(t, shop:format(fields, per))
+    faults[fault](t:server "192.168.0.1:80")
+    t:wait "3m"
+    expect_restarts(t, "blog", row.restarts)
+  end)
+end
 
 test("a monitor has no clients for which its only server must be spared", function(t)
   start(t, [[
