@@ -97,3 +97,17 @@ func TestSkippedEntriesAreReportedOnceUntilTheyAreGone(t *testing.T) {
 		t.Errorf("reported %q, and the problem is %q; want %q and none", *failures, problem, want)
 	}
 }
+
+func TestOnlyUnresolvedServersStay(t *testing.T) {
+	listed, unresolved, gone := member(1, 1), member(2, 1), member(3, 1)
+	unresolved.Name, gone.Name = "web2.example", "web3.example"
+	l, _ := listOf(model.Discovery{})
+	source := l.Sources()[0]
+	source.Receive(model.Listing{Members: members{listed, unresolved, gone}}, nil, time.Now())
+
+	source.Receive(model.Listing{Members: members{listed}, Unresolved: map[string]bool{unresolved.Name: true}}, nil, time.Now())
+
+	if want := (members{listed, unresolved}); !slices.Equal(source.Members(), want) {
+		t.Errorf("got %v, want %v", source.Members(), want)
+	}
+}

@@ -56,6 +56,10 @@ type Listing struct {
 	// Partial is true if the list may lack servers that exist. No server of the previous list is removed then.
 	Partial bool
 
+	// Unresolved has the names of listed servers whose addresses are unknown, as after a restart during a DNS outage.
+	// The servers of the previous list that have these names stay.
+	Unresolved map[string]bool
+
 	// Lenient enables [Discovery.Lenient] for this list alone. It is for a source that can tell only from the content
 	// whether a person has written it.
 	Lenient bool

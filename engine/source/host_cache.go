@@ -29,6 +29,9 @@ type host struct {
 	usedAt  time.Time
 }
 
+// isAnswer reports whether the last lookup has found the addresses, or that there are none.
+func (h host) isAnswer() bool { return h.err == nil || errors.Is(h.err, errNoAddress) }
+
 // problem describes a failed lookup.
 func (h host) problem() error {
 	if len(h.addrs) > 0 {
@@ -70,8 +73,7 @@ func (c *hostCache) put(n Names, name string, h host) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	key := hostKey{n, name}
-	isAnswer := h.err == nil || errors.Is(h.err, errNoAddress)
-	if !isAnswer {
+	if !h.isAnswer() {
 		h.addrs = c.hosts[key].addrs
 	}
 	h.usedAt = time.Now()

@@ -52,6 +52,7 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 	if len(hosts) > 0 {
 		// This copies e, before the failures of the present lookups are added to it.
 		listing.Renew = e.resolve
+		listing.Unresolved = map[string]bool{}
 	}
 	e.Skipped = slices.Clone(e.Skipped)
 	for _, entry := range e.List {
@@ -63,6 +64,9 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 		if h.err != nil {
 			e.Skip(entry.Host, h.problem())
 		}
+		if !h.isAnswer() && len(h.addrs) == 0 {
+			listing.Unresolved[entry.serverName()] = true
+		}
 		listing.Keep = shorter(listing.Keep, h.expires.Sub(now))
 		listing.Members = append(listing.Members, entry.serversAt(h.addrs)...)
 		if len(listing.Members) > model.MaxMembers {
@@ -73,10 +77,13 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 	return listing, nil
 }
 
-// serversAt returns a server like the entry at each address. They are named after its host, unless it has a name.
+// serverName returns the name of the entry, or else that of its host.
+func (e Entry) serverName() string { return cmp.Or(e.Name, strings.TrimSuffix(e.Host, ".")) }
+
+// serversAt returns a server like the entry at each address.
 func (e Entry) serversAt(addrs []netip.Addr) (all []model.Member) {
 	m := e.Member
-	m.Name = cmp.Or(m.Name, strings.TrimSuffix(e.Host, "."))
+	m.Name = e.serverName()
 	for _, ip := range addrs {
 		m.Addr = netip.AddrPortFrom(ip, e.Addr.Port())
 		all = append(all, m)

@@ -169,3 +169,15 @@ func TestARenewalAsksOnlyTheNameServer(t *testing.T) {
 		t.Error("got no query for the expired name, want one")
 	}
 }
+
+func TestANameWithoutAnAnswerIsUnresolved(t *testing.T) {
+	server := &nameServer{}
+	server.code.Store(int32(dnsmessage.RCodeNameError))
+	file := fileWith(t, `["web.example", "a.example.", {"addr": "b.example", "name": "b"}, "::1"]`, server.start(t))
+
+	got := listed(t, file, "[::1]:0*1").Unresolved
+
+	if want := (map[string]bool{"a.example": true, "b": true}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
