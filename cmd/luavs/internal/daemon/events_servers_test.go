@@ -417,3 +417,24 @@ func TestEventsOfARemovedServerShareItsObject(t *testing.T) {
 		r.expectNews("removed "+addedVM, "drained "+addedVM, "note tag is not a server")
 	})
 }
+
+// The machines that a sibling lists never leave the virtual server, but they show that it takes over.
+func TestEventsSpareAMachineThatASiblingSourceSkips(t *testing.T) {
+	const site = `on("removed", function(ev) tell(ev.server.ip) end)
+	local function old() return source.lua { id = "old", function() return { "192.168.0.2:80", "192.168.0.3:80" } end } end
+	local new = source.lua { id = "new", function() return { "192.168.0.2:80", { "192.168.0.3:80", weight = -1 } } end }
+	virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", servers_from = { %s } }`
+	for _, sources := range []string{"old(), new", "new, old()"} {
+		for way, apply := range map[string]func(*eventRig){"reload": (*eventRig).reload, "restart": (*eventRig).restart} {
+			withEventRig(t, sources+","+way, fmt.Sprintf(site, sources), func(r *eventRig) {
+				advance(10 * time.Second)
+
+				r.write(sitePolicy, fmt.Sprintf(site, "new"))
+				apply(r)
+				advance(time.Minute)
+
+				r.expectNews()
+			})
+		}
+	}
+}
