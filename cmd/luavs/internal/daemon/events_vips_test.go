@@ -223,3 +223,40 @@ func TestEventsOfAMasterWhoseWorkEnds(t *testing.T) {
 		})
 	}
 }
+
+// The repeat for a master that stays must not start a second copy of work, which the policy could no longer cancel.
+func TestEventsStartNoSecondCopyOfAMastersWork(t *testing.T) {
+	servertest.Slow(t)
+	const site = `vrrp "web" { interface = "eth0", id = 5, fit = function() return not store.get "outage" end }
+	virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+	local job
+	local function slow() sleep "1h" end
+	local function start() tell "start" job = every("1h", slow) end
+	local function stop() job:cancel() job = nil end
+	on("unfit", print) `
+	for name, tt := range map[string]struct{ code, want string }{
+		"a job":                   {`on("master", start)`, ""},
+		"a task":                  {`on("master", function() tell "start" spawn(slow) end)`, ""},
+		"a chain of timers":       {`local function f() after("2s", f) end on("master", function() tell "start" f() end)`, ""},
+		"a job of set-up code":    {`on({ "start", "master" }, function(ev) if ev.kind == "start" or store.get "seen" then start() end end)`, ""},
+		"a finished task":         {`on("master", function() tell "start" spawn(print) end)`, "start"},
+		"a cancelled job":         {`on("master", function() if not job then start() end end) on("unfit", stop)`, "start"},
+		"a job that fit restarts": {`on("master", start) on("unfit", stop) on("fit", function() start() end)`, "start"},
+		"another handler":         {`on("master", start) on("master", function() tell "other" end)`, "other"},
+		"a task of unfit":         {`on({ "master", "unfit" }, function(ev) if ev.kind == "unfit" then spawn(slow) else tell "start" end end)`, "start"},
+		"a job for another VIP": {`vrrp "b" { interface = "eth0", id = 6 }
+			on("master", function(ev) if ev.vip.name == "b" then start() else tell "web" end end)`, "web"},
+	} {
+		withEventRig(t, name, site+tt.code, func(r *eventRig) {
+			advance(20 * time.Second)
+			r.news()
+
+			r.eval(`store.set("outage", true) store.set("seen", true)`)
+			advance(3 * time.Second)
+			r.eval(`store.delete "outage"`)
+			advance(10 * time.Second)
+
+			r.expectNews(strings.Fields(tt.want)...)
+		})
+	}
+}
