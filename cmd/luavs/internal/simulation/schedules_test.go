@@ -115,7 +115,8 @@ func (p pace) playStories(t *testing.T) {
 	for _, story := range pacedStories {
 		t.Run(story.name, func(t *testing.T) {
 			if story.name == surgeStory && p.interval > time.Minute {
-				t.Skip("a master waits only a minute for the checks of its backup, and then takes a surge for a bad path")
+				// A master waits only a minute for the checks of its backup. It then gives way, as if its path were bad.
+				story.pages = outagePages
 			}
 			for _, lag := range []time.Duration{p.interval / 3, p.interval * 2 / 3} {
 				synctest.Test(t, func(t *testing.T) { story.play(t, p, lag) })
