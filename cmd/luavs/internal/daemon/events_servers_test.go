@@ -438,3 +438,22 @@ func TestEventsSpareAMachineThatASiblingSourceSkips(t *testing.T) {
 		}
 	}
 }
+
+func TestEventsSpareOnlyTheSourceWhoseMachinesMayBeSkipped(t *testing.T) {
+	const site = `on("removed", function(ev) tell(ev.server.ip) end)
+	local function old(list) return not deleted and source.lua { id = "old", function() return list end } or nil end
+	local new = source.lua { id = "new", function() return { "192.168.0.2:80", { "192.168.0.3:80", weight = -1 } } end }
+	virtual_server "10.0.0.1:80" { servers_from = { new, old { "192.168.0.2:80", "192.168.0.3:80" } } }
+	virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80", servers_from = old { "192.168.0.3:81", "192.168.1.1:80" } }`
+	for way, apply := range map[string]func(*eventRig){"reload": (*eventRig).reload, "restart": (*eventRig).restart} {
+		withEventRig(t, way, site, func(r *eventRig) {
+			advance(10 * time.Second)
+
+			r.write(sitePolicy, "deleted = true "+site)
+			apply(r)
+			advance(time.Minute)
+
+			r.expectNews("192.168.1.1")
+		})
+	}
+}
