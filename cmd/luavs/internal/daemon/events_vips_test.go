@@ -239,6 +239,7 @@ func TestEventsStartNoSecondCopyOfAMastersWork(t *testing.T) {
 		"a task":                  {`on("master", function() tell "start" spawn(slow) end)`, ""},
 		"a chain of timers":       {`local function f() after("2s", f) end on("master", function() tell "start" f() end)`, ""},
 		"a job of set-up code":    {`on({ "start", "master" }, function(ev) if ev.kind == "start" or store.get "seen" then start() end end)`, ""},
+		"a short task of fit":     {`on("master", function() tell "start" end) on("fit", function() spawn(function() sleep "1s" end) end)`, "start"},
 		"a finished task":         {`on("master", function() tell "start" spawn(print) end)`, "start"},
 		"a cancelled job":         {`on("master", function() if not job then start() end end) on("unfit", stop)`, "start"},
 		"a job that fit restarts": {`on("master", start) on("unfit", stop) on("fit", function() start() end)`, "start"},
@@ -255,6 +256,63 @@ func TestEventsStartNoSecondCopyOfAMastersWork(t *testing.T) {
 			advance(3 * time.Second)
 			r.eval(`store.delete "outage"`)
 			advance(10 * time.Second)
+
+			r.expectNews(strings.Fields(tt.want)...)
+		})
+	}
+}
+
+func TestEventsPostponeARepeatedMasterUntilItsWorkEnds(t *testing.T) {
+	servertest.Slow(t)
+	const site = `vrrp "web" { interface = "eth0", id = 5, fit = function() return not store.get "outage" end }
+	virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+	local timer
+	on("master", function() tell "other" end)
+	on("master", function() tell "start" if timer and store.get "slow" then sleep "1h" end timer = timer or after("40s", print) end)
+	on({ "unfit", "backup", "stop" }, function() if store.get "cancel" then timer:cancel() sleep "1s" end end) `
+	fail := func(r *eventRig) { r.eval(`store.set("outage", true)`) }
+	failBriefly := func(r *eventRig) {
+		fail(r)
+		advance(3 * time.Second)
+		r.eval(`store.delete "outage"`)
+		advance(3 * time.Second)
+	}
+	edit := func(r *eventRig) {
+		r.write(sitePolicy, site+"edited = true")
+		r.reload()
+	}
+	deleteVIP := func(r *eventRig) {
+		_, rest, _ := strings.Cut(site, "\n")
+		r.write(sitePolicy, rest)
+		r.reload()
+	}
+	interrupt := func(r *eventRig) {
+		r.eval(`store.set("slow", true)`)
+		advance(20 * time.Second)
+		r.expectNews("start")
+		edit(r)
+	}
+	for name, tt := range map[string]struct {
+		then func(*eventRig)
+		want string
+	}{
+		"unfit ends the work":      {func(r *eventRig) { r.eval(`store.set("cancel", true)`); fail(r) }, ""},
+		"the work ends":            {func(*eventRig) {}, "start"},
+		"a second outage":          {failBriefly, "other start"},
+		"a lasting outage":         {fail, ""},
+		"a reload":                 {edit, ""},
+		"a deleted VIP":            {deleteVIP, ""},
+		"stop ends the work":       {func(r *eventRig) { r.eval(`store.set("cancel", true)`); r.restart() }, "other start"},
+		"a reload during the call": {interrupt, "other start"},
+	} {
+		withEventRig(t, name, site, func(r *eventRig) {
+			advance(20 * time.Second)
+			r.news()
+			failBriefly(r)
+			r.expectNews("other")
+
+			tt.then(r)
+			advance(30 * time.Second)
 
 			r.expectNews(strings.Fields(tt.want)...)
 		})
