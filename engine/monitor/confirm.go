@@ -31,7 +31,8 @@ func (m *Monitor) Postpones(due, now time.Time) bool {
 	if !m.hasCurrentResult(due) {
 		return now.Before(resultBy)
 	}
-	hasPassed := isPassing(m.ownResult().Outcome) || m.isResting() && m.voting.restsAfterPass
+	restsAfterPass := m.isResting() && m.voting.restsAfterPass
+	hasPassed := isPassing(m.ownResult().Outcome) || restsAfterPass
 	isRecovering := m.State() == health.StateDown && hasPassed
 	return isRecovering && now.Before(m.risesBy(resultBy))
 }
