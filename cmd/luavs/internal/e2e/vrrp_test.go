@@ -25,7 +25,7 @@ on("unfit", function() note "unfit" end)
 on("fit", function() note "fit" end)
 `
 
-func TestAMasterHandlerRunsAgainOnlyIfAReloadCancelsIt(t *testing.T) {
+func TestAReloadRepeatsAMasterHandlerOnlyIfItCancelsIt(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
@@ -62,10 +62,11 @@ func TestAMasterHandlerRunsAgainOnlyIfAReloadCancelsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	send(engine.Order{Do: engine.DoResume, Server: "web"})
-	await("handled fit in version 3")
+	// The handler of unfit may have stopped something, so master follows fit. The reload itself must not repeat it.
+	await("handled master in version 3")
 
 	got := regexp.MustCompile(`\w+ in version \d`).FindAllString(string(log), -1)
-	want := []string{"master in version 1", "master in version 2", "unfit in version 2", "fit in version 3"}
+	want := []string{"master in version 1", "master in version 2", "unfit in version 2", "fit in version 3", "master in version 3"}
 	if !slices.Equal(got, want) {
 		t.Errorf("handled %q, want %q", got, want)
 	}
