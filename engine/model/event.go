@@ -103,6 +103,9 @@ type Event struct {
 	// VIP is the name of the vrrp or announce declaration, for an event that concerns a virtual IP.
 	VIP string
 
+	// Repeat is set for an event master that announces no change.
+	Repeat Repeat
+
 	// Problem is set for [EventProblem] and [EventResolved]. Service and Server are then set if the problem concerns
 	// them, even if they are gone.
 	Problem *Problem
@@ -114,6 +117,17 @@ type Event struct {
 	// The lines are formatted as "luavs plan" prints them.
 	Changes []string
 }
+
+// A Repeat says why a director that has stayed master gets the event master again.
+type Repeat string
+
+const (
+	// RepeatStillMaster makes up for what a handler of unfit or backup may have stopped.
+	RepeatStillMaster Repeat = "it is still the master"
+
+	// RepeatPostponed is meant for the handlers that had to wait at [RepeatStillMaster].
+	RepeatPostponed Repeat = "it is still the master, and earlier work has ended"
+)
 
 // An Observer receives the events of a policy. The policy's loop calls it, so its methods must not block.
 type Observer interface {
