@@ -83,3 +83,14 @@ for _, interval in ipairs { "1s", "1m" } do
     end)
   end
 end
+
+test("a cold start waits for the saved primary, although the registry lists another one first", function(t)
+  start(t, "policy = policy.primary {},", 1)
+  t:ipvsadm "-D -t 10.0.0.1:80"
+  list(t, 2)
+  t:restart()
+  t:wait "15s"
+  t:expect("web", {})
+  list(t)
+  t:expect("web", { "web1" }, { within = "5s" })
+end)
