@@ -52,9 +52,13 @@ every("2s", function()
     elseif held then
       svc:del_dest(held)
     end
-
-    -- A restart takes time, so it runs in a task of its own while the checks continue.
     timeouts[ip] = cause == "timeout" and (timeouts[ip] or 0) + 1 or 0
+  end
+
+  for _, ip in ipairs(webs) do
+    -- If all servers are slow, the cause is probably elsewhere, and restarts would make it worse.
+    if serving == 0 then timeouts[ip] = 0 end
+    -- A restart takes time, so it runs in a task of its own while the checks continue.
     if timeouts[ip] == hung_after then spawn(restart, ip) end
   end
 

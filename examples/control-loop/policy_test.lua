@@ -10,3 +10,15 @@ test("a server that hangs is restarted and taken out", function(t)
   t:wait "1m"
   t:expect_called("exec.run", { command = "ssh 192.168.31.101" }, 1)
 end)
+
+test("while all servers are slow, none is restarted", function(t)
+  t:answer("exec.run", { command = "ssh" }, { after = "20s" })
+  t:server("192.168.31.101"):hangs()
+  t:server("192.168.31.102"):hangs()
+  t:load "policy.lua"
+  t:wait "1m"
+  t:expect_called("exec.run", {}, 0)
+  t:server("192.168.31.102"):answers { status = 200 }
+  t:wait "1m"
+  t:expect_called("exec.run", { command = "ssh 192.168.31.101" }, 1)
+end)
