@@ -182,6 +182,29 @@ func TestAResyncReadsInBatchesAndLetsAReloadGoFirst(t *testing.T) {
 	})
 }
 
+// The first results of a large pool arrive one by one, and no decision follows until the last.
+func TestAStartDoesNotReadTheServiceForEachFirstResult(t *testing.T) {
+	const servers = 50
+	config := sharingFarm(1, servers, farmCheck(fails))
+	web := &config.Services[0]
+	web.Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) { return nil, nil })
+	kernel := &tracedKernel{Memory: ipvs.NewMemory()}
+	kernel.Memory.Apply([]ipvs.Change{{Op: ipvs.AddService, Service: web.Spec}})
+	for _, s := range web.Servers {
+		s.Destination.Weight = 0
+		kernel.Memory.Apply([]ipvs.Change{{Op: ipvs.AddDestination, Service: web.Spec, Destination: s.Destination}})
+	}
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		mustLoad(t, e, config)
+		advance(3 * time.Second)
+
+		reads := slices.DeleteFunc(kernel.takeCalls(), func(c kernelCall) bool { return c.Read == 0 })
+		if len(reads) > servers/10 {
+			t.Errorf("got %d readings for %d servers, want only a few", len(reads), servers)
+		}
+	})
+}
+
 // destinationsOf returns the servers of a service in the kernel, with their weights, such as "1=1 2=3".
 func destinationsOf(t *testing.T, k plan.Kernel, key ipvs.ServiceKey) string {
 	t.Helper()
