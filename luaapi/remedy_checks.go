@@ -2,7 +2,6 @@ package luaapi
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -54,11 +53,10 @@ func failingFor(server *model.ServerView) time.Duration {
 	return time.Since(lastWell)
 }
 
-// maxPassAge is how long a pass shows that a server works. It leaves no gaps for a check that runs every minute.
-const maxPassAge = 90 * time.Second
+// maxResponseAge is how long a response shows that a server works. It leaves no gaps for a check that runs every minute.
+const maxResponseAge = 90 * time.Second
 
-// passesChecks reports whether a server is healthy, and a check has recently confirmed that.
-func passesChecks(server *model.ServerView) bool {
-	hasRecentPass := func(c model.CheckView) bool { return time.Since(c.LastWell) < maxPassAge }
-	return server.Health == health.StateUp && slices.ContainsFunc(server.Checks, hasRecentPass)
+// respondsWell reports whether a server is healthy, and has recently given a check a good response.
+func respondsWell(server *model.ServerView) bool {
+	return server.Health == health.StateUp && time.Since(server.LastResponse) < maxResponseAge
 }

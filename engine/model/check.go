@@ -43,6 +43,9 @@ type Check struct {
 	// schedule, even concurrently with a scheduled run. It requires a Schedule of type [Every].
 	OnDemand bool
 
+	// ReadsNoResponse is true if Probe can pass whatever the program behind the port does.
+	ReadsNoResponse bool
+
 	// ViaService sends the traffic of Probe to the virtual server's address, through a private IPVS service that
 	// forwards it to this server alone; see [checks.Target.PathMark]. If the virtual server is a firewall mark, Probe
 	// itself sets the address and the port. Such a check cannot be Shared.

@@ -121,7 +121,19 @@ func (s *Spec) Check() model.Check {
 		Schedule: s.schedule, Fast: s.fast, Slow: s.slow, Jitter: s.jitter, Timeout: s.timeout, ConnectTimeout: s.ConnectTimeout,
 		Limits: s.limits, Initial: s.initial, Degraded: s.degraded, Private: s.private,
 		OnDemand: s.onDemand && s.HasInterval(), RisesOnPromotion: s.hasDefaultRise, FallsOnDemotion: s.hasDefaultFall,
+		ReadsNoResponse: readsNoResponse(s.Probe),
 	}
+}
+
+// readsNoResponse reports whether a probe only connects to its server, or never contacts it.
+func readsNoResponse(p Probe) bool {
+	switch p := p.(type) {
+	case checks.TCP:
+		return len(p.Expect) == 0 && p.ExpectMatch == nil && len(p.Steps) == 0
+	case checks.File, checks.TTL:
+		return true
+	}
+	return false
 }
 
 // PortCheck returns check.tcp {}, which only connects to the server's own port.

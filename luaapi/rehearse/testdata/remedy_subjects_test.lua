@@ -27,6 +27,38 @@ for recovers, restarts in pairs { [true] = 0, [false] = 1 } do
   end)
 end
 
+local one_program = [[
+for _, protocol in ipairs { "tcp", "udp" } do
+  virtual_server "10.0.0.1:53" { name = "dns-" .. protocol, protocol = protocol, policy = policy.standard {},
+    real_server "192.168.0.3:53", %s }
+end
+on(%q, remedy { %s, restart })]]
+
+for name, row in pairs {
+  ["it boots for longer than the backoff"] = { "check = check.tcp {}", "quorum_lost", 'backoff = "5s"' },
+  ["its checks are slow"] = { 'check = check.tcp { every = "5m", fall = 1 }', "quorum_lost", "max = 3" },
+  ["its checks are slow, and max is 1"] = { 'check = check.tcp { every = "5m", fall = 1 }', "quorum_lost", "max = 1" },
+  ["it is held down"] = { 'check = check.tcp {}, hold_down = "5m"', "quorum_lost", "max = 3" },
+  ["the event has no state"] = { "check = check.tcp {}", "problem",
+    'only_if = function(ev) return ev.name == "service-affected" end' },
+} do
+  test("one program for both protocols is restarted once: " .. name, function(t)
+    start(t, one_program:format(unpack(row)))
+    local restarts = 0
+    t:answer("exec.run", {}, function()
+      restarts = restarts + 1
+      spawn(function() sleep "30s" t:server("192.168.0.3"):recovers() end)
+      return { after = "10s" }
+    end)
+    t:server("192.168.0.3"):refuses()
+    for _ = 1, 60 do
+      t:wait "20s"
+      t:expect_no_problem "remedy-gave-up"
+    end
+    assert(restarts == 1, restarts .. " restarts")
+  end)
+end
+
 local tracked = [[
 vrrp "site" { interface = "eth0", id = 7, addresses = "10.0.0.1", track = { { check.tcp { port = 81 }, name = "proxy" } } }
 on("unfit", remedy { backoff = "2m", restart })]]
@@ -75,7 +107,11 @@ local faults = {
 }
 
 for _, row in ipairs {
-  { "fails", 'check = check.tcp { every = "1m" }', restarts = 0 },
+  { "fails", 'check = check.tcp { every = "1m" }', restarts = 1 },
+  { "fails", "check = check.icmp {}", restarts = 1 },
+  { "fails", 'check = check.ttl { ttl = "1m" }', restarts = 1 },
+  { "fails", "check = check.http { port = 9200 }", restarts = 1 },
+  { "fails", 'check = check.http { status = 503, every = "1m" }', restarts = 0 },
   { "hangs", "check = check.tcp {}", restarts = 1 },
   { "fails", 'check = check.http { cron = "0 3 1 6 *" }', restarts = 1 },
   { "fails", 'check = page "shop", fail_open = true', restarts = 1 },
