@@ -23,6 +23,10 @@ func TestAServerThatAnEarlyCheckHasReadmittedIsWatched(t *testing.T) {
 		{"it is up before the repair ends", hourlyCron, `repair { only_if = function() sleep(4) return true end } page()`,
 			failsOnSchedule + slowRepair + givenUp},
 		{"every", `check.http { every = "1h", rise = 1 }`, repairAndPage, bootsSlowly + givenUp},
+		{"not by a check that failed long before", `{ check.tcp {}, check.http { cron = "5 * * * *", fall = 2 } }`, `repair { within = "10m" }`,
+			`c:recovers() t:wait "2m" c:fails("broken", "http") t:wait "5m" c:recovers() t:wait "2h"
+			upon("repair", function() c:fails("broken", "http") end) c:fails("broken", "tcp")
+			t:wait "5m" calls("repair", 1) t:expect("web", { A, B, C })`},
 		{"only while the repair counts", hourlyCron, `repair { within = "10m" }`,
 			`upon("repair", function() c:recovers() end) t:wait "15m" c:refuses() t:wait "30m" calls("repair", 1)`},
 	})
