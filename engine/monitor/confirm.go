@@ -26,6 +26,9 @@ func (m *Monitor) Postpones(due, now time.Time) bool {
 		// It cannot be run, and its next report may be hours away.
 		return false
 	}
+	if m.wasJustVotedDown(due) {
+		return false
+	}
 	// A run from before a repair may have to end first.
 	resultBy := due.Add(2*m.check.Timeout + resultMargin)
 	if !m.hasCurrentResult(due) {
@@ -45,6 +48,15 @@ func (m *Monitor) RunFor(due time.Time) {
 		}
 		m.RunNow()
 	}
+}
+
+// wasJustVotedDown reports whether other directors of a cluster have seen a current failure that this one does not.
+func (m *Monitor) wasJustVotedDown(due time.Time) bool {
+	if m.voting == nil || m.State() != health.StateDown {
+		return false
+	}
+	predatesRepair := m.failures != nil && !m.voting.votedDownAt.After(m.failures.repairedAt)
+	return due.Sub(m.voting.votedDownAt) <= maxResultAge && !predatesRepair
 }
 
 func (m *Monitor) hasCurrentResult(due time.Time) bool {

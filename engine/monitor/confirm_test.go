@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,6 +36,31 @@ func TestASparedDirectorChecksBeforeItActs(t *testing.T) {
 			expect(t, "waiting when it is outvoted", d.monitor.Postpones(due, due.Add(time.Minute)), false)
 		})
 	}
+}
+
+func TestAnOutvotedDirectorActsOnAFreshVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterDownIf(t, 1, passed, passed, passed)
+		d := c[slices.IndexFunc(c, func(d *director) bool { return !d.monitor.isResting() })]
+		for _, other := range c {
+			other.finds = refused
+		}
+		d.finds = passed
+		for range settleSeconds {
+			if d.monitor.State() == stateUp {
+				c.passSecond()
+			}
+		}
+		due := time.Now()
+		expect(t, "the state", d.monitor.State(), stateDown)
+		expect(t, "waiting for the first repair", d.monitor.Postpones(due, due), false)
+
+		d.monitor.Repaired(due, time.Hour)
+		c.settle()
+
+		due = time.Now()
+		expect(t, "waiting for the second", d.monitor.Postpones(due, due), true)
+	})
 }
 
 func TestASparedDirectorDatesTheLastPassByTheVerdict(t *testing.T) {

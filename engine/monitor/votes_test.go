@@ -40,7 +40,12 @@ func (d *director) Check(context.Context, checks.Target) checks.Result {
 type cluster []*director
 
 // newCluster returns a director for each result. Two of them vote, and both must agree to take the server down.
-func newCluster(t *testing.T, finds ...checks.Result) (c cluster) {
+func newCluster(t *testing.T, finds ...checks.Result) cluster {
+	return newClusterDownIf(t, 2, finds...)
+}
+
+// newClusterDownIf is like newCluster, with the number of votes that take the check down.
+func newClusterDownIf(t *testing.T, votes int, finds ...checks.Result) (c cluster) {
 	etcd := sharetest.NewMemory()
 	for i, result := range finds {
 		d := &director{fakeLoop: newLoop(), finds: result}
@@ -52,7 +57,7 @@ func newCluster(t *testing.T, finds ...checks.Result) (c cluster) {
 		running.Go(func() { group.Run(t.Context()) })
 		t.Cleanup(running.Wait)
 		connection := share.Connection{Lease: 5 * time.Second}
-		group.Declare(t.Context(), &share.Spec{Connection: connection, Observers: 2, DownIf: 2})
+		group.Declare(t.Context(), &share.Spec{Connection: connection, Observers: 2, DownIf: votes})
 
 		server := newServer("192.168.0.1", sharedCheck(d))
 		d.set.UseGroup(group)
@@ -64,20 +69,26 @@ func newCluster(t *testing.T, finds ...checks.Result) (c cluster) {
 	return c
 }
 
-// settle runs the loops for much longer than votes take.
+// settleSeconds is much longer than votes take.
+const settleSeconds = 20
+
 func (c cluster) settle() {
-	const seconds = 20
-	for range seconds {
-		time.Sleep(time.Second)
-		synctest.Wait()
-		for _, d := range c {
-			d.set.CollectVerdicts()
-			d.queue.FireDue(time.Now())
-			for _, deliver := range d.finishedRuns {
-				deliver()
-			}
-			d.finishedRuns = nil
+	for range settleSeconds {
+		c.passSecond()
+	}
+}
+
+// passSecond advances the virtual clock, and then runs each loop once.
+func (c cluster) passSecond() {
+	time.Sleep(time.Second)
+	synctest.Wait()
+	for _, d := range c {
+		d.set.CollectVerdicts()
+		d.queue.FireDue(time.Now())
+		for _, deliver := range d.finishedRuns {
+			deliver()
 		}
+		d.finishedRuns = nil
 	}
 }
 
