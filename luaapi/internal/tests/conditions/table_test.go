@@ -58,6 +58,7 @@ var conditions = []struct{ answers, name, script string }{
 	{"y nn- nn nnny nnnnyy", "forced, a script cannot connect", "use script; result 1 refused; force 1"},
 	// A dead agent is no evidence that the server works, but it must not make all directors ineligible.
 	{"y nn- nn nnny npyyyy", "forced, its agent is dead", "use agent; result 1 refused; force 1"},
+	{"y nn- nn nnny nnnnyy", "forced, another port is unreachable", "use agent; result 1 unreachable; force 1"},
 	{"n nnn nn nnnn nnnnyy", "forced, waiting for its port", "result 1 refused; wait 5s; force all; luavs resume 2"},
 }
 
