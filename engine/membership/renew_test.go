@@ -16,6 +16,9 @@ type movingHost struct {
 	began time.Time
 	calls []string
 	err   error
+
+	// skipped is the part of each listing that names the hosts without an address.
+	skipped []string
 }
 
 func (h *movingHost) List(context.Context) (model.Listing, error)  { return h.answer("list") }
@@ -23,7 +26,8 @@ func (h *movingHost) renew(context.Context) (model.Listing, error) { return h.an
 
 func (h *movingHost) answer(call string) (model.Listing, error) {
 	h.calls = append(h.calls, call+" "+time.Since(h.began).String())
-	return model.Listing{Members: members{member(len(h.calls), 1)}, Keep: 25 * time.Second, Renew: h.renew}, h.err
+	found := members{member(len(h.calls), 1)}
+	return model.Listing{Members: found, Skipped: h.skipped, Keep: 25 * time.Second, Renew: h.renew}, h.err
 }
 
 func TestHostNamesAreRenewedBetweenPolls(t *testing.T) {
@@ -39,7 +43,9 @@ func TestHostNamesAreRenewedBetweenPolls(t *testing.T) {
 		{"the file changes", func(s *Source, _ *movingHost) { s.FilesChanged() },
 			"list 0s, list 100ms, renew 25.1s, renew 50.1s, list 1m0.1s", 5, 0},
 		{"the source fails", func(_ *Source, h *movingHost) { h.err = errors.New("refused") },
-			"list 0s, renew 25s, list 35s, list 45s, list 55s", 1, 55 * time.Second},
+			"list 0s, renew 25s, list 25s, list 35s, list 45s", 1, 45 * time.Second},
+		{"a name is deleted", func(_ *Source, h *movingHost) { h.skipped = []string{"web3: no address"} },
+			"list 0s, renew 25s, list 25s, renew 50s, renew 1m15s", 5, 50 * time.Second},
 	}
 	for _, tt := range tests {
 		synctest.Test(t, func(t *testing.T) {

@@ -67,6 +67,10 @@ type Listing struct {
 	// Renew returns the same list with its host names resolved again. Unless it is nil, it takes the place of the
 	// earlier poll that Keep asks for. It is ignored for a [Watcher].
 	Renew func(context.Context) (Listing, error)
+
+	// Resume may accompany the error of a poll that has timed out. It continues that poll, and is called immediately
+	// in place of the next one, so that a slow source is reported, but still delivers its list.
+	Resume func(context.Context) (Listing, error)
 }
 
 // Discovery attaches a [Source] to a service, and says how it is polled. If a list is invalid, the last valid one

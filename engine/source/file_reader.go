@@ -4,57 +4,70 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 
 	"luavs/checks/regularfile"
 )
 
 var errHung = errors.New("an earlier read has not returned; check the file system")
 
-// fileReaders has the *fileReader of each path. It belongs to the process, because a hung read outlasts a reload.
-var fileReaders sync.Map
+// overdueReads has each *fileRead that has timed out, and has yet to return. Such a read cannot be interrupted and
+// blocks a thread, so its file is not read again meanwhile. The set belongs to the process, because a hung read outlasts
+// a reload.
+var overdueReads sync.Map
 
-// A fileReader lets the sources of one file take turns. A read from a hung file system cannot be interrupted, and
-// blocks a thread, so at most one may be outstanding.
-type fileReader struct {
-	turn sync.Mutex
+// A fileRead reads a file in the background.
+type fileRead struct {
+	path string
 
-	// overdue counts the reads that have timed out, and have yet to return.
-	overdue atomic.Int32
+	// done is closed when the fields below it are set.
+	done     chan struct{}
+	text     []byte
+	mayQuote bool // whether errors may quote the text
+	err      error
 }
 
-// read returns the content of the file, and whether errors may quote it. It returns when ctx ends at the latest.
-func (f PrivateFile) read(ctx context.Context) ([]byte, bool, error) {
-	known, _ := fileReaders.LoadOrStore(f.Path, &fileReader{})
-	reader := known.(*fileReader)
-	if reader.overdue.Load() > 0 {
-		return nil, false, errHung
+// isOverdue reports whether a read of a file has timed out, and has yet to return.
+func isOverdue(path string) bool {
+	for read := range overdueReads.Range {
+		if read.(*fileRead).path == path {
+			return true
+		}
 	}
+	return false
+}
 
-	var text []byte
-	var mayQuote bool
-	var err error
-	done := make(chan struct{})
+func (f PrivateFile) startRead() *fileRead {
+	r := &fileRead{path: f.Path, done: make(chan struct{})}
 	go func() {
-		defer close(done)
-		reader.turn.Lock()
-		defer reader.turn.Unlock()
-		text, mayQuote, err = regularfile.ReadShown(f.Open, f.Path, maxSize)
-	}()
-	select {
-	case <-done:
+		defer close(r.done)
+		text, mayQuote, err := regularfile.ReadShown(f.Open, f.Path, maxSize)
 		// The outer error adds only the path, which is in the ID of the source already.
-		return text, mayQuote, errors.Unwrap(err)
+		r.text, r.mayQuote, r.err = text, mayQuote, errors.Unwrap(err)
+	}()
+	return r
+}
+
+// await reports whether the read returns before ctx ends.
+func (r *fileRead) await(ctx context.Context) (hasReturned bool) {
+	select {
+	case <-r.done:
+		return true
 	case <-ctx.Done():
 	}
-
 	// A read that a reload has cancelled is no sign of a fault.
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		reader.overdue.Add(1)
-		go func() {
-			<-done
-			reader.overdue.Add(-1)
-		}()
+		r.markOverdue()
 	}
-	return nil, false, context.Cause(ctx)
+	return false
+}
+
+func (r *fileRead) markOverdue() {
+	_, isMarked := overdueReads.LoadOrStore(r, nil)
+	if isMarked {
+		return
+	}
+	go func() {
+		<-r.done
+		overdueReads.Delete(r)
+	}()
 }

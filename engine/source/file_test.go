@@ -5,11 +5,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"luavs/engine/model"
 )
 
 func TestFile(t *testing.T) {
@@ -107,5 +110,46 @@ func TestAHungFileFailsInTimeAndIsNotReadAgainMeanwhile(t *testing.T) {
 
 		time.Sleep(time.Hour)
 		listed(t, file, "192.168.0.1:80*1")
+	})
+}
+
+// slowFile returns a list with one server, which takes some time to open. Call it in a synctest bubble.
+func slowFile(t *testing.T, takes time.Duration) PrivateFile {
+	file := fileWith(t, `["192.168.0.1:80"]`, Names{})
+	file.Open = func(path string) (*os.File, error) {
+		time.Sleep(takes)
+		return os.Open(path)
+	}
+	return file
+}
+
+func TestAFileThatIsSlowerThanItsTimeoutStillDeliversItsList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const takes = 3 * time.Minute
+		unwatched := struct{ model.Source }{slowFile(t, takes)} // A watch would wait outside the bubble.
+		kernel := runService(t, unwatched)
+
+		time.Sleep(takes + time.Second)
+
+		if table := kernel.String(); !strings.Contains(table, "-r 192.168.0.1:80 ") {
+			t.Errorf("the server is missing in:\n%s", table)
+		}
+	})
+}
+
+func TestTheSourcesOfOneFileDoNotWaitForEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := slowFile(t, time.Second)
+		began := time.Now()
+
+		var sources sync.WaitGroup
+		for range 10 {
+			sources.Go(func() { listed(t, file, "192.168.0.1:80*1") })
+		}
+		sources.Wait()
+
+		if took := time.Since(began); took != time.Second {
+			t.Errorf("they took %v, want 1s", took)
+		}
 	})
 }
