@@ -45,6 +45,7 @@ func (ld *loader) buildPolicy() *Policy {
 	}
 	p.config = ld.buildConfig(p)
 	rt.IsSetUp = p.events.isSetUp
+	rt.HandlesReload = p.events.handlesReload
 	rt.Work.Handlers = p.events
 
 	closers := slices.Concat(ld.checks.closers(), rt.sources.Closers())

@@ -81,7 +81,7 @@ func (h *windowHandlers) run(ctx context.Context, field string, handler *lua.LFu
 	}
 
 	run := work.Run{Origin: model.WorkOrigin{ID: field + " of window " + key.Of}, Key: key}
-	if !h.rt.IsSetUp(handler) {
+	if !h.rt.HandlesReload() {
 		ctx = h.rt.Work.WithOneOff(ctx, work.OneOff{ID: run.Origin.ID, Advice: useTopLevelJob + "window.active"})
 	}
 	ctx, item := h.rt.Work.Begin(ctx, run, work.At(model.WorkHandler, h.window.at, h.trigger(field)))

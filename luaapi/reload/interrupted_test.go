@@ -24,6 +24,8 @@ func TestWhichInterruptionsAreWarnings(t *testing.T) {
 
 		{"such a job that has ended", `on("down", function() every("1m", slow):cancel() end)`, ""},
 		{"a job that set-up code has created", `on({ "start", "reload" }, function() every("1m", slow) end)`, ""},
+		{"a job of a window that a reload may restart", window + `function() every("1m", slow) end } on("reload", function() end)`, ""},
+		{"a job of start that a reload may restart", `on("start", function() every("1m", slow) end) on("reload", function() end)`, ""},
 		{"a handler that is also set-up code", `on({ "start", "reload" }, slow) on("down", slow)`, ""},
 		{"a frequent job", `every("5m", { name = "nightly" }, slow)`, ""},
 		{"set-up code", `on({ "start", "reload" }, function() spawn(slow) after("1m", slow) slow() end) after("1m", slow)`, ""},

@@ -57,6 +57,9 @@ type Job struct {
 	// parent is the caller of after. Repeating jobs have none, whoever has started them.
 	parent work.Parent
 
+	// caller is the call of a handler to which a repeating job goes back, and with it all that the job starts.
+	caller work.Caller
+
 	// begins is the run that each call begins. It is nil for after, which continues the work of its parent.
 	begins *work.Run
 
@@ -157,6 +160,7 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 	}
 	s.listIfPending(j)
 	if j.begins != nil {
+		j.caller = work.CallerOf(vm.Context(L))
 		s.noteSchedule(L, j)
 	}
 	if j.parent.IsInRun() && s.env.Work.Grace > 0 {
@@ -283,7 +287,7 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 
 func (s *Scheduler) register(ctx context.Context, j *Job) (context.Context, *work.Item) {
 	if j.begins != nil {
-		return s.env.Work.Begin(ctx, *j.begins, j.listedAs)
+		return s.env.Work.Begin(work.WithCaller(ctx, j.caller), *j.begins, j.listedAs)
 	}
 	return s.env.Work.Start(j.parent.PassOn(ctx), j.listedAs)
 }

@@ -31,6 +31,10 @@ type Env struct {
 	// IsSetUp reports whether a function also handles both start and reload. It is nil until the policy has loaded.
 	IsSetUp func(*lua.LFunction) bool
 
+	// HandlesReload reports whether the user has a handler of reload, which may restart any work that a reload ends. It
+	// is nil until the policy has loaded.
+	HandlesReload func() bool
+
 	// Note records a mistake while the policy loads. The path leads to a field in the table of the call at a position.
 	Note func(at host.Position, path []string, format string, values ...any)
 

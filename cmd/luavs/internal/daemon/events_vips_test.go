@@ -207,6 +207,7 @@ func TestEventsOfAMasterWhoseWorkEnds(t *testing.T) {
 		"a timer within it":        {grace + `on("master", function() tell "ran" after("15s", print) end)`, ""},
 		"an unfinished handler":    {`on("master", function() job() slow() end)`, repeat},
 		"a handler of reload too":  {`on({ "master", "reload" }, job)`, repeat},
+		"another one of reload":    {`on("master", job) on("reload", function() job() end)`, repeat},
 	} {
 		withEventRig(t, name+",edit", site+tt.code, func(r *eventRig) {
 			r.expectNews("ran")
@@ -245,6 +246,10 @@ func TestEventsStartNoSecondCopyOfAMastersWork(t *testing.T) {
 		"a job that fit restarts": {`on("master", start) on("unfit", stop) on("fit", function() start() end)`, "start"},
 		"another handler":         {`on("master", start) on("master", function() tell "other" end)`, "other"},
 		"a task of unfit":         {`on({ "master", "unfit" }, function(ev) if ev.kind == "unfit" then spawn(slow) else tell "start" end end)`, "start"},
+		"a job of a job": {`on("master", function()
+			  tell "start"
+			  job = every("2s", function() job:cancel() job = every("1h", slow) end)
+			end)`, ""},
 		"a job for another VIP": {`vrrp "b" { interface = "eth0", id = 6 }
 			on("master", function(ev) if ev.vip.name == "b" then start() else tell "web" end end)`, "web"},
 	} {
