@@ -22,7 +22,7 @@ func (s *Store) loadEncryptionKey() error {
 	saved, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		s.unsavedKey = key[:]
+		s.isKeyUnsaved = true
 	case err != nil:
 		return err
 	case len(saved) == len(key):
@@ -32,7 +32,7 @@ func (s *Store) loadEncryptionKey() error {
 		if err := os.Rename(path, backupName(path, "damaged")); err != nil {
 			return err
 		}
-		s.unsavedKey = key[:]
+		s.isKeyUnsaved = true
 	}
 	s.key = key[:]
 	secret.Use(key)
@@ -43,12 +43,12 @@ func (s *Store) loadEncryptionKey() error {
 // that a key without a state file proves that the state file was lost.
 func (s *Store) saveEncryptionKey() error {
 	_, err := os.Lstat(s.keyPath())
-	if s.unsavedKey == nil && !errors.Is(err, fs.ErrNotExist) {
+	if !s.isKeyUnsaved && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err := replaceFile(s.keyPath(), s.key); err != nil {
 		return fmt.Errorf("state: write %s: %w", s.keyPath(), err)
 	}
-	s.unsavedKey = nil
+	s.isKeyUnsaved = false
 	return nil
 }

@@ -80,7 +80,7 @@ func (s *Store) load(path string) error {
 func (s *Store) salvage(path string) error {
 	// The encryption key is saved only after the state file. If the key exists and the state file does not, the file
 	// was lost, and this is not a first start.
-	hadKey := s.unsavedKey == nil
+	hadKey := !s.isKeyUnsaved
 	_, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) && hadKey {
 		s.desired = content{}

@@ -85,11 +85,11 @@ type writerState struct {
 	// isStopping is true during the final write, which is not retried.
 	isStopping bool
 
-	// unsavedKey is a newly generated encryption key, until it is on the disk.
-	unsavedKey []byte
-
 	// key is the encryption key in use, which is written again if its file is deleted with the state file.
 	key []byte
+
+	// isKeyUnsaved is true for a newly generated key, until it is on the disk.
+	isKeyUnsaved bool
 
 	// noticeUnsaved is true if the file that lists the losses could not be written. An operator acknowledges losses by
 	// deleting that file, and a file that was never written must not be mistaken for a deleted one.

@@ -107,7 +107,7 @@ func (s *Store) loadVersion(e entry, text []byte) {
 	version, ok := saved.unseal()
 	// Decryption fails in the same way for damaged data and for a wrong key. If the key file exists and the checksum of
 	// the state file is wrong, damage is the likely cause.
-	isDamaged := !ok && s.damage.altered && s.unsavedKey == nil
+	isDamaged := !ok && s.damage.altered && !s.isKeyUnsaved
 	if isDamaged {
 		s.dropUnreadable(e)
 		return
