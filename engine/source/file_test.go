@@ -84,7 +84,7 @@ func TestFileChanges(t *testing.T) {
 	awaitServer(t, kernel, "after both", "192.168.0.6:80")
 }
 
-func TestAHungFileFailsInTimeAndIsNotReadAgainMeanwhile(t *testing.T) {
+func TestAHungFileFailsInTimeAndIsReadAgainOnlyByANewPoll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var reads atomic.Int32
 		file := fileWith(t, `["192.168.0.1:80"]`, Names{})
@@ -94,21 +94,24 @@ func TestAHungFileFailsInTimeAndIsNotReadAgainMeanwhile(t *testing.T) {
 			}
 			return os.Open(path)
 		}
+		defer time.Sleep(time.Hour) // The hung read must end within the bubble.
 
+		poll := file.List
 		for range 3 {
 			began := time.Now()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			_, err := file.List(ctx)
+			listing, err := poll(ctx)
 			cancel()
 			if took := time.Since(began); err == nil || took > time.Second {
-				t.Errorf("got the error %v after %v, want one within 1s", err, took)
+				t.Fatalf("got the error %v after %v, want one within 1s", err, took)
 			}
+			poll = listing.Resume
 		}
 		if got := reads.Load(); got != 1 {
 			t.Errorf("got %d reads, want 1", got)
 		}
 
-		time.Sleep(time.Hour)
+		// A reload polls anew, because another file system may have replaced the hung one.
 		listed(t, file, "192.168.0.1:80*1")
 	})
 }

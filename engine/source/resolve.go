@@ -64,6 +64,10 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 		if h.err != nil {
 			e.Skip(entry.Host, h.problem())
 		}
+		if errors.Is(h.err, errNoAddress) {
+			// The list is probably about to name a replacement, which only a poll can find.
+			listing.Renew = nil
+		}
 		if !h.isAnswer() && len(h.addrs) == 0 {
 			listing.Unresolved[entry.serverName()] = true
 		}

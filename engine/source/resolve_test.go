@@ -89,7 +89,11 @@ func TestANameThatIsGoneLosesItsAddresses(t *testing.T) {
 	file := fileWith(t, `["web.example:80"]`, server.start(t))
 	listed(t, file, twoAddresses)
 	server.code.Store(int32(dnsmessage.RCodeNameError))
-	skipped(t, listed(t, file, ""), "web.example: the name has no address of type A")
+	listing := listed(t, file, "")
+	skipped(t, listing, "web.example: the name has no address of type A")
+	if listing.Renew != nil {
+		t.Error("got a renewal, want a poll that can find the replacement")
+	}
 }
 
 func TestWithoutLookups(t *testing.T) {
@@ -157,13 +161,13 @@ func TestARenewalAsksOnlyTheNameServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, file.Path, "{")
-	server.code.Store(int32(dnsmessage.RCodeNameError))
+	server.code.Store(int32(dnsmessage.RCodeRefused))
 	queries := server.queries.Load()
 
 	got, err := first.Renew(t.Context())
 
 	if err != nil || len(got.Skipped) != 2 || !got.Lenient || got.Renew == nil {
-		t.Errorf("got %+v and the error %v, want a lenient, renewable list that skips both names", got, err)
+		t.Errorf("got %+v and the error %v, want a lenient, renewable list that reports both names", got, err)
 	}
 	if server.queries.Load() == queries {
 		t.Error("got no query for the expired name, want one")
