@@ -323,3 +323,31 @@ func TestEventsPostponeARepeatedMasterUntilItsWorkEnds(t *testing.T) {
 		})
 	}
 }
+
+func TestEventsStartNoSecondCopyOfWorkThatAReloadHasRestarted(t *testing.T) {
+	servertest.Slow(t)
+	const site = `vip = vrrp "web" { interface = "eth0", id = 5, fit = function() return not store.get "outage" end }
+	virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+	local function start() tell "start" every("1h", print) end
+	on("master", start)
+	on("unfit", print) `
+	for name, tt := range map[string]struct{ code, want string }{
+		"a handler of reload": {`on("reload", function() if vip.state == "master" then start() end end)`, ""},
+		"only shipped Lua":    {`on("down", remedy { print })`, "start"},
+	} {
+		withEventRig(t, name, site+tt.code, func(r *eventRig) {
+			advance(20 * time.Second)
+			r.write(sitePolicy, site+tt.code+" -- edited")
+			r.reload()
+			advance(5 * time.Second)
+			r.news()
+
+			r.eval(`store.set("outage", true)`)
+			advance(3 * time.Second)
+			r.eval(`store.delete "outage"`)
+			advance(10 * time.Second)
+
+			r.expectNews(strings.Fields(tt.want)...)
+		})
+	}
+}
