@@ -38,6 +38,7 @@ for name, row in pairs {
   ["it boots for longer than the backoff"] = { "check = check.tcp {}", "quorum_lost", 'backoff = "5s"' },
   ["its checks are slow"] = { 'check = check.tcp { every = "5m", fall = 1 }', "quorum_lost", "max = 3" },
   ["its checks are slow, and max is 1"] = { 'check = check.tcp { every = "5m", fall = 1 }', "quorum_lost", "max = 1" },
+  ["it boots for longer than grace"] = { "check = check.tcp {}", "quorum_lost", 'backoff = "5s", grace = "5s"' },
   ["it is held down"] = { 'check = check.tcp {}, hold_down = "5m"', "quorum_lost", "max = 3" },
   ["the event has no state"] = { "check = check.tcp {}", "problem",
     'only_if = function(ev) return ev.name == "service-affected" end' },
@@ -58,6 +59,16 @@ for name, row in pairs {
     assert(restarts == 1, restarts .. " restarts")
   end)
 end
+
+test("a second program on the same machine gets its attempt, although the first stays broken", function(t)
+  start(t, one_program:format("check = check.tcp {}", "quorum_lost", "max = 3"))
+  t:server("192.168.0.3"):refuses()
+  t:wait "9m"
+  expect_restarts(t, "dns-", 1)
+  t:wait "3m"
+  expect_restarts(t, "dns-tcp", 1)
+  expect_restarts(t, "dns-udp", 1)
+end)
 
 local tracked = [[
 vrrp "site" { interface = "eth0", id = 7, addresses = "10.0.0.1", track = { { check.tcp { port = 81 }, name = "proxy" } } }
