@@ -239,10 +239,10 @@ virtual_server "10.0.0.1:80" (farm { name = "udp", protocol = "udp" })`
 		l.Advance(3 * time.Second)
 
 		l.FailChecks("192.168.0.1:80")
-		l.Advance(10 * time.Minute)
+		l.Advance(15 * time.Minute) // Both protocols have the same server, which may still be starting.
 
 		l.RunLua(`table.sort(repairs)`)
-		expectRepairs(l, "after ten minutes", "10.0.0.1:80, 10.0.0.1:80, mark1, mark2")
+		expectRepairs(l, "after 15 minutes", "10.0.0.1:80, 10.0.0.1:80, mark1, mark2")
 		l.ExpectLogged("run=1 server=10.0.0.1:80\n", 1)
 		l.ExpectLogged("run=2 server=10.0.0.1:80\n", 1)
 	})
