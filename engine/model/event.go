@@ -118,17 +118,6 @@ type Event struct {
 	Changes []string
 }
 
-// A Repeat says why a director that has stayed master gets the event master again.
-type Repeat string
-
-const (
-	// RepeatStillMaster makes up for what a handler of unfit or backup may have stopped.
-	RepeatStillMaster Repeat = "it is still the master"
-
-	// RepeatPostponed is meant for the handlers that had to wait at [RepeatStillMaster].
-	RepeatPostponed Repeat = "it is still the master, and earlier work has ended"
-)
-
 // An Observer receives the events of a policy. The policy's loop calls it, so its methods must not block.
 type Observer interface {
 	// Hears reports whether the observer wants a kind of event for a service. The zero key stands for the policy
