@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"net/netip"
 	"time"
 
 	"luavs/checks"
@@ -90,6 +91,15 @@ func (m *Monitor) lastWell() time.Time {
 		return time.Time{}
 	}
 	return m.failures.lastWell
+}
+
+// LastResponseOf returns when the check last got a good response from the address and port of a server, or zero.
+func (m *Monitor) LastResponseOf(server netip.AddrPort) time.Time {
+	readsResponse := !m.check.ReadsNoResponse && m.check.Target(server) == server
+	if !readsResponse || m.Result().NoReply {
+		return time.Time{}
+	}
+	return m.lastWell()
 }
 
 // showsNoFault is true for a pass, and if a database has responded that it is a standby or full.
