@@ -60,6 +60,27 @@ for name, row in pairs {
   end)
 end
 
+-- A simulated server opens both protocols at once, so these checks ask a mock.
+local separate_ports = [[
+check = check.lua { every = "1s", function() return http.get("http://status.example.org/" .. protocol) ~= nil end }]]
+
+for delay, restarts in pairs { ["15s"] = 0, ["45s"] = 0, ["2m"] = 1 } do
+  test("after a slow start, the second protocol has a grace period of its own; it opens after " .. delay, function(t)
+    t:answer("http.get", {}, { status = 200 })
+    start(t, one_program:format(separate_ports, "quorum_lost", "max = 3"))
+    local tcp_outage = t:answer("http.get", { url = "tcp" }, "refuses")
+    t:wait "4s"
+    local udp_outage = t:answer("http.get", { url = "udp" }, "refuses")
+    t:wait "3m"
+    tcp_outage:cancel()
+    t:wait(delay)
+    udp_outage:cancel()
+    t:wait "3m"
+    expect_restarts(t, "dns-tcp", 1)
+    expect_restarts(t, "dns-udp", restarts)
+  end)
+end
+
 test("a second program on the same machine gets its attempt, although the first stays broken", function(t)
   start(t, one_program:format("check = check.tcp {}", "quorum_lost", "max = 3"))
   t:server("192.168.0.3"):refuses()
