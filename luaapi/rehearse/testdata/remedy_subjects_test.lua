@@ -13,12 +13,12 @@ virtual_server "10.0.0.1:80" { name = "vpn", protocol = "udp", check = page "vpn
 on("quorum_lost", remedy { restart })]]
 
 for recovers, restarts in pairs { [true] = 0, [false] = 1 } do
-  test("the second protocol waits for the backoff; it recovers: " .. tostring(recovers), function(t)
+  test("the second protocol waits for a first that stays broken; it recovers: " .. tostring(recovers), function(t)
     start(t, two_protocols)
     t:server("blog1"):refuses()
     t:wait "4s"
     t:server("vpn1"):refuses()
-    t:wait "50s"
+    t:wait "10m50s"
     expect_restarts(t, "vpn", 0)
     if recovers then t:server("vpn1"):recovers() end
     t:wait "40s"
@@ -80,6 +80,35 @@ for delay, restarts in pairs { ["15s"] = 0, ["45s"] = 0, ["2m"] = 1 } do
     expect_restarts(t, "dns-udp", restarts)
   end)
 end
+
+test("a slow program is restarted once, although its protocols use different ports", function(t)
+  start(t, [[
+for protocol, port in pairs { tcp = 8053, udp = 5353 } do
+  virtual_server "10.0.0.1:53" { name = "dns-" .. protocol, protocol = protocol, policy = policy.standard {},
+    check = check.tcp {}, real_server("192.168.0.3:" .. port) }
+end
+on("quorum_lost", remedy { restart })]])
+  t:server("192.168.0.3"):refuses()
+  t:wait "3m"
+  t:server("192.168.0.3"):recovers()
+  t:wait "15m"
+  expect_restarts(t, "dns-", 1)
+end)
+
+test("a slow program is restarted once, although no server is listed while it starts", function(t)
+  t:source("members", { "192.168.0.3:53" })
+  start(t, [[
+for _, protocol in ipairs { "tcp", "udp" } do
+  virtual_server "10.0.0.1:53" { name = "dns-" .. protocol, protocol = protocol, policy = policy.standard {},
+    check = check.tcp {}, servers_from = source.dns { name = "members", port = 53, allow_empty = true } }
+end
+on("quorum_lost", remedy { restart })]])
+  t:source("members", {})
+  t:wait "3m"
+  t:source("members", { "192.168.0.3:53" })
+  t:wait "15m"
+  expect_restarts(t, "dns-", 1)
+end)
 
 test("a second program on the same machine gets its attempt, although the first stays broken", function(t)
   start(t, one_program:format("check = check.tcp {}", "quorum_lost", "max = 3"))

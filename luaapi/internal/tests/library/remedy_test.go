@@ -239,7 +239,7 @@ virtual_server "10.0.0.1:80" (farm { name = "udp", protocol = "udp" })`
 		l.Advance(3 * time.Second)
 
 		l.FailChecks("192.168.0.1:80")
-		l.Advance(15 * time.Minute) // Both protocols have the same server, which may still be starting.
+		l.Advance(15 * time.Minute) // The second protocol waits, because one program may still be starting.
 
 		l.RunLua(`table.sort(repairs)`)
 		expectRepairs(l, "after 15 minutes", "10.0.0.1:80, 10.0.0.1:80, mark1, mark2")
