@@ -56,13 +56,17 @@ func (m *Monitor) wasJustVotedDown(due time.Time) bool {
 	if m.voting == nil || m.State() != health.StateDown {
 		return false
 	}
-	predatesRepair := m.failures != nil && !m.voting.votedDownAt.After(m.failures.repairedAt)
-	return due.Sub(m.voting.votedDownAt) <= maxResultAge && !predatesRepair
+	return due.Sub(m.voting.votedDownAt) <= maxResultAge && !m.predatesRepair(m.voting.votedDownAt)
 }
 
 func (m *Monitor) hasCurrentResult(due time.Time) bool {
-	predatesRepair := m.failures != nil && !m.lastRun.startedAt().After(m.failures.repairedAt)
-	return m.hasResult && due.Sub(m.At()) <= maxResultAge && !predatesRepair && !m.wasCutShort()
+	isRecent := m.hasResult && due.Sub(m.At()) <= maxResultAge
+	return isRecent && !m.predatesRepair(m.lastRun.startedAt()) && !m.wasCutShort()
+}
+
+// predatesRepair reports whether evidence from a time is too old to say if the last repair has helped.
+func (m *Monitor) predatesRepair(at time.Time) bool {
+	return m.failures != nil && !at.After(m.failures.repairedAt)
 }
 
 // wasCutShort reports whether the last run was a second try that has timed out sooner than the check allows. That keeps
