@@ -50,11 +50,16 @@ func (s *Server) Port() string { return fmt.Sprint(s.Addr.Port()) }
 // Path returns the path of a file in the directory.
 func (s *Server) Path(name string) string { return filepath.Join(s.Dir, name) }
 
-// Write writes a file in the directory and returns its path.
+// Write writes a file in the directory and returns its path. A certificate or key is written as it is, because its
+// random letters may spell a placeholder.
 func (s *Server) Write(name, text string) string {
 	s.t.Helper()
 	path := s.Path(name)
-	if err := os.WriteFile(path, []byte(s.fill(text)), 0o600); err != nil {
+	isPEM := strings.HasPrefix(text, "-----BEGIN ")
+	if !isPEM {
+		text = s.fill(text)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		s.t.Fatal(err)
 	}
 	s.own(path)
