@@ -134,7 +134,7 @@ var declaringCode = map[string][]rollbackCase{
 }
 
 // declareNothing lists the other globals. While a policy loads, they only compute or are refused.
-var declareNothing = strings.Fields(`sleep spawn wait load options try
+var declareNothing = strings.Fields(`sleep spawn wait load options must try
 	base64 bytes dns env exec hash http icmp ipvs json log prometheus re store tcp time tls udp url`)
 
 func TestEachGlobalIsListedAsDeclaringOrNot(t *testing.T) {

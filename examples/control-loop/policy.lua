@@ -34,10 +34,7 @@ local timeouts   = {} -- by IP address
 
 local function restart(ip)
   log.warn("restarting a hung web server", { ip = ip })
-  local res, err = exec.run { "ssh", ip, "-t", "sudo", "systemctl", "restart", "httpd", timeout = "30s" }
-  if not res or not res.ok then
-    log.error("restart failed", { ip = ip, err = err or res.stderr })
-  end
+  must(exec.run { "ssh", ip, "-t", "sudo", "systemctl", "restart", "httpd", timeout = "30s" })
 end
 
 every("2s", function()

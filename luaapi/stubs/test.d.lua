@@ -76,7 +76,7 @@ function Test:answer(call, fields, answer) end
 ---Makes calls without a mock succeed with an empty response, and makes every call take at least 20 ms.
 function Test:assume_success() end
 
----Errors from error, assert and try do not fail the test. Call it before t:load.
+---Errors from error, assert, try and must do not fail the test. Call it before t:load.
 function Test:allow_raised_errors() end
 
 ---Says what a source lists; nil makes it fail.

@@ -14,7 +14,7 @@ import (
 
 // Hooks receive the facts. They are called with the VM lock held, and must not block.
 type Hooks struct {
-	// Bug receives an error that was not raised by error, assert or try, and that the policy has not caught.
+	// Bug receives an error that was not raised by error, assert, try or must, and that the policy has not caught.
 	Bug func(error)
 
 	// Read receives the URL or the command of a call whenever the policy reads the content of its response.

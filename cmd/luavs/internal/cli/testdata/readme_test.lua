@@ -18,6 +18,12 @@ test("a server without workers is removed, and restarted three times in an hour"
   t:expect_called("exec.run", { command = "ssh 192.168.0.1 sudo systemctl restart app" }, 3)
 end)
 
+test("a server that responds with 503 is removed, although it has workers", function(t)
+  start(t)
+  t:server(web1):answers { status = 503, json = { workers = 8 } }
+  t:expect(web, { web2 }, { within = "10s" })
+end)
+
 test("the sorry server takes the clients while all others are down", function(t)
   start(t)
   t:server(web1):refuses()
