@@ -65,4 +65,4 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "LuaVS on {{ $labels.instance }} does not respond; traffic continues, but failed servers stay in rotation"
+          summary: "LuaVS on {{ $labels.instance }} does not respond; IPVS keeps forwarding, even to failed servers, but the built-in proxy stops"

@@ -233,4 +233,4 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {instance: "lb1", job: "luavs", severity: "critical"}
-            exp_annotations: {summary: "LuaVS on lb1 does not respond; traffic continues, but failed servers stay in rotation"}
+            exp_annotations: {summary: "LuaVS on lb1 does not respond; IPVS keeps forwarding, even to failed servers, but the built-in proxy stops"}
