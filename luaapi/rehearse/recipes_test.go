@@ -54,6 +54,11 @@ func TestRecipesActOnTheRightServers(t *testing.T) {
 		{"a window keeps its server out", "how-to/schedules.md", "backup-window", "", `
 			t:expect("10.0.0.1:80", { A, B }) t:wait "20m" t:restart() t:expect("10.0.0.1:80", { A })
 			t:wait "111m" t:expect("10.0.0.1:80", { A, B })`},
+		{"a monitor raises and resolves an alert", "how-to/monitor.md", "own-alert", "", `
+			t:expect_no_problem()
+			a:stats { connection_rate = 1500 } t:wait "1m" t:expect_problem("server-down", "1500 new connections")
+			t:expect("10.0.0.1:80", { A, B })
+			a:stats { connection_rate = 10 } t:wait "1m" t:expect_no_problem()`},
 		{"a backup outlasts a reload", "reference/reload.md", "grace", "", `
 			t:wait "10m" t:reload() t:expect("10.0.0.1:80", { B })
 			t:wait "5m" t:expect("10.0.0.1:80", { A, B })`},
@@ -64,6 +69,19 @@ func TestRecipesActOnTheRightServers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) { runStory(t, docs.Snippet(t, c.page, c.marker)+c.site, recipePrelude+c.story) })
 	}
+}
+
+// With fail_open, a server that responds again replaces the sorry page before it has passed enough checks to be up.
+func TestAQuorumThatRestsOnFailOpenSaysSo(t *testing.T) {
+	const policy = `virtual_server "10.0.0.1:80" {
+		check = check.http { rise = 3 }, fail_open = true, sorry_redirect = "https://status.example.org/",
+		real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+	}
+	on("quorum_gained", function(ev) store.set("reason", ev.reason) end)`
+	runStory(t, policy, recipePrelude+`
+		a:refuses() b:refuses() t:wait "20s" a:recovers() t:wait "20s"
+		local reason = t:stored "reason"
+		assert(reason:match "^0 of 2 up: .*; fail_open uses servers that are still down$", reason)`)
 }
 
 func TestAChangeHandlerSeesTheNewRotation(t *testing.T) {

@@ -76,7 +76,7 @@ function orderForm(v, servers, { resumes, forces }, key, before) {
       el("label", "", "Follow the checks again after (at most 24h)", input("lasts", { value: before?.for ?? "1h" })),
     ] : [
       choice("drain", "Drain", `Stop new connections, and let existing ones finish (${figure(active)} active).`),
-      choice("maintenance", "Maintenance", "Remove from rotation now, or after the drain time if the policy sets one."),
+      choice("maintenance", "Maintenance", "Stop new connections, and cut existing ones now. A time below, or the policy's drain time, delays the cut."),
       serves ? el("p", left < 2 ? "warn" : "", icon(left < 2 ? "warn" : "up"), ` New connections will go to ${left || "none"} of ${plural(v.servers.length, "server")}.`)
         : el("p", "", icon("up"), ` ${several ? "They are" : "It is"} not in rotation, so new connections are not affected.`),
     ],

@@ -30,7 +30,10 @@ const COLUMNS = {
   },
   For: { class: "tablet", isNumber: true, value: (s) => -Date.parse(stateSince(s)), cell: (s, now) => age(stateSince(s), now) },
   Reason: { class: "reason tablet", value: (s) => stateReason(s, s.brief), cell: (s) => stateReason(s, s.brief) },
-  Weight: { class: "tablet", isNumber: true, value: weightInRotation, cell: (s) => figure(weightInRotation(s)) },
+  Weight: {
+    class: "tablet", title: "Current weight, which is 0 while the server is out of rotation", isNumber: true, value: weightInRotation,
+    cell: (s) => figure(weightInRotation(s)),
+  },
   Active: {
     class: "tablet", title: "Active connections", isNumber: true, value: (s) => s.active_connections, cell: (s) => figure(s.active_connections),
   },

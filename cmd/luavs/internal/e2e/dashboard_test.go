@@ -53,6 +53,7 @@ func TestDashboardInABrowser(t *testing.T) {
 	b.enter("a.service", "")
 	b.enter(`[data-server="127.77.1.1:80"]`, "")
 	b.shows("order", "go to 2 of 3 servers")
+	b.shows("order", "Maintenance Stop new connections, and cut existing ones")
 	b.enter("[name=why]", "") // no reason, no order
 	reportHealth(t, daemon, "fail", markup, markup)
 	b.shows("services", "out of rotation ("+markup+")")
