@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/monitor"
 )
@@ -134,20 +133,4 @@ func (srv *Server) hasResult(meets func(checks.Result) bool) bool {
 func isPassive(m *monitor.Monitor) bool {
 	_, waits := m.Passive()
 	return waits
-}
-
-// isTimeout leaves out a run that has got a wrong response, and has then waited in vain for the right one.
-func isTimeout(r checks.Result) bool {
-	return r.Outcome == checks.Fail && r.Cause == checks.Timeout && r.Contact != check.Mismatched
-}
-
-func isWrong(r checks.Result) bool { return r.IsLateOrWrong() && !r.IsLate() }
-
-func isLostHandshake(r checks.Result) bool { return isTimeout(r) && r.Contact == check.NoContact }
-
-func lacksContact(r checks.Result) bool { return isLostHandshake(r) || r.Outcome == checks.Unknown }
-
-// rulesOutOverload reports whether a result is a failure that load cannot cause, such as a refusal or a verdict.
-func rulesOutOverload(r checks.Result) bool {
-	return r.Outcome == checks.Fail && !isTimeout(r) && !r.IsLateOrWrong()
 }

@@ -30,13 +30,12 @@ func (srv *Server) StartPortProbe(needsFailedServers bool) bool {
 // PortProbed records the result of a probe. A timeout does not close the port, because a full listen queue causes one.
 func (srv *Server) PortProbed(r checks.Result) {
 	srv.isProbingPort = false
-	isRefused := r.Cause == checks.Refused || r.Cause == checks.Unreachable
 	switch {
 	case r.Outcome == checks.Pass:
 		srv.port = model.PortOpen
 	case r.Outcome == checks.Fail && !srv.isPortVisible():
 		srv.port = model.PortHidden
-	case isRefused && srv.health == health.StateDown:
+	case isRefusal(r) && srv.health == health.StateDown:
 		srv.port = model.PortClosed
 	}
 }

@@ -1,0 +1,103 @@
+package server
+
+import (
+	"slices"
+
+	"luavs/checks"
+	"luavs/checks/check"
+)
+
+// A failure says how a run of a check has failed. The rules of this package draw different conclusions from the same
+// failure, so each of them lists the classes that it means.
+type failure uint8
+
+const (
+	// noFailure is the class of a pass, and of a check that could not run.
+	noFailure failure = iota
+
+	// failureClosed means that the connection was refused, or that there is no route to the server.
+	failureClosed
+
+	// failureReset means that the server has accepted the connection, and then reset it.
+	failureReset
+
+	// failureSilent means that the run has timed out without a connection.
+	failureSilent
+
+	// failureLate means that the server has accepted the connection, but has not responded in time.
+	failureLate
+
+	// failureWrong means that the response was not the expected one, even if the run has then timed out waiting for that.
+	failureWrong
+
+	// failureVerdict means that a script, a program, a file or an agent has declared the server failed.
+	failureVerdict
+)
+
+func failureOf(r checks.Result) failure {
+	if r.Outcome != checks.Fail {
+		return noFailure
+	}
+	switch r.Cause {
+	case checks.Unreachable:
+		return failureClosed
+	case checks.Refused:
+		if r.Contact == check.NoContact {
+			return failureClosed
+		}
+		return failureReset
+	case checks.Timeout:
+		return failureOfTimeout(r.Contact)
+	case check.TLS, check.Protocol, check.Status, check.Header, check.Body:
+		return failureWrong
+	}
+	return failureVerdict
+}
+
+func failureOfTimeout(contact check.Contact) failure {
+	switch contact {
+	case check.NoContact:
+		return failureSilent
+	case check.Mismatched:
+		return failureWrong
+	}
+	return failureLate
+}
+
+func failsAs(r checks.Result, classes ...failure) bool {
+	return slices.Contains(classes, failureOf(r))
+}
+
+// The rules follow. Several use [checks.Result.IsLateOrWrong], which stands for the classes reset, late and wrong,
+// unless the server is a standby or has lost its primary. Such a server must not get clients, however it responds.
+
+func isTimeout(r checks.Result) bool { return failsAs(r, failureSilent, failureLate) }
+
+func isRefusal(r checks.Result) bool { return failsAs(r, failureClosed, failureReset) }
+
+func isLostHandshake(r checks.Result) bool { return failsAs(r, failureSilent) }
+
+func lacksContact(r checks.Result) bool { return isLostHandshake(r) || r.Outcome == checks.Unknown }
+
+func isWrong(r checks.Result) bool {
+	return failsAs(r, failureReset, failureWrong) && r.IsLateOrWrong()
+}
+
+// lacksResponse reports whether the server has sent nothing that the check could evaluate.
+func lacksResponse(r checks.Result) bool {
+	return failsAs(r, failureClosed, failureReset, failureSilent, failureLate)
+}
+
+// cannotConnect reports whether not even fail_open or a force could get a client served.
+func cannotConnect(r checks.Result) bool { return lacksResponse(r) && !r.IsLateOrWrong() }
+
+// rulesOutOverload reports whether a result is a failure that load cannot cause, such as a refusal or a verdict.
+func rulesOutOverload(r checks.Result) bool {
+	return failsAs(r, failureClosed, failureReset, failureWrong, failureVerdict) && !r.IsLateOrWrong()
+}
+
+// hasNotReached reports whether a run has had no response that could have been a verdict.
+func hasNotReached(r checks.Result) bool {
+	isCutShort := failsAs(r, noFailure, failureClosed, failureReset) || r.Cause == checks.Timeout
+	return isCutShort && !r.IsLateOrWrong()
+}
