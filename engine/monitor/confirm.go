@@ -45,7 +45,7 @@ func (m *Monitor) Postpones(due, now time.Time) bool {
 func (m *Monitor) RunFor(due time.Time) {
 	if m.hasResult && m.isQueued() && !m.hasCurrentResult(due) {
 		if m.State() == health.StateDown {
-			m.ensureFailures().mayRiseEarly = true
+			m.ensureFailures().interventions.mayRiseEarly = true
 		}
 		m.RunNow()
 	}
@@ -66,7 +66,7 @@ func (m *Monitor) hasCurrentResult(due time.Time) bool {
 
 // predatesRepair reports whether evidence from a time is too old to say if the last repair has helped.
 func (m *Monitor) predatesRepair(at time.Time) bool {
-	return m.failures != nil && !at.After(m.failures.repairedAt)
+	return m.failures != nil && !at.After(m.failures.interventions.repairedAt)
 }
 
 // wasCutShort reports whether the last run was a second try that has timed out sooner than the check allows. That keeps
