@@ -23,8 +23,8 @@ type interventions struct {
 	// awaitedUntil is the deadline of [Monitor.AwaitHealth].
 	awaitedUntil time.Time
 
-	// failedAt is when the last failed run ended.
-	failedAt time.Time
+	// downAt is when the last run ended that had begun with the check down.
+	downAt time.Time
 
 	// repairedAt is when the last repair ended, and watchedFor is how long the check then looks out for a relapse.
 	repairedAt time.Time
@@ -58,10 +58,22 @@ func (m *Monitor) Repaired(now time.Time, countsFor time.Duration) {
 
 func (i *interventions) noteRepair(m *Monitor, now time.Time, countsFor time.Duration) {
 	i.repairedAt = now
-	i.watchedFor = countsFor
-	// A check that has not failed lately has nothing to do with the repair, and may be expensive.
-	hasFailedLately := m.State() == health.StateDown || now.Sub(i.failedAt) < countsFor
-	i.mayRiseEarly = m.isCron() && hasFailedLately
+	i.mayRiseEarly = m.isCron()
+
+	// A check that has not been down has nothing to do with the repair. It keeps its schedule, because extra runs would
+	// use up its fall while the server is still warming up.
+	i.watchedFor = 0
+	wasDown := m.State() == health.StateDown || now.Sub(i.downAt) < countsFor
+	if wasDown {
+		i.watchedFor = countsFor
+	}
+}
+
+// returnToSchedule ends the runs that a repair adds to a cron check, once a scheduled run has found it up. They would
+// otherwise continue at times that the cron line leaves out on purpose.
+func (i *interventions) returnToSchedule() {
+	i.watchedFor = 0
+	i.downAt = time.Time{}
 }
 
 // awaitedDelay shrinks as the deadline of a roll nears. A schedule that is fast enough thus stays as it is, with its
