@@ -15,6 +15,14 @@ const (
 	Mismatched
 )
 
+// Observed returns the result as it would be without an earlier verdict against the server. Use it to ask whether the
+// server can be reached, and the result itself to ask whether it may get clients.
+func (r Result) Observed() Result {
+	r.Contact = max(r.Contact, r.WithdrawnContact)
+	r.WithdrawnContact = NoContact
+	return r
+}
+
 // IsLate reports whether the check has failed only because a server that accepts connections did not respond in time.
 func (r Result) IsLate() bool {
 	return r.Cause == Timeout && r.Contact == Accepted && r.IsLateOrWrong()

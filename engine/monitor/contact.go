@@ -16,7 +16,7 @@ func (m *Monitor) excuseLostHandshake(result checks.Result) checks.Result {
 		return result
 	}
 	isLost := result.Cause == checks.Timeout && result.Contact == check.NoContact
-	previous := m.ownResult()
+	previous := m.ownResult().Observed()
 	if !isLost || !previous.IsLateOrWrong() {
 		m.failures.lostHandshakes = 0
 		return result
@@ -46,6 +46,7 @@ func (m *Monitor) upholdVerdict(result checks.Result) checks.Result {
 	case isPassing(result.Outcome):
 		m.failures.hasVerdict = false
 	case m.failures.hasVerdict:
+		result.WithdrawnContact = result.Contact
 		result.Contact = check.NoContact
 	}
 	return result

@@ -67,6 +67,8 @@ func (m *Monitor) voteFor(result checks.Result) *share.Vote {
 		RunID:    result.RunID,
 		Cause:    result.Cause,
 		Advice:   m.ownAdvice(),
+
+		WithdrawnContact: result.WithdrawnContact,
 	}
 	if equalExceptReason(next, *previous) {
 		return previous

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -219,5 +220,21 @@ func TestACheckKeepsItsMemoryWhenItAdoptsAVerdict(t *testing.T) {
 		m.owningSet().adoptVerdict(m, plainPass)
 
 		expect(t, "the memory of the next run", m.target().Memory, "drain")
+	})
+}
+
+func TestASparedDirectorLearnsThatACheckConnectsAfterAVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		verdict := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict}
+		c := newCluster(t, verdict, verdict, verdict)
+		for _, d := range c {
+			d.finds = checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted}
+		}
+
+		c.settle()
+
+		result := c.spared().monitor.Result()
+		expect(t, "that it is only late for fail_open", result.IsLate(), false)
+		expect(t, "that the run was only late", result.Observed().IsLate(), true)
 	})
 }

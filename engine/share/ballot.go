@@ -29,6 +29,9 @@ type Vote struct {
 	// Contact is as in [checks.Result]. Directors set it since 0.9.0.
 	Contact check.Contact `json:"contact,omitempty"`
 
+	// WithdrawnContact is as in [checks.Result]. Directors set it since 0.14.0.
+	WithdrawnContact check.Contact `json:"withdrawn_contact,omitempty"`
+
 	Advice checks.Advice `json:"advice,omitzero"`
 	Cause  checks.Cause  `json:"cause,omitempty"`
 	Reason string        `json:"reason,omitempty"`
