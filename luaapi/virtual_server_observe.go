@@ -63,10 +63,10 @@ func mayCarryTCP(service ipvs.ServiceKey) bool {
 }
 
 // portProbeOf returns the [model.Service.PortProbe] of a virtual server. Some servers penalise bare connections, so a
-// policy that forbids them for observe gets none for fail_open either.
+// policy that forbids them for observe gets none for fail_open or a force either.
 func portProbeOf(s *model.Service) *model.Check {
 	isForbidden := s.Observe != nil && s.Observe.Port == nil
-	if !s.FailOpen || isForbidden || !mayCarryTCP(s.Spec.ServiceKey) {
+	if isForbidden || !mayCarryTCP(s.Spec.ServiceKey) {
 		return nil
 	}
 	return new(checkspec.PortCheck())

@@ -48,7 +48,7 @@ type Service struct {
 	// take their clients; see [Decision.FailingOpen].
 	FailOpen bool
 
-	// PortProbe tells FailOpen whether a server accepts connections on the clients' port. It may be nil.
+	// PortProbe tells FailOpen and a force whether a server accepts connections on the clients' port. It may be nil.
 	PortProbe *Check
 
 	// MaxChange limits how many servers may leave rotation in one step.

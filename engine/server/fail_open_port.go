@@ -10,11 +10,16 @@ import (
 )
 
 // A separate health port can respond although the application has stopped. If no check is known to use the port of the
-// clients, a probe therefore finds out whether that port refuses connections.
+// clients, a probe therefore finds out whether that port refuses connections. Both fail_open and a force use it.
 
 // StartPortProbe reports whether the caller should now run [model.Service.PortProbe], and then pass the result to
 // [Server.PortProbed]. The argument says whether the virtual server has any use for failed servers at present.
 func (srv *Server) StartPortProbe(needsFailedServers bool) bool {
+	isNeededForForce := needsFailedServers && srv.mayHaveDeadAgent() && srv.hasUncheckedPort()
+	if !isNeededForForce {
+		// No further probe would notice that the port has reopened.
+		srv.forgetRefusedProbes()
+	}
 	if srv.isProbingPort || srv.port == model.PortHidden || !srv.hasUncheckedPort() {
 		return false
 	}
@@ -22,7 +27,8 @@ func (srv *Server) StartPortProbe(needsFailedServers bool) bool {
 		srv.isProbingPort = !srv.isPortVisible()
 	} else {
 		dependsOnPort := srv.stillResponds || srv.port == model.PortClosed
-		srv.isProbingPort = needsFailedServers && dependsOnPort
+		isNeededToFailOpen := needsFailedServers && dependsOnPort
+		srv.isProbingPort = isNeededToFailOpen || isNeededForForce
 	}
 	return srv.isProbingPort
 }
@@ -33,8 +39,11 @@ func (srv *Server) PortProbed(r checks.Result) {
 	switch {
 	case r.Outcome == checks.Pass:
 		srv.port = model.PortOpen
+		srv.forgetRefusedProbes()
 	case r.Outcome == checks.Fail && !srv.isPortVisible():
 		srv.port = model.PortHidden
+	case isRefusal(r) && srv.mayHaveDeadAgent():
+		srv.history.force.refusedProbes++
 	case isRefusal(r) && srv.health == health.StateDown:
 		srv.port = model.PortClosed
 	}
@@ -48,7 +57,12 @@ func (srv *Server) isPortVisible() bool {
 	return isDestinationOfClients || srv.port == model.PortOpen || srv.port == model.PortClosed
 }
 
+// hasUncheckedPort reports whether fail_open or a force depends on a clients' port that no check is known to use.
 func (srv *Server) hasUncheckedPort() bool {
+	isForcedWithAgent := srv.HasForce() && slices.ContainsFunc(srv.decl.Checks, srv.connectsElsewhere)
+	if !srv.service.FailOpen && !isForcedWithAgent {
+		return false
+	}
 	if srv.service.PortProbe == nil || srv.Addr().Port() == 0 || len(srv.checks) == 0 {
 		return false
 	}
@@ -60,6 +74,9 @@ func (srv *Server) hasUncheckedPort() bool {
 func (srv *Server) connectsToPort(c model.Check) bool {
 	return c.OnDemand && c.Target(srv.Addr()) == srv.Addr()
 }
+
+// connectsElsewhere reports whether a check names another address or port than that of the clients.
+func (srv *Server) connectsElsewhere(c model.Check) bool { return c.Target(srv.Addr()) != srv.Addr() }
 
 // updatePort forgets what the probes have found when the server comes up, since it may now listen elsewhere.
 func (srv *Server) updatePort(before health.State) {

@@ -53,11 +53,13 @@ var conditions = []struct{ answers, name, script string }{
 	{"y yyy yy yyyy npyyyy", "forced, late", "result 1 late; force 1"},
 	{"y yyy yy yyyy ppyyyy", "forced, late, with fail_open", "use fail_open; result 1 late; force 1"},
 	{"y yyy yy yyyy npyyyy", "forced, a script's verdict", "result 1 verdict; force 1"},
+	{"y yyy yy yyyy npyyyy", "forced, late after a verdict", "result 1 verdict; wait 5s; result 1 late; force 1; connections 1"},
 	{"y yyy yy yyyy npyy--", "forced, never checked", neverChecked + "; wait 5s; force 1; connections 1"},
 	{"y nn- nn nnny nnnnyy", "forced, dead", "result 1 refused; force 1"},
 	{"y nn- nn nnny nnnnyy", "forced, a script cannot connect", "use script; result 1 refused; force 1"},
 	// A dead agent is no evidence that the server works, but it must not make all directors ineligible.
 	{"y nn- nn nnny npyyyy", "forced, its agent is dead", "use agent; result 1 refused; force 1"},
+	{"y nn- nn nnny nnnnyy", "forced, both ports refuse", "use agent; result port refused; result 1 refused; force 1; wait 5s"},
 	{"y nn- nn nnny nnnnyy", "forced, another port is unreachable", "use agent; result 1 unreachable; force 1"},
 	{"n nnn nn nnnn nnnnyy", "forced, waiting for its port", "result 1 refused; wait 5s; force all; luavs resume 2"},
 }
