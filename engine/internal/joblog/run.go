@@ -23,6 +23,11 @@ func (r *Record) isRunning() bool { return !r.state.RunningSince.IsZero() }
 func (r *Record) Begin(now time.Time) bool {
 	r.log.mu.Lock()
 	defer r.log.mu.Unlock()
+	if r.isTooLateToBegin(now) {
+		r.miss(lateReason, now)
+		r.save()
+		return false
+	}
 	due := r.state.Due
 	r.advance(now)
 	if r.isRunning() {

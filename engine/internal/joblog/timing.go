@@ -18,12 +18,23 @@ const (
 	// usualLateness is normal on a busy machine. Runs of a very frequent job merge silently within it.
 	usualLateness = time.Second
 
+	// maxLateness is how late a run may begin without catch_up. A shorter delay may be that of a paused machine, whose
+	// job still has to undo the work of an earlier one.
+	maxLateness = 3 * time.Hour
+
+	// smallStepBack bounds the corrections of the clock that do not repeat the last run. After a larger one, that run was
+	// at a wrong time, and the right time is still to come.
+	smallStepBack = 10 * time.Minute
+
 	// jitterShare limits jitter to a share of the time between two runs, so that it displaces no run.
 	jitterShare = 0.9
 
 	// maxCounted bounds the work of counting missed runs.
 	maxCounted = 1000
 )
+
+// lateReason says why a running daemon has missed a run.
+const lateReason = "LuaVS stalled or the clock was set forward"
 
 // Next returns when to call [Record.Begin]. Call it again after the clock was set.
 func (r *Record) Next(now time.Time) time.Time {
@@ -82,7 +93,17 @@ func (r *Record) plannedStart() time.Time { return r.state.Due.Add(r.state.Delay
 // set back.
 func (r *Record) hasEarlierRun(now time.Time) bool {
 	next := r.job.Schedule.Next(now.Add(clockTolerance))
-	return next.Before(r.state.Due)
+	return next.Before(r.state.Due) && !r.repeatsLastRun(next, now)
+}
+
+// repeatsLastRun reports whether a small step back of the clock has made the last run the next one. It is false if the
+// step spans several runs, because a frequent job must not pause until the clock has caught up.
+func (r *Record) repeatsLastRun(next, now time.Time) bool {
+	// Round(0) drops the monotonic reading, which a step does not affect.
+	lastStart := schedule.Latest(r.state.Last.Started.Round(0), r.state.RunningSince.Round(0))
+	hasRun := !next.After(lastStart)
+	precedesPlannedRun := r.job.Schedule.Next(next).Equal(r.state.Due)
+	return hasRun && precedesPlannedRun && next.Sub(now) < smallStepBack
 }
 
 // isOnSchedule reports whether a run is planned, and the job's current schedule has a run at that time.
@@ -171,7 +192,18 @@ func (r *Record) miss(reason string, now time.Time) {
 
 // isTooLateToCatchUp reports whether all runs that have passed are older than the job's window for catching up.
 func (r *Record) isTooLateToCatchUp(now time.Time) bool {
-	windowStart := now.Add(-r.job.Tracking.CatchUp)
+	return r.areRunsOlderThan(r.job.Tracking.CatchUp, now)
+}
+
+// isTooLateToBegin reports whether the due run must be given up. One that a start has decided to catch up never is.
+func (r *Record) isTooLateToBegin(now time.Time) bool {
+	limit := max(r.job.Tracking.CatchUp, maxLateness)
+	return r.catchUpReason == "" && r.areRunsOlderThan(limit, now)
+}
+
+// areRunsOlderThan reports whether all runs that have passed are older than an age.
+func (r *Record) areRunsOlderThan(age time.Duration, now time.Time) bool {
+	windowStart := now.Add(-age)
 	isPlannedRunTooOld := r.plannedStart().Before(windowStart)
 	isWindowEmpty := r.job.Schedule.Next(windowStart).After(now)
 	return isPlannedRunTooOld && isWindowEmpty
@@ -186,7 +218,7 @@ func (r *Record) advance(now time.Time) {
 		r.lose(status.JobMissed, missed, r.catchUpReason+"; catching up now", now)
 	} else if isLate && !r.isPostponed {
 		missed := r.runsBetween(r.job.Schedule.Next(due), now)
-		r.lose(status.JobMissed, missed, "LuaVS stalled or the clock was set forward", now)
+		r.lose(status.JobMissed, missed, lateReason, now)
 	}
 	r.planAfter(schedule.Latest(due, now))
 }

@@ -148,3 +148,62 @@ func TestJitterUsesItsRangeButDisplacesNoRun(t *testing.T) {
 		}
 	}
 }
+
+func TestAVeryLateRunIsMissed(t *testing.T) {
+	const day = 24 * time.Hour
+	for _, tt := range []struct {
+		name                        string
+		interval, catchUp, lateness time.Duration
+		runs                        bool
+	}{
+		{"a paused machine", day, 0, 3 * time.Hour, true},
+		{"a little later", day, 0, 3*time.Hour + time.Second, false},
+		{"years later, at noon", day, 0, 2000*day + 12*time.Hour, false},
+		{"years later, just after its time", day, 0, 2000*day + time.Minute, true},
+		{"a short catch_up", day, time.Minute, 2 * time.Hour, true},
+		{"within catch_up", day, 6 * time.Hour, 5 * time.Hour, true},
+		{"beyond catch_up", day, 6 * time.Hour, 7 * time.Hour, false},
+		{"a frequent job", time.Minute, 0, 12 * time.Hour, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			job := jobEvery(tt.interval)
+			job.Tracking.CatchUp = tt.catchUp
+			d := disk{}
+			r := d.boot(at(12, 0), job)
+			now := r.Next(at(12, 0)).Add(tt.lateness)
+
+			expect(t, "whether it runs", r.Begin(now), tt.runs)
+
+			expect(t, "next run", r.Next(now), job.Schedule.Next(now))
+			if !tt.runs {
+				expectEvent(t, r, "missed its schedule: LuaVS stalled or the clock was set forward")
+				expect(t, "events after a restart", events(d.boot(now, job)), nil)
+			}
+		})
+	}
+}
+
+func TestASmallStepBackRepeatsNoRun(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		interval  time.Duration
+		now, want time.Time
+	}{
+		{"a minute", time.Hour, at(5, 59), at(7, 0)},
+		{"nine minutes", time.Hour, at(5, 51), at(7, 0)},
+		{"ten minutes", time.Hour, at(5, 50), at(6, 0)},
+		{"a frequent job does not pause", time.Minute, at(5, 51), at(5, 52)},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			job := jobEvery(tt.interval)
+			d := disk{}
+			r := d.boot(at(5, 59), job)
+			r.Begin(at(6, 0))
+			expect(t, "next run during the last", r.Next(tt.now), tt.want)
+
+			r.End(nil, at(6, 0))
+			expect(t, "next run after the last", r.Next(tt.now), tt.want)
+			expect(t, "next run after a restart", d.boot(tt.now, job).Next(tt.now).UTC(), tt.want)
+		})
+	}
+}
