@@ -3,28 +3,12 @@ package monitor
 import (
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/schedule"
 )
 
 // MinFileInterval is the least time between two runs that [Monitor.RunNow] starts. It bounds the work for a check whose
 // files keep changing.
 const MinFileInterval = 100 * time.Millisecond
-
-// fileProbe is implemented by probes whose result depends on files.
-type fileProbe interface {
-	Files(checks.Target) []string
-}
-
-// watchFiles makes a check that depends on files run whenever they change.
-func (s *Set) watchFiles(m *Monitor) {
-	if probe, ok := m.check.Probe.(fileProbe); ok {
-		s.WatchFiles(m, probe.Files(m.target()))
-	}
-}
-
-// FilesChanged runs the check because one of its files has changed. See [Env.WatchFiles].
-func (m *Monitor) FilesChanged() { m.RunNow() }
 
 // RunNow runs the check ahead of its schedule. A run in progress may have missed the reason for the request, so another
 // one follows it. A passive check cannot be run.

@@ -210,7 +210,7 @@ function check.exec(fields) end
 ---@param fields luavs.AgentCheckFields
 ---@return luavs.Check
 function check.agent(fields) end
----Reads a file on the director, immediately when it changes. It needs path or folder.
+---Reads a file on the director, 100 ms after it has changed. It needs path or folder.
 ---@param fields luavs.LocalCheckFields|{ want: "absent"|"present"|"number", path?: string, folder?: string, names?: string|string[], weight?: integer, reverse?: boolean }
 ---@return luavs.Check
 function check.file(fields) end

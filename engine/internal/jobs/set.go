@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"luavs/engine/internal/joblog"
+	"luavs/engine/internal/quiet"
 	"luavs/engine/model"
-	"luavs/engine/monitor"
 	"luavs/engine/schedule"
 )
 
@@ -55,6 +55,7 @@ type Job struct {
 	started time.Time
 	running bool
 	rerun   bool // its files changed while it ran
+	quiet   quiet.Wait
 
 	record *joblog.Record // decides when a tracked job runs; nil for others
 }
@@ -141,6 +142,7 @@ func (j *Job) Fire(at, now time.Time) {
 		return
 	}
 	j.running, j.started = true, now
+	j.quiet.Reset()
 	s.env.Background(func(ctx context.Context) func() {
 		j.Run(ctx)
 		return func() {
@@ -153,13 +155,17 @@ func (j *Job) Fire(at, now time.Time) {
 	})
 }
 
-// FilesChanged runs the job now, or again when the present run has ended.
+// FilesChanged runs the job once its files are quiet and the present run has ended. A regular run waits for that too.
 func (j *Job) FilesChanged() {
 	switch {
 	case !j.set.all[j]:
 	case j.running:
 		j.rerun = true
+	case j.started.IsZero():
+		// The first run notes what later ones compare the files with, so a delay would hide a change.
+		j.set.env.Queue.Schedule(j, time.Now())
 	default:
-		j.set.env.Queue.Schedule(j, schedule.Latest(j.started.Add(monitor.MinFileInterval), time.Now()))
+		j.quiet.Extend(time.Now())
+		j.set.env.Queue.Schedule(j, j.quiet.End())
 	}
 }

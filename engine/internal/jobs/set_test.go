@@ -9,10 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/checks/filewatch"
 	"luavs/engine/internal/joblog"
 	"luavs/engine/journal"
 	"luavs/engine/model"
-	"luavs/engine/monitor"
 	"luavs/engine/schedule"
 	"luavs/engine/status"
 )
@@ -114,7 +114,7 @@ func TestFilesThatChangeDuringARunCauseAnother(t *testing.T) {
 		l.expectRunning(0, 1)
 		j.FilesChanged()
 		l.finish()
-		l.expectRunning(monitor.MinFileInterval, 1)
+		l.expectRunning(filewatch.Quiet, 1)
 		l.finish()
 		l.StopAll()
 		j.FilesChanged()
