@@ -2,12 +2,14 @@ package reload
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"path/filepath"
 	"time"
 )
 
 const (
 	// absenceGrace is how long a policy file may be missing before it counts as deleted. git, rsync and some editors
-	// delete a file before they write its successor.
+	// delete a file before they write its successor. A module may be empty for as long, as it is during "generate >file".
 	absenceGrace = 5 * time.Second
 
 	// maxAbsenceDelay limits the delay of a reload while one file after another disappears.
@@ -45,6 +47,14 @@ func (a *absences) delay(missing []string) bool {
 	return true
 }
 
+// skipGrace keeps a file that has long been missing from delaying a reload.
+func (a *absences) skipGrace(file string) {
+	if a.since == nil {
+		a.since = map[string]time.Time{}
+	}
+	a.since[file] = time.Now().Add(-absenceGrace)
+}
+
 // vanishedFiles returns the removed files that are worth waiting for. One whose text exists under another name is not,
 // because its rename is complete.
 func (s *Set) vanishedFiles(d *draft) (vanished []string) {
@@ -54,4 +64,39 @@ func (s *Set) vanishedFiles(d *draft) (vanished []string) {
 		}
 	}
 	return vanished
+}
+
+// truncatedModules returns the required files that the latest draft has found empty, although they had text when they
+// were loaded. The fingerprint says which files are empty, so no others are read again.
+func (s *Set) truncatedModules() (paths []string) {
+	if s.ignoresChanges {
+		return nil
+	}
+	empty := sumText(sha256.Sum256(nil))
+	for _, p := range s.active {
+		for _, file := range p.Files() {
+			path := file.Path()
+			isEmptyModule := filepath.Ext(path) == ".lua" && s.lastFingerprint[path] == empty
+			if isEmptyModule && !file.Missing() && file.Changed() {
+				paths = append(paths, path)
+			}
+		}
+	}
+	return paths
+}
+
+// hasReadUnfinishedModule reports whether a load has found a module empty that had text when the latest draft began.
+// Its writer has then started during the load, and has had no grace.
+func (s *Set) hasReadUnfinishedModule(p *Policy) bool {
+	active := s.active[p.src.path]
+	if active == nil || s.ignoresChanges {
+		return false
+	}
+	for _, name := range truncatedFiles(active.src, p.src, ".lua") {
+		path := filepath.Join(filepath.Dir(p.src.path), name)
+		if s.lastFingerprint[path] != sumText(sha256.Sum256(p.src.files[name])) {
+			return true
+		}
+	}
+	return false
 }

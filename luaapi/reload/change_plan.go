@@ -92,3 +92,10 @@ func (c *changePlan) blockPossibleMove(file, change string) {
 	c.block(file, fmt.Errorf("%s: %s, which may have moved to %s; waiting until that file is fixed or removed",
 		file, change, candidates))
 }
+
+// failures returns the errors of the paths that are invalid or blocked.
+func (c *changePlan) failures() map[string]error {
+	all := maps.Clone(c.invalid)
+	maps.Copy(all, c.blocked)
+	return all
+}

@@ -30,12 +30,16 @@ type draft struct {
 	scan
 	scope scope
 
-	// removed lists the active files that no longer exist, sorted.
+	// removed lists the active files that no longer exist, sorted, and then those of [Set.loadMerged].
 	removed []string
 
-	// loaded has the new versions, by file. lastGood has the saved versions of files that have no active one.
+	// loaded has the new versions, by file. lastGood has the saved versions of files that have no active one, and
+	// the active versions that get new values of data.follow in place of a rejected edit.
 	loaded   map[string]*Policy
 	lastGood map[string]*Policy
+
+	// awaitsMerge is true if a slow load has yet to show whether a deleted file keeps its services. See [Set.loadMerged].
+	awaitsMerge bool
 
 	// opened lists the policies that must be closed after the reload, unless they are active then.
 	opened []*Policy

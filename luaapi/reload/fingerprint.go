@@ -16,13 +16,15 @@ func (s *Set) fingerprintOf(found scan) fingerprint {
 		byPath[path] = err.Error()
 	}
 	for file, src := range found.sources {
-		byPath[file] = fmt.Sprintf("%x", src.sum)
+		byPath[file] = sumText(src.sum)
 	}
 	for _, file := range s.dependencies() {
-		byPath[file.Path()] = fmt.Sprintf("%x", file.Sum())
+		byPath[file.Path()] = sumText(file.Sum())
 	}
 	return byPath
 }
+
+func sumText(sum beside.Sum) string { return fmt.Sprintf("%x", sum) }
 
 // dependencies returns the files that policies have read, including those that could not become active.
 func (s *Set) dependencies() (files []beside.File) {

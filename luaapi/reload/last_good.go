@@ -55,21 +55,25 @@ func (s *Set) loadLastGood(ctx context.Context, d *draft) {
 		return
 	}
 
-	accepted := configsOf(s.active)
 	for _, saved := range inactive {
-		p, err := s.loadSaved(ctx, d, saved)
-		if err == nil {
-			err = engine.Conflicts(append(accepted, p.Config())...)
-		}
-		switch {
-		case err == nil:
-			d.lastGood[saved.path] = p
-			accepted = append(accepted, p.Config())
-		case ctx.Err() == nil && !isSlow(err):
-			s.log.Warn("cannot use the last good version of a policy",
-				"policy", saved.path, "since", saved.since, "err", err)
-			delete(s.lastGood, saved.path)
-		}
+		s.restore(ctx, d, saved)
+	}
+}
+
+// restore adds a last good version to the draft, unless it is still loading. One that cannot be used is forgotten.
+func (s *Set) restore(ctx context.Context, d *draft, saved source) {
+	p, err := s.loadSaved(ctx, d, saved)
+	if err == nil {
+		accepted := slices.Concat(configsOf(s.active), configsOf(d.lastGood))
+		err = engine.Conflicts(append(accepted, p.Config())...)
+	}
+	switch {
+	case err == nil:
+		d.lastGood[saved.path] = p
+	case ctx.Err() == nil && !isSlow(err):
+		s.log.Warn("cannot use the last good version of a policy",
+			"policy", saved.path, "since", saved.since, "err", err)
+		delete(s.lastGood, saved.path)
 	}
 }
 

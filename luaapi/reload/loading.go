@@ -48,6 +48,9 @@ type loadKey struct {
 	path          string
 	sum           beside.Sum
 	hasSavedFiles bool
+
+	// wasActive tells the files of a last good version from those of a snapshot.
+	wasActive bool
 }
 
 type runningLoad struct {
@@ -76,7 +79,7 @@ func newLoads(load func(context.Context, source) (*Policy, error)) *loads {
 }
 
 func (s source) key() loadKey {
-	return loadKey{path: s.path, sum: s.sum, hasSavedFiles: s.files != nil}
+	return loadKey{path: s.path, sum: s.sum, hasSavedFiles: s.files != nil, wasActive: !s.since.IsZero()}
 }
 
 // timeout returns how long the version may take to load.

@@ -26,6 +26,9 @@ type Policy struct {
 	// emptied names the required files that have lost all their text, in this version or an earlier one.
 	emptied []string
 
+	// refusedValues says why this version cannot take the latest values of data.follow in place of a rejected edit, or is nil.
+	refusedValues *rejectedFile
+
 	// restarts says how often in a row this version has exceeded its memory limit.
 	restarts int
 

@@ -15,6 +15,12 @@ import (
 type failure struct {
 	text string
 
+	// cause is the text without the date of the active version, which each update from data.follow changes.
+	cause string
+
+	// hasActive is true if a last good version is running.
+	hasActive bool
+
 	// sum identifies that content. It is zero if the path could not be read.
 	sum beside.Sum
 
@@ -54,7 +60,13 @@ func (s *Set) report(d *draft) {
 func (s *Set) reportFailure(d *draft, path string) failure {
 	cause := d.failed[path]
 	d.failed[path] = s.withActiveVersion(path, cause)
-	current := failure{text: d.failed[path].Error(), sum: d.sources[path].sum, isSlow: isSlow(cause)}
+	current := failure{
+		text:      d.failed[path].Error(),
+		cause:     cause.Error(),
+		hasActive: s.active[path] != nil,
+		sum:       d.sources[path].sum,
+		isSlow:    isSlow(cause),
+	}
 	if p := d.loaded[path]; p != nil {
 		current.files = p.Files()
 	}
@@ -70,7 +82,7 @@ func (s *Set) reportFailure(d *draft, path string) failure {
 	if !current.isSlow && !wasCounted {
 		s.rejections.Add(1)
 	}
-	if current.text != previous.text {
+	if current.cause != previous.cause || current.hasActive != previous.hasActive {
 		s.logFailure(path, cause)
 	}
 	return current
