@@ -182,7 +182,8 @@ func (n *Notifier) syncPeers() {
 	if n.peers == nil || n.peers.logs.prefix.Topic != n.Key() {
 		n.joinPeers()
 	}
-	hasNewEntries := n.peers.sync(n.responsibility.priorities())
+	hasNewEntries := n.peers.syncLog()
+	n.peers.syncStates(n.responsibility.priorities())
 	if hasNewEntries {
 		n.startGathering()
 	}
