@@ -203,7 +203,12 @@ func launch(cmd *exec.Cmd) error {
 	if err != nil && !errors.Is(err, unix.EINVAL) {
 		return fmt.Errorf("exec %s: take the daemon's ambient capabilities from it: %w: check the permissions and limits of the daemon", cmd.Path, err)
 	}
-	if err := cmd.Start(); err != nil {
+	if cmd.SysProcAttr.Credential != nil {
+		err = startAsOtherUser(cmd)
+	} else {
+		err = cmd.Start()
+	}
+	if err != nil {
 		return startError(cmd.Path, err)
 	}
 	return nil
