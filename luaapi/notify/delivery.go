@@ -3,48 +3,10 @@ package notify
 import (
 	"context"
 	"errors"
+	"iter"
 	"slices"
 	"time"
 )
-
-const (
-	// A change that the receiver rejects even on its own and shortened is tried maxAttempts times, at intervals of
-	// rejectionDelay.
-	maxAttempts    = 3
-	rejectionDelay = 30 * time.Second
-
-	// maxRejectionsInARow ends the splitting of messages for a receiver that seems to accept none. The next rejection
-	// counts as a failure of the receiver.
-	maxRejectionsInARow = 32
-)
-
-// A changeID identifies a change from one report to the next.
-type changeID struct{ kind, key string }
-
-func (a alert) id() changeID { return changeID{kind: a.Kind, key: a.Key} }
-
-// rejections counts the attempts for the changes whose content the receiver has rejected. The counts are not saved, so
-// a reload, which may have corrected the notifier, sends the open problems again.
-type rejections struct {
-	attempts map[changeID]int
-
-	// retryAt is the time of the next attempt. It is zero if no change waits for one.
-	retryAt time.Time
-}
-
-func (r *rejections) isDue() bool { return !r.retryAt.IsZero() && !time.Now().Before(r.retryAt) }
-
-// keepOnly drops the counts of all changes except the given ones, which are about to be delivered. It also clears
-// retryAt, because that delivery is the retry.
-func (r *rejections) keepOnly(changes []change) {
-	kept := map[changeID]int{}
-	for _, c := range changes {
-		if attempts, wasRejected := r.attempts[c.id()]; wasRejected {
-			kept[c.id()] = attempts
-		}
-	}
-	*r = rejections{attempts: kept}
-}
 
 // A delivery sends the changes of one [report]. It withholds each change that does not arrive, which means that the
 // change is not recorded as reported and the next report has it again. If the receiver rejects the content of a
@@ -98,15 +60,26 @@ func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	changes := d.unsettled()
 	n.rejections.keepOnly(changes)
 
-	batchSize := n.batchSize
-	if batchSize == 0 {
-		batchSize = max(1, len(changes))
-	}
-	for batch := range slices.Chunk(criticalFirst(changes), batchSize) {
+	// Probes will probably be rejected again, so they go last, and in messages of their own.
+	probes, others := n.rejections.splitProbes(changes)
+	for batch := range n.batchesOf(criticalFirst(others)) {
 		d.sendOrSplit(ctx, sortedChanges(batch))
 	}
+	for batch := range n.batchesOf(probes) {
+		d.sendOrSplit(ctx, batch)
+	}
+	n.rejections.scheduleProbe(d.unsettled())
 	r.markUnconfirmed(d.unconfirmed)
 	return d
+}
+
+// batchesOf divides changes into messages.
+func (n *Notifier) batchesOf(changes []change) iter.Seq[[]change] {
+	size := n.batchSize
+	if size == 0 {
+		size = max(1, len(changes))
+	}
+	return slices.Chunk(changes, size)
 }
 
 // criticalFirst keeps the end of a critical problem from waiting for the messages about warnings.
@@ -204,7 +177,7 @@ func (d *delivery) withholdBlocked(changes []change) (admitted []change) {
 	for _, c := range changes {
 		// The resolution of a problem must not arrive before its start, which has the same key.
 		followsWithheld := d.withheldKeys[c.Key]
-		isBlocked := d.wasDropped(c) || followsWithheld
+		isBlocked := d.staysDropped(c) || followsWithheld
 		if d.stoppedEarly || isBlocked {
 			d.withhold(c)
 		} else {
@@ -214,11 +187,18 @@ func (d *delivery) withholdBlocked(changes []change) (admitted []change) {
 	return admitted
 }
 
-// wasDropped reports whether a change is an open problem that the receiver has rejected maxAttempts times. It returns
-// false during a refresh, which sends every open problem again.
-func (d *delivery) wasDropped(c change) bool {
-	attempts := d.notifier.rejections.attempts[c.id()]
-	return c.isOpen && attempts >= maxAttempts && !d.report.isRefresh
+// staysDropped reports whether this delivery leaves out a change because the receiver has rejected it too often.
+func (d *delivery) staysDropped(c change) bool {
+	rejections := &d.notifier.rejections
+	switch {
+	case d.report.isRefresh:
+		// A refresh sends every open problem again.
+		return false
+	case rejections.isProbe(c):
+		// Probes end at the first rejection. Many would exceed maxRejectionsInARow, and the backoff would delay others.
+		return d.rejection != nil
+	}
+	return rejections.isDropped(c)
 }
 
 // sendOnce sends one message. Any error other than a rejection of its content stops the delivery.
@@ -303,7 +283,7 @@ func (d *delivery) reject(c change, err error) {
 	}
 	if c.isOpen {
 		// The problem stays unreported, so that the receiver gets no resolution for a problem that it does not know.
-		// The count of attempts is kept, so that later reports skip the problem; see wasDropped.
+		// The count of attempts is kept, so that later reports know that it was dropped; see staysDropped.
 		d.withhold(c)
 	} else {
 		d.settled[c.id()] = true

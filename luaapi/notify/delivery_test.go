@@ -84,7 +84,7 @@ func TestARejectedMessageDelaysNothingElse(t *testing.T) {
 			want: []string{"1m10s poison FAILED", "1m10s harmless FAILED", "1m20s harmless"},
 		},
 		{
-			rule: "a dropped problem is neither sent again nor resolved",
+			rule: "a dropped warning is neither sent again nor resolved",
 			script: func(r *rig) {
 				r.rejectText("web1")
 				r.setOpen(serverDown("shop", 1))

@@ -56,7 +56,7 @@ func (n *Notifier) failure() error {
 	if last == "" {
 		return nil
 	}
-	if !n.rejections.retryAt.IsZero() {
+	if n.rejections.willRetry() {
 		return fmt.Errorf("%s; will retry", last)
 	}
 	return fmt.Errorf("%s; this remains a problem until a message or a test is delivered", last)

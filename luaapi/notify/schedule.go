@@ -110,7 +110,9 @@ func (n *Notifier) gatherListChanges(list *model.ProblemList) {
 // isDue reports whether it is time for a message, even if nothing is urgent.
 func (n *Notifier) isDue() bool {
 	hasDueRelay, _ := n.relay.newlyDue()
-	hasNews := n.hasGathered() || hasDueRelay
+	// The report for a probe includes all other changes, so it must cut short neither a gather period nor a pause.
+	hasDueProbe := n.rejections.isProbeDue() && !n.isGathering()
+	hasNews := n.hasGathered() || hasDueRelay || hasDueProbe
 	hasChanges := hasNews && !time.Now().Before(n.pausedUntil)
 
 	// After a failed delivery, only the backoff decides when the next attempt is made. Until then, a report merely asks
@@ -124,6 +126,13 @@ func (n *Notifier) isDue() bool {
 
 func (n *Notifier) isRefreshDue() bool {
 	return n.refreshInterval > 0 && !time.Now().Before(n.nextRefresh)
+}
+
+// isGathering reports whether a gather period was started since the last report.
+func (n *Notifier) isGathering() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return !n.firstChange.IsZero()
 }
 
 // hasGathered reports whether a gather period was started and is over.
