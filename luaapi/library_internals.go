@@ -9,6 +9,7 @@ import (
 	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/processes"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/settings"
@@ -32,6 +33,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"part":    ld.libraryPart,
 		"guard":   guard,
 		"address": normalAddress,
+		"queued":  processes.Queued,
 
 		"advise":         ld.hints.advise,
 		"tolerate":       ld.tolerate,

@@ -21,10 +21,14 @@ func (m *execModule) luaStart(L *lua.LState) int {
 	command := m.readCommand(L, "exec.start", func(f *args.Fields) time.Duration { return f.Duration("wait", 0, 0) })
 
 	awaitOwnWrites(L)
-	work.NoteProgram(vm.Context(L), command.Args[0])
 	defer work.NoteProgram(vm.Context(L), "")
 	var err error
 	vm.Wait(L, func(ctx context.Context) {
+		err = m.takeSlot(ctx, command)
+		if err != nil {
+			return
+		}
+		work.NoteProgram(ctx, command.Args[0])
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
 		var ended <-chan error
 		ended, err = m.start(command.Command)
@@ -39,21 +43,17 @@ func (m *execModule) luaStart(L *lua.LState) int {
 	return 1
 }
 
-// start starts a program. At its end, the channel gets why it failed, or nil.
+// start starts a program that has a slot. At its end, the slot is freed, and the channel gets why it failed, or nil.
 func (m *execModule) start(command checks.Command) (<-chan error, error) {
-	processes := &m.host.Limits.Processes
-	if err := processes.Take(1); err != nil {
-		return nil, err
-	}
 	wait, err := startCommand(m.host.World, command)
 	if err != nil {
-		processes.Free(1)
+		m.slots.Free()
 		return nil, localFailure(err)
 	}
 	ended := make(chan error, 1)
 	go func() {
 		out, err := wait()
-		processes.Free(1)
+		m.slots.Free()
 		if err == nil {
 			err = failureOf(command.Args[0], out)
 		}

@@ -19,7 +19,7 @@ hooks.QUORUM = "quorum"
 ---Runs a program that has a timeout of its own, and stops it after that.
 ---@param hook keepalived.Command
 local function run_limited(hook)
-  local res, err = exec.run(hook)
+  local res, err = exec.run(loader.queued(hook))
   if not res then error(err, 0) end
   if not res.ok then error(("%s: exit code %d: %s"):format(hook[1], res.code, res.stderr), 0) end
 end

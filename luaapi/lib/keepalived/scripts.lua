@@ -24,16 +24,15 @@ local POLL = "50ms"
 
 local scripts = {}
 
----Starts a program. A failure after the time to wait is logged.
+---Starts a program as soon as limits { processes } allows. A failure after the time to wait is logged.
 ---@param command keepalived.Command
 ---@param patience? luavs.duration how long to wait for its end
 ---@return true? ok
 ---@return string? reason
 function scripts.start(command, patience)
-  local call = { wait = patience }
-  for key, value in pairs(command) do
-    if key ~= "timeout" then call[key] = value end
-  end
+  local call = loader.queued(command)
+  call.wait = command.wait or patience
+  call.timeout = nil
   return exec.start(call)
 end
 
