@@ -168,7 +168,11 @@ func (b *backend) check(c connection, first bool, o options) (kind string, f dra
 			b.remarks.Note(b.command.at, draft.Impossible, "external-check command: expected the absolute path of a program")
 		}
 		b.needs.Programs(filepath.Dir(b.command.arg(0)))
-		return "exec", append(draft.Texts(b.command.arg(0)), `convention = "haproxy"`)
+		f = append(draft.Texts(b.command.arg(0)), `convention = "haproxy"`)
+		if path := b.last("external-check path").arg(0); path != "" {
+			f.Code("env", draft.Fields{"PATH = " + draft.Quote(path)})
+		}
+		return "exec", f
 	}
 	r := b.route(c, o)
 	switch b.method.name {

@@ -159,6 +159,8 @@ func TestChecks(t *testing.T) {
 		{with("option smtpchk EHLO lb", ""), `esmtp = true, helo = "lb"`},
 		{with("option pgsql-check user ops", ""), `check.tcp { send_hex = "000000120003000075736572006f70730000"`},
 		{with("option external-check|external-check command /bin/up", ""), `check.exec { "/bin/up", convention = "haproxy"`},
+		{with("option external-check|external-check command /x|external-check path /opt/bin:/bin", ""), `env = { PATH = "/opt/bin:/bin" }`},
+		{"defaults|external-check path /opt/bin|" + with("option external-check|external-check command /x", ""), `env = { PATH = "/opt/bin" }`},
 
 		{with("", "check-ssl"), "check.tls { verify = false,"},
 		{with("", "check-ssl ca-file /ca"), `verify_name = false, roots = "/ca", verify = true`},
@@ -311,6 +313,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + "server-template a 3 a:80 check|server-template b 3 b:80", "the same checks"},
 		{web + "option mysql-check" + serverA + "check check-ssl", "no longer uses TLS"},
 		{web + "option external-check|external-check command up" + serverA + "check", "absolute path"},
+		{web + `option external-check|external-check command /x|external-check path "$PATH"` + serverA + "check", "PATH"},
 		{web + "option httpchk|http-check expect status 100" + serverA + "check", "no status from 200"},
 		{web + "option httpchk|http-check send hdr a %[src]" + serverA + "check", "check.lua"},
 		{web + serverA + "check check-ssl ca-file @system-ca", "server_name"},
