@@ -53,6 +53,9 @@ type machine struct {
 	currentHeard   time.Time
 	currentIsUnfit bool
 
+	// currentPeak is the highest priority that this master has advertised.
+	currentPeak uint8
+
 	// currentHasFailed is true once that master has resigned with the [failedMark].
 	currentHasFailed bool
 

@@ -102,7 +102,7 @@ func (m *machine) planTakeOver(now time.Time, a advert) {
 	case m.isReady() && a.priority == unfitPriority:
 		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is ineligible", a.from))
 	case mayPreempt && m.preempts(now, a.priority):
-		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("it is preferred to %v", a.from))
+		m.relieve(m.preferredAt(now, a), fmt.Sprintf("it is preferred to %v", a.from))
 	case mayPreempt && m.outranks(a.priority):
 		// The master's priority may be low only because of its probation, which a greeting ends during the full wait.
 		m.relieve(now.Add(fullWait), fmt.Sprintf("its tracked checks outweigh those of %v", a.from))
@@ -135,11 +135,25 @@ func (m *machine) preemptAfter(a advert) time.Duration {
 	return m.shortSkew(a) + keepalivedPause
 }
 
+// preferredAt returns when a preferred backup replaces an eligible master. With a declared priority and weights, it
+// ignores the advert and lets its timer run out, as keepalived does. Configurations rely on that to outlast one failed
+// run of a check. If only the master has weights, they show in a priority that has fallen.
+func (m *machine) preferredAt(now time.Time, a advert) time.Time {
+	soonest := now.Add(m.preemptAfter(a))
+	hasWeights := m.fitness.Weighted || a.priority < m.currentPeak
+	keepsTimer := hasWeights && !m.greets
+	if keepsTimer && m.deadline.After(soonest) {
+		return m.deadline
+	}
+	return soonest
+}
+
 // follow accepts another director as master.
 func (m *machine) follow(now time.Time, a advert) {
 	isNewMaster := a.from != m.current || m.holds
 	if isNewMaster {
 		m.wait.outranked = false
+		m.currentPeak = noPriority
 	}
 	if m.holds {
 		// What the director has queued as a master must not be sent any more.
@@ -150,6 +164,7 @@ func (m *machine) follow(now time.Time, a advert) {
 	m.reason = fmt.Sprintf("%v is master", a.from)
 	m.current = a.from
 	m.currentHeard = now
+	m.currentPeak = max(m.currentPeak, a.priority)
 	m.currentHasFailed = false
 	m.currentIsUnfit = a.priority == unfitPriority
 }
