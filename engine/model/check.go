@@ -13,6 +13,10 @@ type Check struct {
 	// ID identifies the check across reloads. It consists of the kind of Probe and all its settings.
 	ID string
 
+	// Rules names the program whose rules the check follows, or is empty. They can change how Probe evaluates a response.
+	// ID leaves that out, so that saved state and older directors still recognise the check.
+	Rules string
+
 	// Label names the check for people. If it is empty, they see ID.
 	Label string
 

@@ -14,6 +14,7 @@ import (
 // they run, and how their results are counted.
 type sharingKey struct {
 	id       string
+	rules    string
 	schedule model.Schedule
 	gate     model.Gate
 	fast     time.Duration
@@ -37,6 +38,7 @@ type sharingKey struct {
 func sharingKeyOf(check *model.Check) sharingKey {
 	key := sharingKey{
 		id:       check.ID,
+		rules:    check.Rules,
 		schedule: check.Schedule,
 		gate:     check.Gate,
 		fast:     check.Fast,

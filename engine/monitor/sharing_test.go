@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"net/netip"
+	"reflect"
 	"testing"
 	"time"
 
@@ -43,15 +44,44 @@ func TestServersShareACheckThatTestsTheSameAddress(t *testing.T) {
 	}
 }
 
+// notInSharingKey says why a field of a check need not be part of the key.
+var notInSharingKey = map[string]string{
+	"Label":           "It is another form of the ID.",
+	"Probe":           "ID and Rules describe it.",
+	"Fingerprint":     "The ID has digests of the same secrets.",
+	"BuiltIn":         "It follows from the ID.",
+	"ReadsNoResponse": "It follows from the ID.",
+	"ViaService":      "It follows from the ID.",
+	"Role":            "It follows from the ID.",
+	"ConnectTimeout":  "It follows from the ID.",
+	"OnDemand":        "It follows from the ID and the schedule.",
+}
+
 func TestChecksWithDifferentSettingsAreNotShared(t *testing.T) {
 	changes := map[string]func(*model.Check){
-		"interval":            func(c *model.Check) { c.Schedule = model.Every(time.Minute) },
-		"interval while down": func(c *model.Check) { c.Slow = time.Minute },
-		"timeout":             func(c *model.Check) { c.Timeout++ },
-		"fall":                func(c *model.Check) { c.Limits.Fall++ },
-		"fall for a cause":    func(c *model.Check) { c.Limits.Causes = map[checks.Cause]int{checks.TLS: 2} },
-		"initial state":       func(c *model.Check) { c.Initial = health.InitialUp },
-		"degraded weight":     func(c *model.Check) { c.Degraded = checks.Advice{Kind: checks.SetWeight} },
+		"ID":               func(c *model.Check) { c.ID = "other" },
+		"Rules":            func(c *model.Check) { c.Rules = "haproxy" },
+		"Shared":           func(c *model.Check) { c.Shared = false },
+		"Private":          func(c *model.Check) { c.Private = true },
+		"Tracked":          func(c *model.Check) { c.Tracked = true },
+		"Schedule":         func(c *model.Check) { c.Schedule = model.Every(time.Minute) },
+		"Gate":             func(c *model.Check) { c.Gate.During = &model.Window{} },
+		"Fast":             func(c *model.Check) { c.Fast++ },
+		"Slow":             func(c *model.Check) { c.Slow++ },
+		"Jitter":           func(c *model.Check) { c.Jitter++ },
+		"Timeout":          func(c *model.Check) { c.Timeout++ },
+		"Limits":           func(c *model.Check) { c.Limits.Fall++ },
+		"Limits.Rise":      func(c *model.Check) { c.Limits.Rise++ },
+		"Limits.Causes":    func(c *model.Check) { c.Limits.Causes = map[checks.Cause]int{checks.TLS: 2} },
+		"RisesOnPromotion": func(c *model.Check) { c.RisesOnPromotion = true },
+		"FallsOnDemotion":  func(c *model.Check) { c.FallsOnDemotion = true },
+		"Initial":          func(c *model.Check) { c.Initial = health.InitialUp },
+		"Degraded":         func(c *model.Check) { c.Degraded = checks.Advice{Kind: checks.SetWeight} },
+	}
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[model.Check]()) {
+		if changes[field.Name] == nil && notInSharingKey[field.Name] == "" {
+			t.Errorf("add %s to the sharing key and to this test, or to notInSharingKey", field.Name)
+		}
 	}
 	for setting, change := range changes {
 		changed := tcpCheck()

@@ -20,6 +20,9 @@ const maxCount = 1000
 
 // A Timing is the schedule of a check, and the number of results that change its verdict.
 type Timing struct {
+	// rules is the value of that field, or empty.
+	rules string
+
 	schedule model.Schedule
 	fast     time.Duration
 	slow     time.Duration
@@ -46,6 +49,7 @@ func ReadTiming(f *args.Fields, kind string) Timing {
 	}
 	t.readPauses(f, rules, every)
 	t.limits = readLimits(f, rules)
+	t.rules = lua.LVAsString(f.Value("rules"))
 	t.hasDefaultRise = !slices.ContainsFunc([]string{"rise", "rules"}, f.Has)
 	t.hasDefaultFall = !slices.ContainsFunc([]string{"fall", "rules"}, f.Has)
 	t.hasDefaultTimeout = !slices.ContainsFunc([]string{"timeout", "rules"}, f.Has)
