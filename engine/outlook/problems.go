@@ -74,6 +74,10 @@ func vipProblems(s vrrp.Status) (all []model.Problem) {
 	for _, text := range s.Problems {
 		add(model.ProblemVIPFault, text, text)
 	}
+	if s.MasterNotRepeated {
+		add(model.ProblemMasterNotRepeated,
+			"this director became ineligible after each repeat of master; what an unfit handler has stopped stays stopped", "")
+	}
 	if s.LostPeer.IsValid() {
 		add(model.ProblemPeerGone, fmt.Sprintf("lost contact with %v; that director is gone, so there is no backup now", s.LostPeer), "")
 	}

@@ -40,6 +40,7 @@ func (s *Set) status(d *declared) Status {
 	st.Group = spec.Group
 	st.Addresses = append([]Address{}, spec.Addresses...) // A nil slice would be null in JSON.
 	st.Tracked = d.tracked
+	st.MasterNotRepeated = d.repeat.hasGivenUp && spec.hasHandler(Master)
 	st.Simulated = s.isSimulated()
 	st.Since = cmp.Or(st.Since, d.since)
 	st.Reason = cmp.Or(st.Reason, "starting")

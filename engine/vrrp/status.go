@@ -74,6 +74,9 @@ type Status struct {
 	BasePriority uint8 `json:"-"`
 	FitPriority  uint8 `json:"-"`
 
+	// MasterNotRepeated is true if the policy has missed the event master, because that was repeated too often.
+	MasterNotRepeated bool `json:"-"`
+
 	// Stopping is true while the daemon shuts down.
 	Stopping bool `json:"-"`
 

@@ -43,7 +43,7 @@ func recallYields(keeper journal.Keeper) map[string]Yield {
 }
 
 // Yield makes the director ineligible for the VIPs with a name and for those of their group, even across restarts.
-// The zero Yield ends that. It returns an error if there is no such name.
+// The zero Yield ends that, and also [Status.MasterNotRepeated]. It returns an error if there is no such name.
 func (s *Set) Yield(name string, y Yield) error {
 	all := s.Status()
 	named, ok := Find(all, name)
@@ -55,8 +55,12 @@ func (s *Set) Yield(name string, y Yield) error {
 	defer s.mu.Unlock()
 	for _, vip := range all {
 		isInGroup := named.Group != "" && vip.Group == named.Group
-		if vip.Name == named.Name || isInGroup {
-			s.setYield(vip.Name, y)
+		if vip.Name != named.Name && !isInGroup {
+			continue
+		}
+		s.setYield(vip.Name, y)
+		if d := s.declared[vip.Name]; d != nil && !y.isActive() {
+			d.repeat.resume()
 		}
 	}
 	s.updateWorker()

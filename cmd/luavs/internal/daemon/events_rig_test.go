@@ -19,6 +19,7 @@ import (
 	"luavs/engine/checkpath"
 	"luavs/engine/logtest"
 	"luavs/ipvs"
+	"luavs/luaapi"
 	"luavs/luaapi/host"
 )
 
@@ -31,6 +32,9 @@ type eventRig struct {
 	admin  *admin.Server
 	logged logtest.Text
 	stop   func()
+
+	// lan connects the kernel to another director. It may be nil.
+	lan *lanKernel
 
 	// flushes gives the next start the flag --on-exit flush.
 	flushes bool
@@ -73,7 +77,11 @@ func (r *eventRig) start() {
 		config.OnExit = Flush
 	}
 	log := slog.New(slog.NewTextHandler(&r.logged, nil))
-	server, run, err := Simulate(config, Surroundings{World: &host.World{}}, r.kernel, log)
+	var kernel luaapi.Kernel = r.kernel
+	if r.lan != nil {
+		kernel = r.lan
+	}
+	server, run, err := Simulate(config, Surroundings{World: &host.World{}}, kernel, log)
 	must(r.T, err)
 
 	r.admin = server

@@ -87,11 +87,12 @@ func (p *process) orderServers(ctx context.Context, o engine.Order) ([]engine.Or
 }
 
 // resume executes a resume whose name can stand for several kinds of target. It acts on the first of these that has
-// something to resume: a VIP that has yielded, real servers, a missing director, or a VIP with missing peers.
+// something to resume: a VIP that has yielded, real servers, a missing director, a VIP that no longer repeats master,
+// or a VIP with missing peers.
 func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	if p.endsYield(o) {
-		return nil, p.endYield(vip, o)
+		return nil, p.resumeVIP(vip, o)
 	}
 
 	servers, err := p.orderServers(ctx, o)
@@ -108,6 +109,8 @@ func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered,
 		return nil, nil
 	case !isVIP:
 		return nil, err
+	case vip.MasterNotRepeated:
+		return nil, p.resumeVIP(vip, o)
 	case len(awaitedPeers(vip)) == 0:
 		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
 	}
@@ -140,8 +143,8 @@ func (p *process) yieldVIP(o engine.Order) error {
 	return p.vips.Yield(o.Server, vrrp.Yield{Since: time.Now(), By: o.By, Why: checks.OneLine(o.Why)})
 }
 
-// endYield allows this director to become the master of a VIP again.
-func (p *process) endYield(vip vrrp.Status, o engine.Order) error {
+// resumeVIP allows this director to become the master of a VIP again, and to repeat the event master.
+func (p *process) resumeVIP(vip vrrp.Status, o engine.Order) error {
 	p.recordVIPCommand(vip, journal.Resume, o)
 
 	var noYield vrrp.Yield

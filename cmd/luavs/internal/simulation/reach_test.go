@@ -83,6 +83,7 @@ var unreached = map[goal]string{
 	unprovoked(model.ProblemStateUnwritable):     realDisk,
 	unprovoked(model.ProblemCommandUnsaved):      realDisk,
 	unprovoked(model.ProblemPolicyUnsaved):       "It takes 16 MiB of policy, and moves no client.",
+	unprovoked(model.ProblemMasterNotRepeated):   "It only withholds an event from handlers, and moves no client.",
 	unprovoked(model.ProblemListFull):            "It takes a million entries, and is looked for in real time.",
 }
 

@@ -1,0 +1,88 @@
+package daemon
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"luavs/ipvs"
+)
+
+// A lanKernel is a simulated kernel with a link to one peer, so that two daemons hold real elections in virtual time.
+// Package vrrp recognises it by its methods.
+type lanKernel struct {
+	*ipvs.Memory
+	peer             *lanKernel
+	changed, arrived chan struct{}
+
+	mu        sync.Mutex
+	addresses map[netip.Prefix]time.Time
+	inbox     []lanAdvert
+}
+
+type lanAdvert struct {
+	from, to netip.Addr
+	body     []byte
+}
+
+// newLAN returns the connected kernels of 10.0.0.2 and 10.0.0.3.
+func newLAN() (first, second *lanKernel) {
+	first, second = newLANKernel("10.0.0.2/24"), newLANKernel("10.0.0.3/24")
+	first.peer, second.peer = second, first
+	return first, second
+}
+
+func newLANKernel(address string) *lanKernel {
+	return &lanKernel{
+		Memory:    ipvs.NewMemory(),
+		changed:   make(chan struct{}, 1),
+		arrived:   make(chan struct{}, 1),
+		addresses: map[netip.Prefix]time.Time{netip.MustParsePrefix(address): time.Now()},
+	}
+}
+
+// update makes a change under the lock, and wakes the reader of a channel.
+func (k *lanKernel) update(wake chan<- struct{}, change func()) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	change()
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
+}
+
+func (k *lanKernel) Addresses() map[netip.Prefix]time.Time {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return maps.Clone(k.addresses)
+}
+
+func (k *lanKernel) AddAddress(address netip.Prefix, _ time.Duration) {
+	k.update(k.changed, func() { k.addresses[address] = time.Now() })
+}
+
+func (k *lanKernel) RemoveAddress(address netip.Prefix) {
+	k.update(k.changed, func() { delete(k.addresses, address) })
+}
+
+func (k *lanKernel) SendAdvert(from, to netip.Addr, body []byte) {
+	peer := k.peer
+	peer.update(peer.arrived, func() { peer.inbox = append(peer.inbox, lanAdvert{from, to, slices.Clone(body)}) })
+}
+
+func (k *lanKernel) ReceiveAdvert() (from, to netip.Addr, body []byte) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.inbox) == 0 {
+		return from, to, nil
+	}
+	oldest := k.inbox[0]
+	k.inbox = k.inbox[1:]
+	return oldest.from, oldest.to, oldest.body
+}
+
+func (k *lanKernel) AddressesChanged() <-chan struct{} { return k.changed }
+func (k *lanKernel) AdvertArrived() <-chan struct{}    { return k.arrived }

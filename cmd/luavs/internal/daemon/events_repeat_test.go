@@ -1,0 +1,75 @@
+package daemon
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/checks/servertest"
+	"luavs/engine"
+)
+
+// The limit on repeats must not leave a worker stopped after real outages, unless a problem says so.
+func TestEventsRepeatMasterWithinALimit(t *testing.T) {
+	servertest.Slow(t)
+	const (
+		site = `vrrp "web" { interface = "eth0", id = 5, fit = function() return not store.get "outage" end }
+		virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+		on({ "problem", "resolved" }, function(ev) if ev.name == "master-not-repeated" then tell(ev.kind) end end)
+		on("unfit", function() end) `
+		worker = `on("master", function() tell "start" end) `
+
+		useUp  = "outage outage outage 5m "
+		giveUp = useUp + "outage 20s "
+		three  = "start start start"
+	)
+	for name, tt := range map[string]struct{ steps, want string }{
+		"the third waits":             {"outage outage outage 4m50s", "start start"},
+		"flapping prolongs that":      {"outage outage outage 4m outage 4m", "start start"},
+		"flapping ends":               {"outage outage outage outage " + useUp, three},
+		"there is no fourth":          {giveUp + "11m", three + " problem"},
+		"nine quiet minutes":          {useUp + "9m outage 20s", three + " problem"},
+		"ten quiet minutes":           {useUp + "10m outage outage", three + " start start"},
+		"a long outage is not quiet":  {useUp + "fail 11m outage 20s", three + " problem"},
+		"a later outage":              {giveUp + "10m outage 1m", three + " problem start resolved"},
+		"a reload":                    {giveUp + "edit 1m", three + " problem"},
+		"a restart":                   {giveUp + "restart 3m", three + " problem start resolved"},
+		"a resume":                    {giveUp + "resume 1m outage", three + " problem start resolved start"},
+		"yields do not count":         {strings.Repeat("yield 3s resume 3s ", 4), three + " start"},
+		"without a handler of master": {"unhandle " + giveUp, ""},
+		"that handler is deleted":     {giveUp + "unhandle 2m", three + " problem resolved"},
+	} {
+		withEventRig(t, name, site+worker, func(r *eventRig) {
+			r.expectNews("start")
+
+			for step := range strings.FieldsSeq(tt.steps) {
+				switch step {
+				case "fail":
+					r.eval(`store.set("outage", true)`)
+				case "outage":
+					r.eval(`store.set("outage", true, { ttl = "3s" })`)
+					advance(6 * time.Second)
+				case "edit":
+					r.write(sitePolicy, site+worker+"-- edited")
+					r.reload()
+				case "unhandle":
+					r.write(sitePolicy, site)
+					r.reload()
+				case "restart":
+					r.restart()
+				case engine.DoYield, engine.DoResume:
+					_, err := r.admin.Order(r.Context(), engine.Order{Do: step, Server: "web"})
+					must(r.T, err)
+				default:
+					pause, err := time.ParseDuration(step)
+					must(r.T, err)
+					advance(pause)
+				}
+			}
+
+			if got := strings.Join(r.news(), " "); got != tt.want {
+				r.Errorf("got %q, want %q\n%s", got, tt.want, &r.logged)
+			}
+		})
+	}
+}

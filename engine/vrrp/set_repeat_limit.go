@@ -1,0 +1,59 @@
+package vrrp
+
+import "time"
+
+const (
+	// maxRepeats is the number of repeats between two quiet times.
+	maxRepeats = 3
+
+	// quietTime is how long the director must be eligible, with no handler running, for the count to restart.
+	quietTime = 10 * time.Minute
+
+	// lastRepeatWait saves the last repeat for the end of any flapping. It must be well below quietTime, or the handlers
+	// of two VIPs could renew each other's repeats.
+	lastRepeatWait = 5 * time.Minute
+)
+
+// A repeatLimit ends the loop in which a master handler restarts a service, and so causes the next unfit and its own
+// repeat. The events do not tell that from real outages, so repeats are counted. They end if the damage of a handler
+// shows within quietTime of its return, however long the service then takes to start.
+type repeatLimit struct {
+	count int
+
+	// unfitAt is when the director was last ineligible, and handledAt when a handler last ran.
+	unfitAt   time.Time
+	handledAt time.Time
+}
+
+// observe must be called regularly. It restarts the count after a quiet time.
+func (l *repeatLimit) observe(spec Spec, isFit bool) {
+	if !isFit {
+		l.unfitAt = time.Now()
+	}
+	if handledAt := spec.lastHandled(); handledAt.After(l.handledAt) {
+		l.handledAt = handledAt
+	}
+	quiet := min(time.Since(l.unfitAt), time.Since(l.handledAt))
+	if quiet >= quietTime {
+		l.reset()
+	}
+}
+
+func (l *repeatLimit) reset() { l.count = 0 }
+
+func (l *repeatLimit) mustWait() bool {
+	return l.count == maxRepeats-1 && time.Since(l.unfitAt) < lastRepeatWait
+}
+
+func (l *repeatLimit) isReached() bool { return l.count >= maxRepeats }
+
+// lastHandled returns when a handler of the spec was last running, or the zero time.
+func (s Spec) lastHandled() time.Time {
+	switch {
+	case s.isHandling():
+		return time.Now()
+	case s.HandledAt != nil:
+		return s.HandledAt()
+	}
+	return time.Time{}
+}
