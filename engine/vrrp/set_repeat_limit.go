@@ -20,29 +20,35 @@ const (
 type repeatLimit struct {
 	count int
 
-	// unfitAt is when the director was last ineligible, and handledAt when a handler last ran.
-	unfitAt   time.Time
+	// changedAt is when the eligibility last changed, and handledAt when a handler last ran.
+	changedAt time.Time
 	handledAt time.Time
 }
 
-// observe must be called regularly. It restarts the count after a quiet time.
-func (l *repeatLimit) observe(spec Spec, isFit bool) {
-	if !isFit {
-		l.unfitAt = time.Now()
-	}
+// noteHandlers must be called regularly, because a new version of the policy does not know of earlier handlers.
+func (l *repeatLimit) noteHandlers(spec Spec) {
 	if handledAt := spec.lastHandled(); handledAt.After(l.handledAt) {
 		l.handledAt = handledAt
 	}
-	quiet := min(time.Since(l.unfitAt), time.Since(l.handledAt))
+}
+
+// noteUnfit restarts the count if the outage directly follows a quiet time. An earlier quiet time proves nothing,
+// because a postponed handler may have run since.
+func (l *repeatLimit) noteUnfit(spec Spec) {
+	l.noteHandlers(spec)
+	quiet := min(time.Since(l.changedAt), time.Since(l.handledAt))
 	if quiet >= quietTime {
 		l.reset()
 	}
+	l.changedAt = time.Now()
 }
+
+func (l *repeatLimit) noteFit() { l.changedAt = time.Now() }
 
 func (l *repeatLimit) reset() { l.count = 0 }
 
 func (l *repeatLimit) mustWait() bool {
-	return l.count == maxRepeats-1 && time.Since(l.unfitAt) < lastRepeatWait
+	return l.count == maxRepeats-1 && time.Since(l.changedAt) < lastRepeatWait
 }
 
 func (l *repeatLimit) isReached() bool { return l.count >= maxRepeats }
