@@ -50,6 +50,21 @@ func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 	}
 }
 
+// shortenSorryDrains limits the drains of the sorry servers that real servers replace. Clients with keep-alive would
+// otherwise see the outage continue for the whole drain time.
+func (s *service) shortenSorryDrains(r rotation.Rotation) {
+	if !s.sysctls.ExpireFlows {
+		// The kernel would drop their packets silently, so they would hang instead of reconnecting.
+		return
+	}
+	for _, d := range r.Departures {
+		addr := d.Destination.Addr
+		if s.hasDrain(addr) && s.sorryServers.IsReplaced(s.facts(), addr, r.Members) {
+			s.drains.SetGrace(addr, drain.ShortGrace, time.Now())
+		}
+	}
+}
+
 // hasDrain reports whether the destination with an address has left the rotation, and its removal is not complete.
 func (s *service) hasDrain(addr netip.AddrPort) bool {
 	return s.drains.StateOf(addr) != drain.InRotation

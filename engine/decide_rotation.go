@@ -109,12 +109,14 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	if isUpToDate {
 		s.forgetForces()
 		s.unmarkDrains(time.Now())
+		s.sorryServers.ForgetAfterOutage(s.facts())
 	}
 	s.phase = phaseSettled
 	s.roster.Decided()
 	s.waits.stop(&l.queue)
 	l.updateQuorum(s, r.Quorum)
 	l.recordReason(s, d.Reason)
+	s.sorryServers.Record(s.facts())
 }
 
 // cutOffUnusable ends the drains of servers whose remaining connections are of no use, whoever began those drains. That
@@ -141,6 +143,7 @@ func (s *service) cutOffUnusable(selected []ipvs.Destination) {
 func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 	r := rotation.Apply(rotation.Admit, s.facts(), rotation.Rotation{Members: members})
 	l.drainDepartures(s, r.Departures)
+	s.shortenSorryDrains(r)
 	for _, addr := range s.drains.Deselected() {
 		s.updateGrace(addr, time.Now())
 	}

@@ -56,6 +56,10 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		l.updateServer(srv, s, now)
 		l.catchUpCombiner(srv, s)
 	}
+	if saved != nil {
+		// An outage may have ended while the daemon was stopped, so that only the restored state shows it.
+		s.sorryServers.Record(s.facts())
+	}
 }
 
 // restoreMarks restores the marks of a service from its saved state, which may be nil, for the sake of those that no
