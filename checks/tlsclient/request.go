@@ -54,6 +54,9 @@ type requestConn struct {
 	detach func() bool
 }
 
+// NetConn returns the underlying connection, as [tls.Conn.NetConn] does, so that a request can set socket options.
+func (c *requestConn) NetConn() net.Conn { return c.Conn }
+
 // Close implements [net.Conn].
 func (c *requestConn) Close() error {
 	c.detach()

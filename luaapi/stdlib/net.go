@@ -88,6 +88,7 @@ func (d *socketDialer) dial(ctx context.Context, network string, to dialOptions)
 		return nil, netFailure(err, to.timeout)
 	}
 
+	keepAlive(ctx, conn)
 	s := newSocket(ctx, to.addr, conn, d.Slots)
 	if err := d.sendProxyHeader(ctx, s, to); err != nil {
 		s.close()
@@ -152,6 +153,8 @@ func netFailure(err error, timeout time.Duration) error {
 	switch {
 	case err == nil:
 		return nil
+	case isConnectionLost(err):
+		return &host.Failure{Cause: checks.Unreachable, Reason: "the connection is lost: the server has stopped responding"}
 	case isTimeout(err):
 		return noAnswer(timeout, "")
 	case errors.Is(err, net.ErrClosed):
