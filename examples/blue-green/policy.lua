@@ -1,6 +1,7 @@
 -- A blue-green deployment. Only the active group receives traffic, but LuaVS checks
 -- both, so you know that the standby group is healthy before you switch. To switch,
--- change the value below and save the file.
+-- change the value below and save the file. Connections to the old group then have
+-- 30 seconds to finish. Set drain if downloads need longer.
 
 local active = "blue"
 
@@ -16,7 +17,6 @@ local service = {
     blue = blue, green = green, active = active,
     minimum_up   = 2,                    -- switch only when both servers are up
     fall_back    = true,                 -- roll back if they fail
-    on_down      = "zero",               -- the standby group keeps its open connections
     sorry_server = "192.168.0.9:80",
   },
 }

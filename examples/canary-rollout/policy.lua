@@ -6,6 +6,8 @@
 
 limits { reload_grace = "1m" } -- a reload lets a running measurement finish
 
+local parts = require "policy.parts"
+
 local release          = "v2"
 local steps            = { "5%", "25%", "50%" }
 local minutes_per_step = 10
@@ -31,12 +33,21 @@ local function share()
   return steps[math.min(step, #steps)]
 end
 
+-- At "0%" the canary would stay at weight 0, and keep its clients with keep-alive.
+-- Once it is omitted, their connections have 30 seconds to finish.
+local function omit_after_rollback(selected, vs)
+  local canary = vs:find "canary"
+  if not canary or not progress().rolled_back then return selected end
+  local others = parts.split(selected, function(item) return parts.address(item) ~= canary.addr end)
+  return others
+end
+
 local shop = virtual_server "10.0.0.1:80" {
   name      = "shop",
   scheduler = "wrr",
   check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
   fail_open = true,
-  policy    = policy.canary { share = share },
+  policy    = parts.over(policy.canary { share = share }, omit_after_rollback),
 
   real_server "192.168.0.1:80" { name = "web1" },
   real_server "192.168.0.2:80" { name = "web2" },

@@ -39,6 +39,15 @@ test("a bad canary stays rolled back until the next release", function(t)
   t:expect("shop", at_5, { within = "5s" })
 end)
 
+test("the canary can be deleted after a rollback", function(t)
+  t:store("rollout v2", { good_minutes = 0, rolled_back = true })
+  t:load "policy.lua"
+  t:edit('real_server "192.168.0.3:80"', "--")
+  t:wait "2m"
+  t:expect("shop", { "web1", "web2" })
+  t:expect_no_problem()
+end)
+
 for name, case in pairs {
   ["Prometheus is down"]         = { function(t) t:answer("http.get", {}, "refuses") end, error = "refused" },
   ["Prometheus has no data"]     = { function(t) error_ratio(t, nil) end, error = "no data" },

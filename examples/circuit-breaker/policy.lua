@@ -1,4 +1,4 @@
--- A circuit breaker: a server that fails many requests gets no new connections for
+-- A circuit breaker: a server that fails many requests is out of rotation for
 -- a minute, although its health check passes. Each server reports its recent error
 -- rate at /stats, as in {"error_rate": 0.02}.
 --
@@ -24,11 +24,19 @@ local function error_rate(rs)
   return type(stats) == "table" and tonumber(stats.error_rate) or 0 -- the health check handles a server that is down
 end
 
+local function open_circuit(rs)
+  return rs:drain {
+    why      = "circuit open",
+    owner    = "breaker",
+    deadline = "10s", -- clients with keep-alive would otherwise go on getting its errors
+    duration = "1m",  -- LuaVS ends the drain even after a restart, which would cancel an after()
+    keep     = 2,     -- a fault that all servers share cannot take them all out
+  }
+end
+
 every("10s", { name = "breaker" }, function()
   for _, rs in ipairs(web:up()) do
-    -- LuaVS itself ends a drain with a duration, even after a restart, which would cancel an after().
-    -- With keep, a fault that all servers share cannot take them all out.
-    if error_rate(rs) > MAX_ERROR_RATE and rs:drain { why = "circuit open", owner = "breaker", duration = "1m", keep = 2 } then
+    if error_rate(rs) > MAX_ERROR_RATE and open_circuit(rs) then
       trips:add(1, { server = rs.name })
     end
   end

@@ -12,11 +12,11 @@ virtual_server "10.0.0.1 80" {
   virtualhost "www.example.org",
 
   real_server "192.168.0.1 80" {
-    weight (2), inhibit_on_failure,
+    weight (2),
     HTTP_GET { url { path "/healthz", status_code (200) }, connect_timeout (3), retry (2), delay_before_retry (1) },
   },
   real_server "192.168.0.2 80" {
-    weight (2), inhibit_on_failure,
+    weight (2),
     HTTP_GET { url { path "/healthz", status_code (200) }, connect_timeout (3), retry (2), delay_before_retry (1) },
   },
 }

@@ -5,6 +5,9 @@
 --   a file on the director    echo "new disk" > /etc/luavs/maintenance/web1
 --   a report                  luavs report web3 pass --weight 50%
 --   a weekly window           web2, on Sundays from 02:00 to 04:00
+--
+-- A server that is down or in maintenance loses its connections, so that clients with
+-- keep-alive move too. To let them finish first, make the agent respond with drain.
 
 local healthy = check.http { path = "/healthz", host = "www.example.org", every = "2s", timeout = "5s" }
 
@@ -30,5 +33,5 @@ virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80" { name = "web1", weight = 100 },
   real_server "192.168.0.2:80" { name = "web2", weight = 100 },
   real_server "192.168.0.3:80" { name = "web3", weight = 100, check = { healthy, maintenance, reports } },
-  policy = policy.standard { sorry_server = "192.168.0.9:80", on_down = "zero" },
+  policy = policy.standard { sorry_server = "192.168.0.9:80" },
 }

@@ -1,4 +1,4 @@
-test("a file, an agent and missing reports each change a server's weight", function(t)
+test("a file and missing reports each remove a server, and an agent changes a weight", function(t)
   t:load "policy.lua"
   t:wait "5s"
   t:expect("www", { "web1", "web2", "web3" })
@@ -6,7 +6,7 @@ test("a file, an agent and missing reports each change a server's weight", funct
   t:server("web2"):answers { text = "25%" }
   t:server("web3"):reports "pass" -- for the last time
   t:wait "31s"
-  t:expect("www", { web1 = 0, web2 = 25, web3 = 0 })
+  t:expect("www", { web2 = 25 })
 end)
 
 test("web2 is out during its window, even if LuaVS misses the start and the end", function(t)

@@ -64,6 +64,7 @@ type recipeSite struct {
 	*pair
 	clients *recipeClients
 	pages   sync.Map // the body of a response, by host name and path, such as "web1/stats"
+	failing sync.Map // has the names of the servers that respond with 503
 }
 
 var recipeServers = map[string]string{
@@ -154,6 +155,10 @@ func (s *recipeSite) listen(host, addr string) (at net.Listener) {
 // serve responds with the pages of a name, and with the name itself for any other path.
 func (s *recipeSite) serve(name string, at net.Listener) {
 	srv := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, isFailing := s.failing.Load(name); isFailing {
+			http.Error(w, "error of "+name, http.StatusServiceUnavailable)
+			return
+		}
 		page, _ := s.pages.LoadOrStore(name+r.URL.Path, name)
 		fmt.Fprint(w, page)
 	})}
@@ -165,6 +170,19 @@ func (s *recipeSite) serve(name string, at net.Listener) {
 func (s *recipeSite) startWeb(name string) {
 	s.pages.Store(name+"/status", `{"workers": 8}`)
 	s.serve(name, s.listen("farm", recipeServers[name]+":80"))
+}
+
+// fail makes web servers respond with 503 until they are repaired. Their connections stay open.
+func (s *recipeSite) fail(names ...string) {
+	for _, name := range names {
+		s.failing.Store(name, true)
+	}
+}
+
+func (s *recipeSite) repair(names ...string) {
+	for _, name := range names {
+		s.failing.Delete(name)
+	}
 }
 
 // hang replaces a web server with a socket that nobody reads, until that is closed.
