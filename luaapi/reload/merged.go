@@ -3,13 +3,17 @@ package reload
 import (
 	"bytes"
 	"context"
+	"errors"
+	"io/fs"
 	"net"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"regexp"
 
 	"luavs/ipvs"
 	"luavs/luaapi/beside"
+	"luavs/luaapi/trust"
 )
 
 // loadMerged lets a start keep the deleted files that may have been merged into a rejected one. It adds their last good
@@ -53,11 +57,19 @@ func (s *Set) deletedBeforeStart(found scan) (deleted []source) {
 		return nil
 	}
 	for _, file := range s.lineage.missing(found) {
-		if saved, isSaved := s.lastGood[file]; isSaved && s.active[file] == nil {
+		saved, isSaved := s.lastGood[file]
+		if isSaved && s.active[file] == nil && wasDeleted(file) {
 			deleted = append(deleted, saved)
 		}
 	}
 	return deleted
+}
+
+// wasDeleted is false for a file that the command line merely no longer names. It is also false if [Set.findRemoved]
+// would distrust the deletion, as after a move of the whole directory, because no reload could remove the file again.
+func wasDeleted(file string) bool {
+	_, err := os.Lstat(file)
+	return errors.Is(err, fs.ErrNotExist) && trust.File(filepath.Dir(file)) == nil
 }
 
 // editedText returns the text of a policy, followed by the files that it has read and that differ from its last good

@@ -89,3 +89,42 @@ func TestAnAddressIsRecognisedInAnySpelling(t *testing.T) {
 		})
 	}
 }
+
+func TestAFileThatLeavesTheCommandLineIsKeptOnlyIfItWasDeleted(t *testing.T) {
+	site := oneFile.with(files{"new.lua": service(1, 5) + syntaxError})
+	site.savesState = true
+	site.simulate(t, func(t *testing.T, b *testbed) {
+		b.stop()
+		b.paths = []string{"new.lua"}
+
+		err := b.tryStart()
+		if err == nil {
+			t.Fatal("the start has run a policy that it was not given")
+		}
+
+		b.remove("web.lua")
+		b.reboot()
+		b.expectTableAfter(time.Minute, "1=1")
+	})
+}
+
+func TestAFileOfAFormerDirectoryDoesNotBlockItsSuccessor(t *testing.T) {
+	site := setup{
+		files:      files{"old/a.lua": service(1, 1), "old/b.lua": service(2, 1)},
+		paths:      []string{"old"},
+		savesState: true,
+	}
+	site.simulate(t, func(t *testing.T, b *testbed) {
+		b.stop()
+		b.rename("old", "new")
+		b.paths = []string{"new"}
+		b.write("new/a.lua", service(1, 5)+syntaxError)
+		b.start()
+		b.expectTableAfter(time.Minute, "1=1 2=1")
+
+		b.write("new/a.lua", service(1, 5))
+
+		b.expectTableAfter(quietTime, "1=5 2=1")
+		b.awaitNoProblems()
+	})
+}
