@@ -269,18 +269,8 @@ func (l *loop) updateQuorum(s *service, quorum model.Quorum) {
 		l.events.record(event{kind: model.EventQuorumLost, service: s, reason: why})
 	case quorum == model.QuorumGained && before == model.QuorumLost:
 		l.log.Info("quorum gained", "service", s.decl.Name)
-		l.events.record(event{kind: model.EventQuorumGained, service: s, reason: s.reasonForQuorum()})
+		l.events.record(event{kind: model.EventQuorumGained, service: s, reason: s.roster.Listed().Summary()})
 	case quorum == model.QuorumGained && !wasReported:
-		l.events.record(event{kind: model.EventQuorumFound, service: s, reason: s.reasonForQuorum()})
+		l.events.record(event{kind: model.EventQuorumFound, service: s, reason: s.roster.Listed().Summary()})
 	}
-}
-
-// reasonForQuorum says why a service has its quorum. A service with a sorry page can have it while no server is up,
-// because the servers that fail_open keeps replace the page.
-func (s *service) reasonForQuorum() string {
-	summary := s.roster.Listed().Summary()
-	if s.failingOpen {
-		return summary + "; fail_open uses servers that are still down"
-	}
-	return summary
 }

@@ -51,7 +51,12 @@ func (l *eventLog) journalEvent(e event) {
 		subject.Server = e.view.Name
 		subject.Addr = e.view.Destination.Addr.String()
 	}
-	l.journal.Add(l.policy, subject, journal.Kind(e.kind), e.why(), "")
+	reason := e.why()
+	if e.kind == model.EventQuorumGained && e.service.failingOpen {
+		// The quorum can then return while no server is up. Handlers get the bare list of servers, which they may parse.
+		reason += "; fail_open uses servers that are still down"
+	}
+	l.journal.Add(l.policy, subject, journal.Kind(e.kind), reason, "")
 }
 
 // journalReaction tells the event history that the reaction to a service's recent events is complete, unless a decision

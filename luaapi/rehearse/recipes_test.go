@@ -71,19 +71,6 @@ func TestRecipesActOnTheRightServers(t *testing.T) {
 	}
 }
 
-// With fail_open, a server that responds again replaces the sorry page before it has passed enough checks to be up.
-func TestAQuorumThatRestsOnFailOpenSaysSo(t *testing.T) {
-	const policy = `virtual_server "10.0.0.1:80" {
-		check = check.http { rise = 3 }, fail_open = true, sorry_redirect = "https://status.example.org/",
-		real_server "192.168.0.1:80", real_server "192.168.0.2:80",
-	}
-	on("quorum_gained", function(ev) store.set("reason", ev.reason) end)`
-	runStory(t, policy, recipePrelude+`
-		a:refuses() b:refuses() t:wait "20s" a:recovers() t:wait "20s"
-		local reason = t:stored "reason"
-		assert(reason:match "^0 of 2 up: .*; fail_open uses servers that are still down$", reason)`)
-}
-
 func TestAChangeHandlerSeesTheNewRotation(t *testing.T) {
 	const handler = `on("change", function(ev)
 		store.set("seen", ("%s %s %s"):format(web.servers[1].serving, web.members[1].ip, web.quorum))

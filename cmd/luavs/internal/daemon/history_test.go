@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,4 +83,29 @@ func TestAChangeOfTheTableIsRecordedOnlyWithTheCommandThatCausedIt(t *testing.T)
 			})
 		})
 	}
+}
+
+// With fail_open, a server that responds again can restore the quorum before it has passed enough checks to be up.
+func TestTheHistorySaysThatAQuorumRestsOnFailOpen(t *testing.T) {
+	const policy = `works = false
+	virtual_server "10.0.0.1:80" {
+	  check = check.lua { rise = 5, function() return works, "tested" end },
+	  fail_open = true, sorry_redirect = "https://status.example.org/",
+	  real_server "192.168.0.1:80" { name = "web1" },
+	}
+	on("quorum_gained", function(ev) tell(ev.reason) end)`
+
+	withEventRig(t, "a rising server", policy, func(r *eventRig) {
+		r.eval("works = true")
+		advance(time.Minute)
+
+		r.expectNews("0 of 1 up: web1 tested")
+		entries := r.admin.Journal.Find(journal.Query{}).Entries
+		explains := func(e journal.Entry) bool {
+			return e.Kind == journal.QuorumGained && strings.Contains(e.Reason, "fail_open uses servers")
+		}
+		if !slices.ContainsFunc(entries, explains) {
+			r.Errorf("got the history %+v, want a quorum that fail_open explains", entries)
+		}
+	})
 }
