@@ -36,9 +36,11 @@ end
 -- At "0%" the canary would stay at weight 0, and keep its clients with keep-alive.
 -- Once it is omitted, their connections have 30 seconds to finish.
 local function omit_after_rollback(selected, vs)
-  local canary = vs:find "canary"
-  if not canary or not progress().rolled_back then return selected end
-  local others = parts.split(selected, function(item) return parts.address(item) ~= canary.addr end)
+  if not progress().rolled_back then return selected end
+  local _, others = parts.split(selected, function(item)
+    local rs = vs:find(parts.address(item)) -- nil for a sorry server
+    return rs and rs.tags.canary == true
+  end)
   return others
 end
 

@@ -48,6 +48,13 @@ test("the canary can be deleted after a rollback", function(t)
   t:expect_no_problem()
 end)
 
+test("after a rollback, the canary serves again once it loses its tag", function(t)
+  t:store("rollout v2", { good_minutes = 0, rolled_back = true })
+  t:load "policy.lua"
+  t:edit(", tags = { canary = true }", "")
+  t:expect("shop", { "web1", "web2", "canary" }, { within = "10s" })
+end)
+
 for name, case in pairs {
   ["Prometheus is down"]         = { function(t) t:answer("http.get", {}, "refuses") end, error = "refused" },
   ["Prometheus has no data"]     = { function(t) error_ratio(t, nil) end, error = "no data" },
