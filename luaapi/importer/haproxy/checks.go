@@ -169,8 +169,9 @@ func (b *backend) check(c connection, first bool, o options) (kind string, f dra
 		}
 		b.needs.Programs(filepath.Dir(b.command.arg(0)))
 		f = append(draft.Texts(b.command.arg(0)), `convention = "haproxy"`)
-		if path := b.last("external-check path").arg(0); path != "" {
-			f.Code("env", draft.Fields{"PATH = " + draft.Quote(path)})
+		path := b.last("external-check path")
+		if path.err == nil && path.arg(0) != "" {
+			f.Code("env", draft.Fields{"PATH = " + draft.Quote(path.arg(0))})
 		}
 		return "exec", f
 	}

@@ -313,7 +313,6 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + "server-template a 3 a:80 check|server-template b 3 b:80", "the same checks"},
 		{web + "option mysql-check" + serverA + "check check-ssl", "no longer uses TLS"},
 		{web + "option external-check|external-check command up" + serverA + "check", "absolute path"},
-		{web + `option external-check|external-check command /x|external-check path "$PATH"` + serverA + "check", "PATH"},
 		{web + "option httpchk|http-check expect status 100" + serverA + "check", "no status from 200"},
 		{web + "option httpchk|http-check send hdr a %[src]" + serverA + "check", "check.lua"},
 		{web + serverA + "check check-ssl ca-file @system-ca", "server_name"},
@@ -326,6 +325,26 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{counts + "|server c 192.168.0.2", countsOthers},
 		{counts + "check|option httpchk|http-check disable-on-404", countsOthers},
 	})
+}
+
+// Most scripts work with the standard PATH, so an unknown variable must not keep the policy from loading.
+func TestACheckPathWithAnUnknownVariableIsOnlyAWarning(t *testing.T) {
+	const (
+		path    = `|external-check path "/opt/bin:$PATH"`
+		backend = web + "option external-check|external-check command /x" + serverA + "check"
+	)
+	importAll(t, false, []row{
+		{backend + path, `convention = "haproxy", ` + timing},
+		{"defaults" + path + backend, `convention = "haproxy", ` + timing},
+		{"global|setenv PATH /bin" + backend + path, `env = { PATH = "/opt/bin:/bin" }`},
+	})
+
+	p := &draft.Policy{}
+	file := draft.File{Path: "f", Text: strings.ReplaceAll(backend+path, "|", "\n")}
+	err := Import(p, []draft.File{file}, resolve)
+	if err != nil || !strings.Contains(p.Text(), "PATH=VALUE") {
+		t.Errorf("want a note that asks for the variable, got %v\n%s", err, p.Text())
+	}
 }
 
 func TestDroppedOptionsOfBindAreNamed(t *testing.T) {

@@ -66,6 +66,8 @@ func (s *section) noteUnused() {
 	for _, l := range s.lines {
 		s.remarks = append(s.remarks, l.comments.Take()...)
 		switch {
+		case l.used && l.err != nil && l.name == "external-check path":
+			s.remarks.Note(l.at, draft.Changed, "%s: %v; until then, the check has the standard PATH", l.name, l.err)
 		case l.used && l.err != nil && !among(l.name, "bind stats server server-template"):
 			s.remarks.Note(l.at, draft.Impossible, "%s: %v", l.name, l.err)
 		case among(l.name, "stats monitor-uri") && s.is("frontend listen backend"):
