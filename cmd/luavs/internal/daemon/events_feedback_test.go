@@ -110,10 +110,7 @@ func TestHandlersThatActComeToRest(t *testing.T) {
 
 func (s feedbackSite) play(t *testing.T, takes time.Duration, waits bool) {
 	boot := func(kernel *lanKernel, priority int) *eventRig {
-		r := &eventRig{T: t, policyDir: t.TempDir(), stateDir: t.TempDir(), kernel: kernel.Memory, lan: kernel}
-		r.write(sitePolicy, fmt.Sprintf(feedbackPrelude, takes, waits, priority)+s.policy)
-		r.start()
-		return r
+		return kernel.boot(t, fmt.Sprintf(feedbackPrelude, takes, waits, priority)+s.policy)
 	}
 	firstKernel, secondKernel := newLAN()
 	first := boot(firstKernel, 101)

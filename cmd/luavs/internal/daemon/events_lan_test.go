@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"testing"
 	"time"
 
 	"luavs/ipvs"
@@ -41,6 +42,14 @@ func newLANKernel(address string) *lanKernel {
 		arrived:   make(chan struct{}, 1),
 		addresses: map[netip.Prefix]time.Time{netip.MustParsePrefix(address): time.Now()},
 	}
+}
+
+// boot starts a daemon on this kernel. The caller must stop it.
+func (k *lanKernel) boot(t *testing.T, policy string) *eventRig {
+	r := &eventRig{T: t, policyDir: t.TempDir(), stateDir: t.TempDir(), kernel: k.Memory, lan: k}
+	r.write(sitePolicy, policy)
+	r.start()
+	return r
 }
 
 // update makes a change under the lock, and wakes the reader of a channel.

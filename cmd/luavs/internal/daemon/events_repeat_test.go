@@ -3,6 +3,7 @@ package daemon
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"luavs/checks/servertest"
@@ -72,4 +73,46 @@ func TestEventsRepeatMasterWithinALimit(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A master handler may restart a service, so a resume that can mean something else must not run it.
+func TestResumeRepeatsMasterOnlyIfItHasNoOtherMeaning(t *testing.T) {
+	servertest.Slow(t)
+	const site = `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "web" } }
+	vrrp "web" {
+	  interface = "lan", id = 5, peers = { "10.0.0.2", "10.0.0.3" },
+	  fit = function() return not store.get "outage" end,
+	  on = { master = function() tell "start" end, unfit = function() end },
+	}`
+	synctest.Test(t, func(t *testing.T) {
+		firstKernel, secondKernel := newLAN()
+		r := firstKernel.boot(t, site)
+		defer r.stop()
+		advance(10 * time.Second)
+		peer := secondKernel.boot(t, site)
+		advance(10 * time.Second)
+		peer.stop()
+		for _, pause := range []time.Duration{time.Minute, time.Minute, 6 * time.Minute, time.Minute} {
+			r.eval(`store.set("outage", true, { ttl = "3s" })`)
+			advance(pause)
+		}
+		r.expectNews("start", "start", "start", "start")
+
+		for _, step := range []struct {
+			name, service string
+			isRefused     bool
+			starts        int
+		}{
+			{name: "retiring the peer"},
+			{name: "resuming a server that is not drained", service: "10.0.0.1:80", isRefused: true},
+			{name: "repeating master", starts: 1},
+		} {
+			_, err := r.admin.Order(t.Context(), engine.Order{Do: engine.DoResume, Server: "web", Service: step.service})
+			advance(10 * time.Second)
+			starts := len(r.news())
+			if starts != step.starts || (err != nil) != step.isRefused {
+				t.Errorf("got %d starts and the error %v, want %+v", starts, err, step)
+			}
+		}
+	})
 }

@@ -87,8 +87,8 @@ func (p *process) orderServers(ctx context.Context, o engine.Order) ([]engine.Or
 }
 
 // resume executes a resume whose name can stand for several kinds of target. It acts on the first of these that has
-// something to resume: a VIP that has yielded, real servers, a missing director, a VIP that no longer repeats master,
-// or a VIP with missing peers.
+// something to resume: a VIP that has yielded, real servers, a missing director, a VIP with missing peers, or a VIP
+// that no longer repeats master. That comes last, because its handlers may restart a service.
 func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	if p.endsYield(o) {
@@ -109,13 +109,13 @@ func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered,
 		return nil, nil
 	case !isVIP:
 		return nil, err
-	case vip.MasterNotRepeated:
+	case len(awaitedPeers(vip)) > 0:
+		p.forgetPeers(vip, o)
+		return nil, nil
+	case vip.MasterNotRepeated && o.Service == "":
 		return nil, p.resumeVIP(vip, o)
-	case len(awaitedPeers(vip)) == 0:
-		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
 	}
-	p.forgetPeers(vip, o)
-	return nil, nil
+	return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
 }
 
 // endsYield reports whether a resume stands for a VIP that has yielded.
