@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v3"
@@ -29,6 +30,9 @@ type serverStory struct {
 	Problems []model.Problem     `json:"open_problems,omitempty"`
 	storyContext
 	journal.Found
+
+	// alsoIn names the other virtual servers in which the server has the same answer.
+	alsoIn []string
 }
 
 type whyOptions struct {
@@ -79,7 +83,7 @@ func (o *whyOptions) run(client *admin.Client, args []string, env Env) error {
 	if o.asJSON {
 		return json.NewEncoder(env.Out).Encode(stories)
 	}
-	for _, story := range stories {
+	for _, story := range mergeStories(stories) {
 		story.print(w, status.Now)
 	}
 	return nil
@@ -152,7 +156,8 @@ func overrideOf(s *status.ServiceStatus, addr string) string {
 	return ""
 }
 
-func (s serverStory) print(w *page, now time.Time) {
+// printAnswer prints the state of the server and its reasons.
+func (s serverStory) printAnswer(w *page, now time.Time) {
 	srv := s.Server
 	w.printParts("", stateWithAge(srv, now)+": "+srv.StateReason(), label(srv)+" in "+s.Name)
 	if s.Serving {
@@ -171,8 +176,16 @@ func (s serverStory) print(w *page, now time.Time) {
 	explainOwners(w, srv, now)
 	printProblemGroups(w, s.Problems, outlook.ProblemGroup.Statement, now)
 	s.storyContext.print(w, s.Name, now)
+}
+
+func (s serverStory) print(w *page, now time.Time) {
+	s.printAnswer(w, now)
 	terminal.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
-	for _, c := range srv.Checks {
+	if len(s.alsoIn) > 0 {
+		terminal.Fprintf(w, "  The same applies in %s.\n", strings.Join(s.alsoIn, ", "))
+		terminal.Fprintf(w, "  The times, checks and events are those of %s; use --service for another.\n", s.Name)
+	}
+	for _, c := range s.Server.Checks {
 		terminal.Fprintf(w, "\n  %s\n", c.Label())
 		terminal.Fprintf(w, "    %s %s after %.1fms, %s ago: %s\n", c.Last, c.Outcome, c.TookMS, since(c.At, now), c.Reason)
 		switch {
