@@ -8,13 +8,19 @@ import (
 
 // A Digest describes an incident as the dashboard does: by virtual server, with how many of its servers are affected,
 // why, and only then which. Where room is short, it drops host names first, then causes, and virtual servers last.
-type Digest struct{ entries []entry }
+//
+// If the same servers are affected in many virtual servers, it names those servers first.
+type Digest struct {
+	entries []entry
+	lead    string // begins each headline; see [sharedServers]
+}
 
 // DigestOf returns the digest of some statements, of which the most urgent must come first.
 func DigestOf(statements []Statement) (d Digest) {
 	if len(statements) == 1 {
-		return Digest{[]entry{statements[0].entry()}}
+		return Digest{entries: []entry{statements[0].entry()}}
 	}
+	d.lead = sharedServers(statements)
 	indexOf := map[string]int{}
 	for _, s := range statements {
 		_, hasEntry := indexOf[s.Subject]
@@ -26,7 +32,9 @@ func DigestOf(statements []Statement) (d Digest) {
 			continue
 		}
 		if !hasEntry {
-			d.entries = append(d.entries, entry{subjects: []string{s.Subject}, effect: s.Row.Summary, policyReason: s.Row.Reason})
+			d.entries = append(d.entries, entry{
+				subjects: []string{s.Subject}, effect: s.Row.Summary, policyReason: s.Row.Reason, isAboutServers: true,
+			})
 		}
 		d.entries[indexOf[s.Subject]].addServer(s)
 	}
@@ -45,9 +53,9 @@ func (d Digest) Lines(prefix string) (lines []string) {
 	entries := merge(d.entries, withHosts)
 	for i, e := range entries {
 		if i == maxDigestLines {
-			return append(lines, prefix+Digest{entries[i:]}.Headline(maxDigestLine))
+			return append(lines, prefix+Digest{entries: entries[i:]}.Headline(maxDigestLine))
 		}
-		lines = append(lines, prefix+e.text(withHosts))
+		lines = append(lines, prefix+e.line())
 		for _, advice := range e.advice {
 			if !slices.Contains(lines, "  "+advice) {
 				lines = append(lines, "  "+advice)
@@ -74,9 +82,10 @@ func (d Digest) Line(room int) string {
 // for the causes of each subject, it gives the most frequent one, unless that would displace a subject.
 func (d Digest) Headline(room int) string {
 	cause := d.mainCause()
-	for _, line := range []string{d.sentences(withCauses), d.sentences(withEffects) + cause, d.namesOnly(room) + cause} {
-		if len(line) <= room {
-			return line
+	rest := room - len(d.lead)
+	for _, line := range []string{d.sentences(withCauses), d.sentences(withEffects) + cause, d.namesOnly(rest) + cause} {
+		if len(line) <= rest {
+			return d.lead + line
 		}
 	}
 	return d.Title(room)
@@ -84,10 +93,11 @@ func (d Digest) Headline(room int) string {
 
 // Title is like [Digest.Headline], but leaves out the causes too.
 func (d Digest) Title(room int) string {
-	if line := d.sentences(withEffects); len(line) <= room {
-		return line
+	rest := room - len(d.lead)
+	if line := d.sentences(withEffects); len(line) <= rest {
+		return d.lead + line
 	}
-	return d.namesOnly(room)
+	return d.lead + d.namesOnly(rest)
 }
 
 func (d Digest) sentences(level detail) string {

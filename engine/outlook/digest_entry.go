@@ -74,6 +74,9 @@ type entry struct {
 	policyReason  string
 	groups        []serverGroup
 	advice        []string
+
+	// isAboutServers is true if the subjects have no news of their own, so that the effect only describes them.
+	isAboutServers bool
 }
 
 // addServer adds a statement about a real server to the group with its state and reason.
