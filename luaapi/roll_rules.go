@@ -209,8 +209,14 @@ func (r *rollRules) endUpdate(L *lua.LState) int {
 // hasRecovered implements has_recovered(RS).
 func (r *rollRules) hasRecovered(L *lua.LState) int {
 	rs := r.rt.objects.servers.Argument(L, 1, "has_recovered")
-	r.observe(L)
 	server := journal.Subject{Service: rs.service.String(), Addr: rs.dest.Addr.String()}
+
+	// The job asks about each server of a machine in turn. Reading all virtual servers for each would cost the square of
+	// their number, so a recovery in a view that is still current is enough.
+	isCurrent := r.rt.Handle.AtHand(rs.service) == r.views[server.Service]
+	if !isCurrent || !r.roll.HasRecovered(server) {
+		r.observe(L)
+	}
 	L.Push(lua.LBool(r.roll.HasRecovered(server)))
 	return 1
 }
