@@ -67,9 +67,10 @@ func (r *raisedProblems) all() []model.Problem {
 	})
 }
 
-// setProblem implements problem(NAME, SUBJECT, EVIDENCE, PART) for built-in Lua code. It raises a problem, or clears it
-// if EVIDENCE is nil. NAME must be listed in engine/model/problem_kinds.go. SUBJECT is a real server, a virtual server,
-// or nil for the policy. The optional PART distinguishes several problems with the same name and subject.
+// setProblem implements problem(NAME, SUBJECT, EVIDENCE, PART, ADVICE) for built-in Lua code. It raises a problem, or
+// clears it if EVIDENCE is nil. NAME must be listed in engine/model/problem_kinds.go. SUBJECT is a real server, a virtual
+// server, or nil for the policy. The optional PART distinguishes several problems with the same name and subject, and
+// the optional ADVICE replaces that of the kind.
 //
 // A problem is hidden while its server is removed, and is forgotten at a reload. If the new version of the policy
 // raises it again soon afterwards, notifiers do not report it a second time.
@@ -85,6 +86,7 @@ func (rt *runtime) setProblem(L *lua.LState) int {
 	part := L.OptString(4, "")
 
 	problem := model.NewProblem(name, evidence).About(part)
+	problem.Advice = L.OptString(5, problem.Advice)
 	rs, isServer := rt.objects.servers.Value(subject)
 	vs, isService := rt.objects.services.Value(subject)
 	switch {

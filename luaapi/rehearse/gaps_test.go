@@ -10,7 +10,7 @@ import (
 )
 
 // runStory runs one test against a policy.
-func runStory(t *testing.T, policy, story string) Result {
+func runStory(t testing.TB, policy, story string) Result {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range map[string]string{"/p.lua": policy, "/p_test.lua": "test('it', function(t)\n" + story + "\nend)"} {

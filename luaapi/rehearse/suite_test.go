@@ -14,7 +14,7 @@ import (
 	"luavs/docs"
 )
 
-func runFile(t *testing.T, path string) (results []Result) {
+func runFile(t testing.TB, path string) (results []Result) {
 	t.Helper()
 	s, err := Open(path, 5*time.Minute)
 	if err != nil {

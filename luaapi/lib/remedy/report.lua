@@ -1,4 +1,4 @@
--- remedy.report: tells operators what a remedy does, through the event history and the list of problems.
+-- remedy.report: tells operators what a remedy does, through the log, the event history and the list of problems.
 -- It is a part of remedy, and policies do not use it themselves.
 local _, loader = ...
 
@@ -21,29 +21,70 @@ end
 ---@param kind "remedy"|"remedy_skipped"|"remedy_failed"
 ---@param reason string
 function Report:record(alarm, kind, reason)
-  local affects_machine = alarm.server and self.o.per == "machine"
-  if not affects_machine then
+  local is_per_machine = self.o.per == "machine"
+  -- The text of an error may name the virtual server of the event, which readers of the others need not know.
+  local stays_in_service = kind == "remedy_failed" and not is_per_machine
+  if not alarm.server or stays_in_service then
     loader.record(alarm.ev, kind, reason)
     return
   end
-  for _, rs in ipairs(loader.machine(alarm.server)) do
+  local affected_servers = is_per_machine and loader.machine or loader.same_address
+  for _, rs in ipairs(affected_servers(alarm.server)) do
     loader.record(alarm.ev, kind, reason, rs)
   end
 end
 
----@param count integer
+---Says why alarms get no run now, unless the reason is the same as last time. Each alarm gets an entry in the event
+---history, whereas the log has one line for the case.
+---@param case luavs.remedy.Case
+---@param alarms luavs.remedy.Alarm[]
+---@param reason string
+---@param elsewhere string? the other virtual server that the reason refers to, which only the log may name
+function Report.explain(case, alarms, reason, elsewhere)
+  for _, alarm in ipairs(alarms) do
+    if alarm.skip_reason ~= reason then
+      if case.logged_reason ~= reason then
+        log.info("remedy: waiting",
+          { server = case.label, event = alarm.ev.kind, reason = reason, other_service = elsewhere })
+      end
+      case.logged_reason = reason
+      alarm.skip_reason = reason
+      loader.record(alarm.ev, "remedy_skipped", reason)
+    end
+  end
+end
+
+---@param time number
 ---@return string
-local function attempts_text(count)
-  if count == 1 then return "1 attempt" end
-  return count .. " attempts"
+local function time_text(time)
+  return os.date("%Y-%m-%d %H:%M:%S %Z", math.ceil(time))
+end
+
+---Says when the backoff of a case ends, and what happens then.
+---@param case luavs.remedy.Case
+---@param alarms luavs.remedy.Alarm[]
+function Report:explain_backoff(case, alarms)
+  local runs = case:runs_after_backoff()
+  local next_step = "the remedy gives up"
+  if runs < self.o.max then next_step = ("attempt %d of %s follows"):format(runs + 1, self.o.max) end
+  Report.explain(case, alarms, ("unless it recovers, %s at %s"):format(next_step, time_text(case.rest_until)))
+end
+
+---@param attempts integer? nil if their number is unknown
+---@return string
+local function given_up_text(attempts)
+  if not attempts then return "has given up" end
+  if attempts == 1 then return "has given up after 1 attempt" end
+  return ("has given up after %d attempts"):format(attempts)
 end
 
 ---Raises the problem remedy-gave-up for the subject of an alarm, or clears it if there is no evidence.
 ---@param alarm luavs.remedy.Alarm
 ---@param evidence string?
-function Report:set_problem(alarm, evidence)
+---@param advice string? replaces the request for manual repair
+function Report:set_problem(alarm, evidence, advice)
   self.id = self.id or loader.prefix(self.identity)
-  loader.problem("remedy-gave-up", alarm.server or alarm.ev.service, evidence, self.id)
+  loader.problem("remedy-gave-up", alarm.server or alarm.ev.service, evidence, self.id, advice)
 end
 
 ---Clears the problem of a case, if it has one.
@@ -59,11 +100,16 @@ end
 ---@param case luavs.remedy.Case
 ---@param alarm luavs.remedy.Alarm
 function Report:give_up(case, alarm)
-  local attempts = attempts_text(self.o.max)
+  local starts_over_at = case:starts_over_at()
+  local retry_at = starts_over_at and time_text(starts_over_at)
   if not case.gave_up then
-    log.error("remedy: run limit reached; giving up",
-      { server = case.label, event = alarm.ev.kind, runs = #case.runs, within = self.o.within .. "s" })
-    self:record(alarm, "remedy_skipped", "it has given up after " .. attempts)
+    log.error("remedy: run limit reached; giving up", {
+      server = case.label, event = alarm.ev.kind, runs = #case.runs, within = self.o.within .. "s", retry_at = retry_at,
+    })
+    local reason = "it " .. given_up_text(#case.runs)
+    if retry_at then reason = reason .. ", and starts over at " .. retry_at end
+    self:record(alarm, "remedy_skipped", reason)
+    case.gave_up_after = #case.runs
     case.gave_up = true
     case.is_changed = true
   end
@@ -71,7 +117,8 @@ function Report:give_up(case, alarm)
   if case.problem_alarm == alarm then return end
   self:clear_problem(case)
   case.problem_alarm = alarm
-  self:set_problem(alarm, "the remedy has given up after " .. attempts)
+  local advice = retry_at and ("The remedy starts over at %s. luavs events shows what it has tried."):format(retry_at)
+  self:set_problem(alarm, "the remedy " .. given_up_text(case.gave_up_after), advice)
 end
 
 ---Undoes give_up, if it was called for the case.
@@ -79,6 +126,7 @@ end
 function Report:end_giving_up(case)
   if case.gave_up then
     case.gave_up = nil
+    case.gave_up_after = nil
     case.is_changed = true
   end
   self:clear_problem(case)

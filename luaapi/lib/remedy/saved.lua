@@ -3,6 +3,7 @@
 local _, loader = ...
 
 local MIN_TTL = 3600 -- the least number of seconds for which the store keeps a case
+local ENOUGH_EVENTS = 20 -- of one case; all those of a wide outage would fill the store
 
 ---@class luavs.remedy.Saved
 ---@field identity userdata that of the remedy
@@ -26,21 +27,37 @@ end
 
 ---Saves a case for at least as long as its runs count and its backoff lasts.
 ---@param case luavs.remedy.Case
-function Saved:write(case)
+---@param searches boolean? true if the remedy finds failed servers again without their events
+---@return true? ok
+---@return string? err
+function Saved:write(case, searches)
   local events = {}
-  for i, alarm in ipairs(case.alarms) do events[i] = loader.encode(self.identity, alarm.ev) end
+  for i, alarm in ipairs(case.alarms) do
+    local can_be_found_again = searches and alarm.ev.kind == "down"
+    if i <= ENOUGH_EVENTS or not can_be_found_again then
+      table.insert(events, loader.encode(self.identity, alarm.ev))
+    end
+  end
 
   local ttl = math.max(MIN_TTL, self.within, case.rest_until - os.time())
   case.expires = os.time() + ttl
-  store.set(loader.prefix(self.identity) .. case.name, {
+  local key = loader.prefix(self.identity) .. case.name
+  local saved = {
     runs = case.runs,
     rest_until = case.rest_until,
     recovers_until = case.recovers_until,
     well_since = case.well_since,
     gave_up = case.gave_up,
+    gave_up_after = case.gave_up_after,
     events = events,
     expires = case.expires,
-  }, { ttl = ttl })
+  }
+  local ok = store.set(key, saved, { ttl = ttl })
+  if ok then return true end
+
+  -- The events may be too large for the store. The runs matter more, and one event is enough to reopen the case.
+  saved.events = { events[1] }
+  return store.set(key, saved, { ttl = ttl })
 end
 
 ---Reads the limits of a case from the store, unless the store has only what the case has already written or read.
@@ -64,6 +81,7 @@ function Saved:restore(case)
   case.recovers_until = saved.recovers_until and saved.recovers_until + offset
   case.well_since = saved.well_since and saved.well_since + offset
   case.gave_up = saved.gave_up
+  case.gave_up_after = saved.gave_up_after
   case.expires = saved.expires
   case.saved_at = os.time()
 end

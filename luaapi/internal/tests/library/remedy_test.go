@@ -187,7 +187,7 @@ shop = virtual_server "10.0.0.2:80" { name = "shop", real_server "192.168.0.1:80
 		l.FailChecks("192.168.0.1:80")
 		l.Advance(time.Minute)
 		expectRepairs(l, "during the drain", "")
-		l.ExpectIn("history", remedyHistory(l, "192.168.0.1"), "it is also in shop, where it is kept out by")
+		l.ExpectIn("history", remedyHistory(l, "192.168.0.1"), "it is also in another virtual server, where it is kept out by")
 
 		l.RunLua(`assert(shop:find("192.168.0.1:80"):resume())`)
 		l.Advance(time.Minute)
