@@ -122,10 +122,13 @@ func TestExtendedTheProductionExampleWorksWith50VIPs(t *testing.T) {
 // BenchmarkFiveTimesTheVIPs reports the CPU time with 100 VIPs as a multiple of that with 20. It should be at most 7.
 func BenchmarkFiveTimesTheVIPs(b *testing.B) {
 	const outage = `for i = 1, 3 do t:server("192.168.0." .. i):answers { status = 503 } end
-		t:wait "35s" t:reload() t:wait "15s" t:expect_called("exec.run", {})`
+		t:wait "35s" t:reload() t:wait "15s" t:expect_called("exec.run", {}, 1)`
+
+	// After this delay, fail_open has put all machines back, so two of them must wait for the first to recover.
+	const patient = `only_if = function(ev) return ev.server.since > 8 end`
 	for _, bb := range []struct{ name, code, story string }{
-		{"remedy per server", `on("down", remedy { restart })`, outage},
-		{"remedy per machine", `on("down", remedy { per = "machine", restart })`, outage},
+		{"remedy per server", `on("down", remedy { restart, ` + patient + ` })`, outage},
+		{"remedy per machine", `on("down", remedy { per = "machine", restart, ` + patient + ` })`, outage},
 		{"roll", `cron("0 3 1 1 *", { name = "roll" }, roll { service = sites[1], also = { unpack(sites, 2) },
 		  function() exec.run { "update" } end })`, `t:run "roll" t:expect_called("exec.run", {}, 3)`},
 	} {
