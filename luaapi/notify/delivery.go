@@ -1,9 +1,9 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"slices"
 	"time"
 )
@@ -60,26 +60,18 @@ func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	changes := d.unsettled()
 	n.rejections.keepOnly(changes)
 
+	batchSize := cmp.Or(n.batchSize, max(1, len(changes)))
 	// Probes will probably be rejected again, so they go last, and in messages of their own.
 	probes, others := n.rejections.splitProbes(changes)
-	for batch := range n.batchesOf(criticalFirst(others)) {
+	for batch := range slices.Chunk(criticalFirst(others), batchSize) {
 		d.sendOrSplit(ctx, sortedChanges(batch))
 	}
-	for batch := range n.batchesOf(probes) {
+	for batch := range slices.Chunk(probes, batchSize) {
 		d.sendOrSplit(ctx, batch)
 	}
 	n.rejections.scheduleProbe(d.unsettled())
 	r.markUnconfirmed(d.unconfirmed)
 	return d
-}
-
-// batchesOf divides changes into messages.
-func (n *Notifier) batchesOf(changes []change) iter.Seq[[]change] {
-	size := n.batchSize
-	if size == 0 {
-		size = max(1, len(changes))
-	}
-	return slices.Chunk(changes, size)
 }
 
 // criticalFirst keeps the end of a critical problem from waiting for the messages about warnings.
@@ -279,6 +271,9 @@ func (d *delivery) reject(c change, err error) {
 
 	if attempts == maxAttempts {
 		log := d.notifier.host.Log()
+		if rejections.isProbe(c) {
+			log = log.With("retry", "until the problem ends")
+		}
 		log.Warn("notification rejected; dropped it", "in", d.notifier.String(), "text", c.Summary, "err", err)
 	}
 	if c.isOpen {

@@ -141,3 +141,9 @@ func TestAPairPagesARepairedReceiverOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestTheLogSaysThatADroppedOutageIsRetried(t *testing.T) {
+	withDroppedOutages(t, "", legacyOutages(1), func(t *testing.T, r *rig) {
+		wantContains(t, r.bench.Logged.String(), `retry="until the problem ends"`)
+	})
+}
