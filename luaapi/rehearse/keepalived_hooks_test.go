@@ -65,3 +65,27 @@ func TestKeepalivedHooksWaitForAFreeProcess(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitingHooksLeaveProcessesForThePolicy(t *testing.T) {
+	const site = `require "keepalived"
+	limits { processes = 4 }
+	for vip = 1, 12 do
+	  virtual_server("10.0.0." .. vip .. " 80") {
+	    delay_loop (1),
+	    real_server "192.168.0.1 80" { notify_down "/bin/true down", TCP_CHECK {} },
+	  }
+	end
+	every("24h", { name = "repair" }, function() must(exec.run { "/bin/true", "repair" }) end)`
+
+	runStory(t, site, `
+		t:assume_success()
+		t:answer("exec.run", { command = "down" }, { after = "30s" })
+		t:load "p.lua"
+		t:wait "5s"
+		t:server("192.168.0.1"):refuses()
+		t:wait "45s" -- the first four hooks have ended
+		t:run "repair"
+		t:expect_called("exec.run", { command = "repair" }, 1)
+		t:wait "2m"
+		t:expect_called("exec.run", { command = "down" }, 12)`)
+}

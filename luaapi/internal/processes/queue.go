@@ -11,6 +11,10 @@ import (
 	"luavs/luaapi/host"
 )
 
+// reserveDivisor keeps a quarter of the slots from the waiting scripts. They would otherwise take each slot that becomes
+// free, and the policy's own checks and repairs, which do not wait, would fail until the queue is empty.
+const reserveDivisor = 4
+
 // A Queue hands out the slots for programs, in the order of the requests, so that the script for an outdated state
 // cannot start last. It must be the only user of its slots, and is safe for concurrent use.
 type Queue struct {
@@ -18,7 +22,7 @@ type Queue struct {
 
 	mu sync.Mutex
 
-	// waiting has the oldest request first. It is empty unless all slots are taken.
+	// waiting has the oldest request first.
 	waiting []request
 }
 
@@ -28,33 +32,50 @@ type request chan struct{}
 // NewQueue returns a queue for some slots.
 func NewQueue(slots *host.Slots) *Queue { return &Queue{slots: slots} }
 
-// Take takes a slot. It returns the error of [host.Slots.Take] if none is free within maxWait, or before ctx ends.
+// Take takes a slot. It returns the error of [host.Slots.Take] if none is free within maxWait, or that of ctx.
 func (q *Queue) Take(ctx context.Context, maxWait time.Duration) error {
-	q.mu.Lock()
-	err := q.slots.Take(1)
-	canWait := maxWait > 0 && q.slots.Most > 0
-	if err == nil || !canWait {
-		q.mu.Unlock()
-		return err
+	if maxWait == 0 || q.slots.Most == 0 {
+		return q.takeNow()
 	}
-	granted := make(request)
-	q.waiting = append(q.waiting, granted)
-	q.mu.Unlock()
-
+	granted := q.enqueue()
 	select {
 	case <-granted:
-		return nil
 	case <-time.After(maxWait):
 	case <-ctx.Done():
 	}
 	wasWaiting := q.withdraw(granted)
-	if wasWaiting {
-		return err
+	switch {
+	case !wasWaiting:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
 	}
-	return nil
+	// Programs that never exit may hold all slots but the reserve. Using that is better than losing the script.
+	return q.takeNow()
 }
 
-// withdraw removes a request. It returns false if the request has been given a slot in the meantime.
+// takeNow takes any free slot, even one of the reserve.
+func (q *Queue) takeNow() error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.slots.Take(1)
+}
+
+// enqueue returns a new request. It is granted immediately if no other is waiting and a slot is free.
+func (q *Queue) enqueue() request {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	r := make(request)
+	hasSlot := len(q.waiting) == 0 && q.slots.Take(1) == nil
+	if hasSlot {
+		close(r)
+	} else {
+		q.waiting = append(q.waiting, r)
+	}
+	return r
+}
+
+// withdraw removes a request. It returns false if the request has been given a slot.
 func (q *Queue) withdraw(r request) (wasWaiting bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -66,11 +87,12 @@ func (q *Queue) withdraw(r request) (wasWaiting bool) {
 	return true
 }
 
-// Free passes a slot on to the oldest request, or frees it if there is none.
+// Free passes a slot on to the oldest request, or frees it if there is none or the reserve needs it.
 func (q *Queue) Free() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.waiting) == 0 {
+	unreserved := q.slots.Most - q.slots.Most/reserveDivisor
+	if len(q.waiting) == 0 || q.slots.Taken() > unreserved {
 		q.slots.Free(1)
 		return
 	}

@@ -75,3 +75,27 @@ func TestARequestThatGivesUpTakesNoSlot(t *testing.T) {
 		})
 	}
 }
+
+func TestRequestsUseTheReserveOnlyWhenTheirTimeIsUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slots := &host.Slots{Most: 2 * reserveDivisor}
+		q := NewQueue(slots)
+		take := func(maxWait time.Duration) {
+			start := time.Now()
+			err := q.Take(t.Context(), maxWait)
+			if err != nil || time.Since(start) != maxWait {
+				t.Errorf("got %v after %v, want a slot after %v", err, time.Since(start), maxWait)
+			}
+		}
+		for range slots.Most {
+			take(0)
+		}
+		go take(time.Minute)
+		synctest.Wait()
+		q.Free()
+		q.Free()
+
+		// A later request must not overtake the first, although the reserve is free.
+		take(time.Hour)
+	})
+}
