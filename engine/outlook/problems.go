@@ -76,7 +76,7 @@ func vipProblems(s vrrp.Status) (all []model.Problem) {
 	}
 	if s.MasterNotRepeated {
 		add(model.ProblemMasterNotRepeated,
-			"this director became ineligible after each repeat of master; what an unfit handler has stopped stays stopped", "")
+			"this director keeps becoming ineligible, so LuaVS withholds the repeat of master; what an unfit handler has stopped is still stopped", "")
 	}
 	if s.LostPeer.IsValid() {
 		add(model.ProblemPeerGone, fmt.Sprintf("lost contact with %v; that director is gone, so there is no backup now", s.LostPeer), "")

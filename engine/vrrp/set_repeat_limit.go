@@ -48,8 +48,10 @@ func (l *repeatLimit) noteFit() { l.changedAt = time.Now() }
 func (l *repeatLimit) reset() { l.count = 0 }
 
 func (l *repeatLimit) mustWait() bool {
-	return l.count == maxRepeats-1 && time.Since(l.changedAt) < lastRepeatWait
+	return l.hasOneLeft() && time.Since(l.changedAt) < lastRepeatWait
 }
+
+func (l *repeatLimit) hasOneLeft() bool { return l.count == maxRepeats-1 }
 
 func (l *repeatLimit) isReached() bool { return l.count >= maxRepeats }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"luavs/engine/journal"
 )
 
 // Status returns the state of all specs, sorted by name.
@@ -40,7 +42,7 @@ func (s *Set) status(d *declared) Status {
 	st.Group = spec.Group
 	st.Addresses = append([]Address{}, spec.Addresses...) // A nil slice would be null in JSON.
 	st.Tracked = d.tracked
-	st.MasterNotRepeated = d.repeat.hasGivenUp && spec.hasHandler(Master)
+	st.MasterNotRepeated = d.lastState.Kind == journal.Master && d.repeat.isWithheld() && spec.hasHandler(Master)
 	st.Simulated = s.isSimulated()
 	st.Since = cmp.Or(st.Since, d.since)
 	st.Reason = cmp.Or(st.Reason, "starting")

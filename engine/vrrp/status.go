@@ -74,7 +74,7 @@ type Status struct {
 	BasePriority uint8 `json:"-"`
 	FitPriority  uint8 `json:"-"`
 
-	// MasterNotRepeated is true if the policy has missed the event master, because that was repeated too often.
+	// MasterNotRepeated is true while the event master is delayed or refused, because it was repeated too often.
 	MasterNotRepeated bool `json:"-"`
 
 	// Stopping is true while the daemon shuts down.

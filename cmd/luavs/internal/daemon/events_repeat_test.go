@@ -20,23 +20,24 @@ func TestEventsRepeatMasterWithinALimit(t *testing.T) {
 		on("unfit", function() end) `
 		worker = `on("master", function() tell "start" end) `
 
-		useUp  = "outage outage outage 5m "
+		useUp  = "outage outage outage 7m "
 		giveUp = useUp + "outage 20s "
-		three  = "start start start"
+		three  = "start start problem start resolved"
 	)
 	for name, tt := range map[string]struct{ steps, want string }{
-		"the third waits":             {"outage outage outage 4m50s", "start start"},
-		"flapping prolongs that":      {"outage outage outage 4m outage 4m", "start start"},
+		"the third waits":             {"outage outage outage 4m50s", "start start problem"},
+		"a resume ends the wait":      {"outage outage outage 20s resume 1m", three},
+		"flapping prolongs that":      {"outage outage outage 4m outage 4m", "start start problem"},
 		"flapping ends":               {"outage outage outage outage " + useUp, three},
 		"there is no fourth":          {giveUp + "11m", three + " problem"},
-		"nine quiet minutes":          {useUp + "9m outage 20s", three + " problem"},
-		"ten quiet minutes":           {useUp + "10m outage outage", three + " start start"},
+		"nine quiet minutes":          {useUp + "7m outage 20s", three + " problem"},
+		"ten quiet minutes":           {useUp + "8m outage outage", three + " start start"},
 		"a long outage is not quiet":  {useUp + "fail 11m outage 20s", three + " problem"},
 		"a later outage":              {giveUp + "10m outage 1m", three + " problem start resolved"},
 		"a reload":                    {giveUp + "edit 1m", three + " problem"},
 		"a restart":                   {giveUp + "restart 3m", three + " problem start resolved"},
 		"a resume":                    {giveUp + "resume 1m outage", three + " problem start resolved start"},
-		"yields do not count":         {strings.Repeat("yield 3s resume 3s ", 4), three + " start"},
+		"yields do not count":         {strings.Repeat("yield 3s resume 3s ", 4), "start start start start"},
 		"without a handler of master": {"unhandle " + giveUp, ""},
 		"that handler is deleted":     {giveUp + "unhandle 2m", three + " problem resolved"},
 	} {
