@@ -1,8 +1,8 @@
 -- A blue-green deployment. Only the active group receives traffic, but LuaVS checks
 -- both, so you know that the standby group is healthy before you switch. To switch,
 -- change the value below and save the file. Connections to the old group then have
--- 30 seconds to finish. Setting drain gives downloads longer, but after a rollback,
--- clients with keep-alive can then stay on a failed server for that time too.
+-- 30 seconds to finish, also after a rollback. Setting drain gives downloads longer,
+-- but keep-alive clients can then stay on a failed server for that time too.
 
 local active = "blue"
 
