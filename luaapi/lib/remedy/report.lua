@@ -34,24 +34,22 @@ function Report:record(alarm, kind, reason)
   end
 end
 
----Says why alarms get no run now, unless the reason is the same as last time. Each alarm gets an entry in the event
+---Says why an alarm gets no run now, unless the reason is the same as last time. Each alarm gets an entry in the event
 ---history, whereas the log has one line for the case.
 ---@param case luavs.remedy.Case
----@param alarms luavs.remedy.Alarm[]
+---@param alarm luavs.remedy.Alarm
+---@param kind "remedy_waiting"|"remedy_skipped" the first is routine, and the second means that a run is forbidden
 ---@param reason string
 ---@param elsewhere string? the other virtual server that the reason refers to, which only the log may name
-function Report.explain(case, alarms, reason, elsewhere)
-  for _, alarm in ipairs(alarms) do
-    if alarm.skip_reason ~= reason then
-      if case.logged_reason ~= reason then
-        log.info("remedy: waiting",
-          { server = case.label, event = alarm.ev.kind, reason = reason, other_service = elsewhere })
-      end
-      case.logged_reason = reason
-      alarm.skip_reason = reason
-      loader.record(alarm.ev, "remedy_skipped", reason)
-    end
+function Report.explain(case, alarm, kind, reason, elsewhere)
+  if alarm.skip_reason == reason then return end
+  if case.logged_reason ~= reason then
+    log.info("remedy: waiting",
+      { server = case.label, event = alarm.ev.kind, reason = reason, other_service = elsewhere })
   end
+  case.logged_reason = reason
+  alarm.skip_reason = reason
+  loader.record(alarm.ev, kind, reason)
 end
 
 ---@param time number
@@ -67,7 +65,8 @@ function Report:explain_backoff(case, alarms)
   local runs = case:runs_after_backoff()
   local next_step = "the remedy gives up"
   if runs < self.o.max then next_step = ("attempt %d of %s follows"):format(runs + 1, self.o.max) end
-  Report.explain(case, alarms, ("unless it recovers, %s at %s"):format(next_step, time_text(case.rest_until)))
+  local reason = ("unless it recovers, %s at %s"):format(next_step, time_text(case.rest_until))
+  for _, alarm in ipairs(alarms) do Report.explain(case, alarm, "remedy_waiting", reason) end
 end
 
 ---@param attempts integer? nil if their number is unknown

@@ -41,7 +41,7 @@ func (s serverStory) answer() string {
 func (s serverStory) lastRemedyReason() string {
 	for _, e := range slices.Backward(s.Entries) {
 		switch e.Kind {
-		case journal.Remedy, journal.RemedySkipped, journal.RemedyFailed:
+		case journal.Remedy, journal.RemedyWaiting, journal.RemedySkipped, journal.RemedyFailed:
 			return e.Reason
 		}
 	}

@@ -26,6 +26,7 @@ func TestWhyGivesEachAnswerOnce(t *testing.T) {
 		{"rotation", func(s *serverStory) { s.Serving = true }, false},
 		{"outages", func(s *serverStory) { s.Outages = make([]journal.Outage, 2) }, false},
 		{"problem", func(s *serverStory) { s.Problems = model.ProblemIf(model.ProblemRemedyGaveUp, "why") }, false},
+		{"wait", func(s *serverStory) { s.Entries = []journal.Entry{{Kind: journal.RemedyWaiting, Reason: "why"}} }, false},
 		{"remedy", func(s *serverStory) { s.Entries = []journal.Entry{{Kind: journal.RemedySkipped, Reason: "why"}} }, false},
 	} {
 		var stories []serverStory

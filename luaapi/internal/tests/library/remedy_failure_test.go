@@ -243,7 +243,7 @@ func TestARemedyEvaluatesOnlyIfAgainWhileTheServerIsDown(t *testing.T) {
 		const want = `remedy_skipped: the remedy's only_if does not apply to it
 remedy: attempt 1 of 1
 remedy_failed: policy.lua:7: no route
-remedy_skipped: unless it recovers, the remedy gives up at TIME`
+remedy_waiting: unless it recovers, the remedy gives up at TIME`
 		l.Expect("history", withoutTimes(remedyHistory(l, "192.168.0.1")), want)
 	})
 }
@@ -347,7 +347,7 @@ func TestEachPortOfAMachineHasItsAttemptsInTheHistoryOnce(t *testing.T) {
 		const want = `remedy: attempt 1 of 1
 remedy_skipped: it has given up after 1 attempt`
 		const wantWithBackoff = `remedy: attempt 1 of 1
-remedy_skipped: unless it recovers, the remedy gives up at TIME
+remedy_waiting: unless it recovers, the remedy gives up at TIME
 remedy_skipped: it has given up after 1 attempt`
 		l.Expect("history of port 80", withoutTimes(remedyHistory(l, "192.168.0.1:80")), wantWithBackoff)
 		l.Expect("history of port 443", remedyHistory(l, "192.168.0.1:443"), want)

@@ -33,7 +33,7 @@ func withoutTimes(text string) string { return timeInReason.ReplaceAllString(tex
 // lastEntry returns the latest entry of a remedy about 192.168.0.1 in a virtual server.
 func lastEntry(l *policytest.Live, service string) (last journal.Entry) {
 	for _, entry := range l.Engine.Journal().Find(journal.Query{Service: service, Server: "192.168.0.1"}).Entries {
-		if entry.Kind == journal.Remedy || entry.Kind == journal.RemedySkipped {
+		if strings.HasPrefix(string(entry.Kind), string(journal.Remedy)) {
 			last = entry
 		}
 	}
@@ -73,6 +73,20 @@ func TestARemedyKeepsTheTimeThatItAnnounces(t *testing.T) {
 	}
 }
 
+// A script may call an operator for each remedy_skipped.
+func TestRepairsThatHelpAreNotRecordedAsSkipped(t *testing.T) {
+	policytest.WithActivePolicy(t, remedyPolicy("", `sleep "10s" repair_helps = true`), func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+
+		l.FailChecks("192.168.0.1:80")
+		l.FailChecks("192.168.0.2:80")
+		l.Advance(time.Minute)
+
+		expectRepairCount(l, "in all", 2)
+		l.Expect("skipped", l.DescribeEntries(journal.RemedySkipped), "")
+	})
+}
+
 func TestARepairBehindAnotherSaysSoOnce(t *testing.T) {
 	policytest.WithActivePolicy(t, remedyPolicy("", `sleep "1h"`)+secondVIP, func(l *policytest.Live) {
 		l.FailChecks("192.168.0.3:80")
@@ -98,7 +112,7 @@ func TestOnlyALongRepairOfAnotherServerReplacesAnObjection(t *testing.T) {
 		l.Advance(3 * time.Minute)
 
 		const want = `remedy_skipped: the remedy's only_if does not apply to it
-remedy_skipped: it waits for another repair to finish (at_once = 1); see luavs jobs`
+remedy_waiting: it waits for another repair to finish (at_once = 1); see luavs jobs`
 		l.Expect("history", remedyHistory(l, "192.168.0.1"), want)
 	})
 }
@@ -116,7 +130,7 @@ func TestARemedySaysThatItsDirectorIsNotInCharge(t *testing.T) {
 			l.FailChecks("192.168.0.1:80")
 			l.Advance(time.Minute)
 
-			l.Expect("history", remedyHistory(l, "192.168.0.1"), "remedy_skipped: "+want)
+			l.Expect("history", remedyHistory(l, "192.168.0.1"), "remedy_waiting: "+want)
 			l.ExpectLogged(want, 1)
 		})
 	}
