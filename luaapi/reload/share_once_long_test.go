@@ -8,6 +8,7 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/engine"
+	"luavs/engine/share"
 )
 
 // These tests simulate many minutes. TestShareRunsAHandlerOnce and those in share_charge_test.go run under the race
@@ -54,6 +55,21 @@ func TestShareRunsARemedyOnceAndCountsItsRunsForAll(t *testing.T) {
 		second.kill()
 		// A fourth run would come seven minutes after the first.
 		s.expectActions(8*time.Minute, ". true")
+	})
+}
+
+func TestShareSaysThatARemedyWaitsForEtcd(t *testing.T) {
+	servertest.Slow(t)
+	onSite(t, 2, firstCheckedWeb+`on("down", remedy { once = true, max = 1, function() did "ran" end })`, func(s *site) {
+		s.etcd.Stop(true)
+		s.respond("*:1", "refused")
+		s.expectActions(time.Minute, "")
+		for _, d := range s.lb {
+			d.expectReport("has a remedy pending: " + share.ErrAlone.Error())
+		}
+
+		s.etcd.Stop(false)
+		s.expectActions(time.Minute, ". ran")
 	})
 }
 
