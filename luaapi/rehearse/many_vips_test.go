@@ -52,6 +52,15 @@ func TestMaintenanceBehindAnotherVIPDuringOnlyIfPostponesTheRepair(t *testing.T)
 		t:expect_called("exec.run", {}, 0)`)
 }
 
+func TestOnlyIfCanChooseTheLastOfManyVIPsToFail(t *testing.T) {
+	const code = `local failed = {}
+	on("down", function(ev) table.insert(failed, ev.service) end)
+	on("down", remedy { restart, only_if = function(ev) return ev.service == failed[#sites] end })`
+	runStory(t, hostingSite(15, 2, code), startHosting+`
+		t:server("192.168.0.1"):refuses() t:wait "8s"
+		t:expect_called("exec.run", {}, 1)`)
+}
+
 func TestARemedySparesTheOnlyServerWhileFailOpenKeepsIt(t *testing.T) {
 	runStory(t, hostingSite(1, 1, `on("down", remedy { restart })`), startHosting+`
 		t:server("192.168.0.1"):answers { status = 503 } t:wait "5m"
