@@ -38,6 +38,7 @@ func stubbedFunctions(t *testing.T) map[string][]stubbedFunction {
 var usesOfFurtherArguments = map[string]string{
 	"spawn":      `wait(spawn(function(_, last) assert(last == "x") end, 1, "x"))`,
 	"try":        `assert(select(4, try(1, 2, 3, "x")) == "x")`,
+	"must":       `assert(select(4, must(1, 2, 3, "x")) == "x")`,
 	"table.pack": `assert(table.pack(1, "x")[2] == "x")`,
 	"exec.quote": `assert(exec.quote("a", "x") == "'a' 'x'")`,
 	"log.debug":  `log.debug(1, 2, "x")`,
