@@ -96,6 +96,9 @@ func (j *Journal) addAt(now time.Time, policy string, to Subject, c cause) {
 	c.reason = checks.Printable(c.reason, maxReason)
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if kinds[c.kind].omitsRepeats && j.isRepeat(to, c) {
+		return
+	}
 	j.advance(now)
 	e := j.add(policy, to, c)
 	if kinds[c.kind].leadsToChange && !slices.Contains(j.awaiting[to.Service], e) {
@@ -103,6 +106,16 @@ func (j *Journal) addAt(now time.Time, policy string, to Subject, c cause) {
 	}
 	j.countOutage(to, c.kind)
 	j.save(e)
+}
+
+// isRepeat reports whether the latest entry about a subject says the same.
+func (j *Journal) isRepeat(to Subject, c cause) bool {
+	for _, e := range slices.Backward(j.entries) {
+		if slices.Contains(e.Subjects, to) || slices.Contains(e.Others, to) {
+			return e.Kind == c.kind && e.Reason == c.reason
+		}
+	}
+	return false
 }
 
 // advance sets the time of new entries, which never goes back.

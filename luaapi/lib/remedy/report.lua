@@ -61,11 +61,13 @@ end
 ---Says when the backoff of a case ends, and what happens then.
 ---@param case luavs.remedy.Case
 ---@param alarms luavs.remedy.Alarm[]
-function Report:explain_backoff(case, alarms)
+---@param suspension string? why no attempt could begin now, even without the backoff
+function Report:explain_backoff(case, alarms, suspension)
   local runs = case:runs_after_backoff()
   local next_step = "the remedy gives up"
   if runs < self.o.max then next_step = ("attempt %d of %s follows"):format(runs + 1, self.o.max) end
   local reason = ("unless it recovers, %s at %s"):format(next_step, time_text(case.rest_until))
+  if suspension and runs < self.o.max then reason = reason .. " or later, because " .. suspension end
   for _, alarm in ipairs(alarms) do Report.explain(case, alarm, "remedy_waiting", reason) end
 end
 

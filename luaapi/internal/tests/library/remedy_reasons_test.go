@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
@@ -71,6 +72,38 @@ func TestARemedyKeepsTheTimeThatItAnnounces(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAPausedRemedyPromisesNoAttempt(t *testing.T) {
+	policytest.WithActivePolicy(t, remedyPolicy(`name = "restart", backoff = "10m",`, "")+firstFails, func(l *policytest.Live) {
+		const promise = "unless it recovers, attempt 2 of 3 follows at TIME"
+		l.Advance(time.Minute)
+		_, err := l.Engine.Pause(l.Context(), engine.PauseRequest{Names: []string{"restart"}, For: "1m"})
+		if err != nil {
+			l.Fatal(err)
+		}
+
+		l.Advance(5 * time.Second)
+		l.Expect("during the pause", withoutTimes(lastEntry(l, "").Reason), promise+" or later, because an operator has paused the remedy")
+
+		l.Advance(time.Minute)
+		l.Expect("after it", withoutTimes(lastEntry(l, "").Reason), promise)
+	})
+}
+
+func TestReloadsDoNotFillTheHistoryWithOneWait(t *testing.T) {
+	policy := remedyPolicy(`backoff = "10m",`, "") + firstFails
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		for range 3 {
+			l.Advance(30 * time.Second)
+			l.Load(policy)
+		}
+		l.Advance(30 * time.Second)
+
+		const want = `remedy: attempt 1 of 3
+remedy_waiting: unless it recovers, attempt 2 of 3 follows at TIME`
+		l.Expect("history", withoutTimes(remedyHistory(l, "192.168.0.1")), want)
+	})
 }
 
 // A script may call an operator for each remedy_skipped.
