@@ -25,7 +25,7 @@ type repeatLimit struct {
 	handledAt time.Time
 }
 
-// noteHandlers must be called regularly, because a new version of the policy does not know of earlier handlers.
+// noteHandlers must be called regularly, because a new version of the policy may not know of earlier handlers.
 func (l *repeatLimit) noteHandlers(spec Spec) {
 	if handledAt := spec.lastHandled(); handledAt.After(l.handledAt) {
 		l.handledAt = handledAt
