@@ -2,6 +2,7 @@ package ipvsadm
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"regexp"
 	"runtime"
@@ -16,8 +17,8 @@ import (
 // maxScriptBytes limits what is parsed in one piece, and so the memory of the parser.
 const maxScriptBytes = 256 << 10
 
-// A shallowReader fails when its caller has recursed too deeply. The parser has no such limit, and would overflow its
-// stack on a long run of opening brackets.
+// A shallowReader fails when its caller has recursed too deeply. The parser's own limit is far higher, so a long run
+// of opening brackets would need a large stack.
 type shallowReader struct{ io.Reader }
 
 func (r shallowReader) Read(p []byte) (int, error) {
@@ -46,6 +47,19 @@ func (src source) code(n syntax.Node) string {
 	start := min(int(n.Pos().Offset()), end)
 	joined := strings.ReplaceAll(src.text[start:end], "\\\n", "")
 	return strings.Join(strings.Fields(joined), " ")
+}
+
+// checkHereDocuments returns an error if a here-document lacks its closing word. The parser accepts that, but the file
+// may be cut off, or the here-document may have swallowed the rules that follow it.
+func (src source) checkHereDocuments(tree *syntax.File) error {
+	for node := range syntax.Preorder(tree) {
+		r, isRedirect := node.(*syntax.Redirect)
+		isHereDocument := isRedirect && (r.Op == syntax.Hdoc || r.Op == syntax.DashHdoc)
+		if isHereDocument && !r.ClosePos.IsValid() {
+			return fmt.Errorf("%v: unclosed here-document %#q", src.position(r), src.code(r.Word))
+		}
+	}
+	return nil
 }
 
 // controlFlow matches a line that may decide whether other lines run.
@@ -92,6 +106,9 @@ func (s *script) read(src source) error {
 	}
 	tree, err := s.parser.Parse(shallowReader{strings.NewReader(src.text)}, src.start.File)
 	if err != nil {
+		return err
+	}
+	if err := src.checkHereDocuments(tree); err != nil {
 		return err
 	}
 	s.source = src

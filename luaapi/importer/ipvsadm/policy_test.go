@@ -92,6 +92,8 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + server + "web2", "--resolve web2=IP"},
 		{web + server + "192.168.0.1 -b", "full NAT"},
 		{"case $1 in" + web + "ipvsadm -C", `error "f:1:`},
+		{"ipvsadm -R <<END|-A -t 10.0.0.1:80", "unclosed here-document"},
+		{web + ": <<-END|  END|" + server + "192.168.0.1", "unclosed here-document"},
 		{web + web, `error "f:4:`},
 		{server + "192.168.0.1", `error "f:1:`},
 	})

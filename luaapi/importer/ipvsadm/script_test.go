@@ -63,6 +63,8 @@ func TestScriptsMakeTheSameTableAsInTheShell(t *testing.T) {
 		"cat <<END | ipvsadm -R~-A -f 1~END",
 		"WEB~: <<END~ADD 2~END~ADD 1",
 		"N=4~ipvsadm -R <<END~-A -f $N~END",
+		"WEB~: <<END~END~: <<-'END'~\tEND~ADD 1",
+		"WEB~X=`cat <<END~text~END`~ADD 1",
 		"WEB~ADD 1~ADD 2~[ -d / ] || exit 1~DEL 1",
 		"[ -d / ] || exit 0~WEB~ADD 1",
 		"if [ -f /none ]; then echo running; else WEB; ADD 1; fi",
