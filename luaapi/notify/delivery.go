@@ -46,6 +46,9 @@ type delivery struct {
 
 	// rejectedInARow counts the messages that the receiver has rejected since it last accepted one.
 	rejectedInARow int
+
+	// isProbing is true once only probes are left to send; see [rejections.isProbe].
+	isProbing bool
 }
 
 // deliverReport sends the changes of a report, the most urgent first. During a backoff it withholds all of them.
@@ -66,6 +69,7 @@ func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	for batch := range slices.Chunk(criticalFirst(others), batchSize) {
 		d.sendOrSplit(ctx, sortedChanges(batch))
 	}
+	d.isProbing = true
 	for batch := range slices.Chunk(probes, batchSize) {
 		d.sendOrSplit(ctx, batch)
 	}

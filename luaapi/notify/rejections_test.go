@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -146,4 +147,43 @@ func TestTheLogSaysThatADroppedOutageIsRetried(t *testing.T) {
 	withDroppedOutages(t, "", legacyOutages(1), func(t *testing.T, r *rig) {
 		wantContains(t, r.bench.Logged.String(), `retry="until the problem ends"`)
 	})
+}
+
+func TestASlowRetryMakesWayForANewPage(t *testing.T) {
+	for name, tt := range map[string]struct {
+		response error
+		want     int
+	}{
+		"still rejected": {errBadRequest, 1},
+		"repaired":       {nil, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDroppedOutages(t, "", legacyOutages(1), func(t *testing.T, r *rig) {
+				var began, paged time.Time
+				r.respond = func(ctx context.Context, m notification) error {
+					if !strings.Contains(m.Text, "legacy") {
+						paged = time.Now()
+						return nil
+					}
+					if began.IsZero() {
+						began = time.Now()
+						r.addOpen(serviceDown("shop"))
+					}
+					select {
+					case <-time.After(20 * time.Second):
+						return tt.response
+					case <-ctx.Done():
+						return ctx.Err()
+					}
+				}
+
+				r.runUntil(5 * time.Minute)
+
+				r.wantAlerts(kindProblem, tt.want)
+				if delay := paged.Sub(began); delay > defaultGather {
+					t.Errorf("got the page after %v, want at most %v", delay, defaultGather)
+				}
+			})
+		})
+	}
 }
