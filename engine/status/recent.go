@@ -17,14 +17,27 @@ type recentConnections struct {
 	byServer map[netip.AddrPort]fadingCount
 }
 
+// idleConnections returns the counts of a service whose last reading had no connections.
+func idleConnections(e *ipvs.Entry) *recentConnections {
+	none := fadingCount{hasReading: true}
+	idle := &recentConnections{all: none, byServer: make(map[netip.AddrPort]fadingCount, len(e.Destinations))}
+	for _, d := range e.Destinations {
+		idle.byServer[d.Addr] = none
+	}
+	return idle
+}
+
 // after returns the counts after another reading, which is nil if the kernel does not have the service. The
 // counts are nil without connections, because there may be thousands of idle services.
-func (r *recentConnections) after(e *ipvs.Entry, passed time.Duration) *recentConnections {
+func (r *recentConnections) after(e *ipvs.Entry, passed time.Duration, isFirstReading bool) *recentConnections {
 	if e == nil || e.Stats.Connections == 0 {
 		return nil
 	}
-	if r == nil {
+	switch {
+	case isFirstReading:
 		r = &recentConnections{}
+	case r == nil:
+		r = idleConnections(e)
 	}
 	remains := math.Exp(-passed.Seconds() / recentSpan.Seconds())
 	next := &recentConnections{

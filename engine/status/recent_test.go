@@ -35,3 +35,22 @@ func TestRecentConnections(t *testing.T) {
 		expect(t, step.name, []uint64{s.RecentConnections, s.Members[0].RecentConnections}, []uint64{step.want, step.want})
 	}
 }
+
+// The kernel rounds its rates, so a few connections show in the rate of the service and in that of no server. If they
+// were estimated from those rates, they would seem to avoid the failed servers.
+func TestFirstConnectionsOfAnIdleServiceAreCounted(t *testing.T) {
+	server := ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80"), Weight: 1}
+	var h Recorder
+	now := time.Unix(0, 0)
+	h.Observe(&ipvs.Entry{Destinations: []ipvs.DestinationEntry{{Destination: server}}}, now)
+
+	h.Observe(&ipvs.Entry{
+		Stats:        ipvs.Stats{Connections: 24, ConnectionRate: 1},
+		Destinations: []ipvs.DestinationEntry{{Destination: server, Stats: ipvs.Stats{Connections: 4}}},
+	}, now.Add(time.Second))
+
+	r := Reading{View: &model.ServiceView{Members: []ipvs.Destination{server}}}
+	h.AddTo(&r)
+	s := r.Status()
+	expect(t, "the service and its server", []uint64{s.RecentConnections, s.Members[0].RecentConnections}, []uint64{24, 4})
+}

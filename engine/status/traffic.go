@@ -59,7 +59,7 @@ func (h *Recorder) AddTo(r *Reading) {
 
 // Observe takes in a reading of the kernel, which is nil if that does not have the service.
 func (h *Recorder) Observe(e *ipvs.Entry, now time.Time) {
-	h.recent = h.recent.after(e, now.Sub(h.ReadAt))
+	h.recent = h.recent.after(e, now.Sub(h.ReadAt), h.ReadAt.IsZero())
 	h.ReadAt = now
 	passed := now.Sub(h.stepBegan)
 	if passed < trafficStep-trafficStep/20 { // readings are not exactly on time
