@@ -226,6 +226,29 @@ func TestOnlyTheLogNamesAnotherVirtualServer(t *testing.T) {
 	}
 }
 
+// The alarms of a machine share one search for a server that must be left alone.
+func TestAnObjectionThatEndsBetweenTwoAlarmsGivesWayToTheNext(t *testing.T) {
+	// The remedy warns for the first alarm that the server is the last one in blog, which then gets its other one back.
+	const others = `
+blog = virtual_server "10.0.0.3:80" { name = "blog", real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
+wiki = virtual_server "10.0.0.4:80" { name = "wiki", real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
+function log.warn() blog.servers[2]:resume() sleep "1ms" end
+questions = 0`
+	const fields = `per = "machine", only_if = function() questions = questions + 1 return true end,`
+	policytest.WithActivePolicy(t, remedyPolicy(fields, "")+secondVIP+others+firstFails, func(l *policytest.Live) {
+		l.Advance(30 * time.Second) // Both alarms now wait for the same backoff.
+
+		l.RunLua(`assert(blog.servers[2]:drain()) assert(wiki.servers[1]:drain())`)
+		l.Advance(34 * time.Second)
+
+		history := remedyHistory(l, "192.168.0.1")
+		l.ExpectIn("first alarm", history, "no other server is in rotation in another of its virtual servers")
+		l.ExpectIn("second alarm", history, "it is also in another virtual server, where it is kept out")
+		l.ExpectLua("calls of only_if", `return questions`, "1")
+		expectRepairCount(l, "in all", 1)
+	})
+}
+
 func TestARemedyContinuesAfterItsWorkerHasFailed(t *testing.T) {
 	// The worker reads the clock at each visit.
 	const template = `
