@@ -59,12 +59,16 @@ type fadingCount struct {
 
 func (c fadingCount) after(s ipvs.Stats, remains float64) fadingCount {
 	next := fadingCount{hasReading: true, total: s.Connections}
-	if c.hasReading && s.Connections >= c.total {
+	switch {
+	case !c.hasReading:
+		// The kernel's rate is coarse, but it outlives the daemon, so that a restart does not resolve an outage.
+		next.recent = min(float64(s.ConnectionRate)*recentSpan.Seconds(), float64(s.Connections))
+	case s.Connections < c.total:
+		// The counter was zeroed after the last reading, so all of its connections are new.
+		next.recent = float64(s.Connections)
+	default:
 		next.recent = c.recent*remains + float64(s.Connections-c.total)
-		return next
 	}
-	// The kernel's rate is coarse, but it outlives the daemon, so that a restart does not resolve an outage.
-	next.recent = min(float64(s.ConnectionRate)*recentSpan.Seconds(), float64(s.Connections))
 	return next
 }
 

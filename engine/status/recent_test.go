@@ -24,6 +24,7 @@ func TestRecentConnections(t *testing.T) {
 		{"they fade", recentSpan, ipvs.Stats{Connections: 5040}, 37},
 		{"and are forgotten", 2 * time.Minute, ipvs.Stats{Connections: 5040}, 0},
 		{"the counters were zeroed", time.Second, ipvs.Stats{Connections: 2, ConnectionRate: 1}, 2},
+		{"and again, with a rate that rounds to zero", time.Second, ipvs.Stats{Connections: 1}, 1},
 	} {
 		now = now.Add(step.after)
 		h.Observe(&ipvs.Entry{Stats: step.stats, Destinations: []ipvs.DestinationEntry{{Destination: server, Stats: step.stats}}}, now)
