@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/model"
 )
 
@@ -50,6 +51,7 @@ func (r *rig) wantAlerts(kind string, want int) {
 }
 
 func TestOutagesThatTheReceiverKeepsRejecting(t *testing.T) {
+	servertest.Slow(t)
 	const outages = 5
 	rules := map[string]func(*testing.T, *rig){
 		"they arrive once after its repair, and are resolved": func(t *testing.T, r *rig) {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 func (b *testbed) expectStoppedUpdates(want bool) {
@@ -13,6 +15,7 @@ func (b *testbed) expectStoppedUpdates(want bool) {
 }
 
 func TestTheLastGoodVersionFollowsItsDocument(t *testing.T) {
+	servertest.Slow(t)
 	inv := newInventory("")
 	policy := inv.policy("") + " require 'lib.more' "
 	for name, spoil := range map[string]func(*testbed){

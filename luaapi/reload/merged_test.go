@@ -4,9 +4,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 func TestAStartKeepsADeletedFileThatARejectedOneNames(t *testing.T) {
+	servertest.Slow(t)
 	const kept, gone = "1=1 2=1 3=1", "1=1 3=1"
 	web, shop, blog := service(1, 1)+"require 'lib.vips'\n", service(2, 1), service(3, 1)
 	slow := takes(2 * time.Second)

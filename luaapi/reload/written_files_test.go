@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // These tests cross the files of a policy with the ways to write them. Package engine does so for other watched files.
@@ -64,6 +66,7 @@ var writtenFiles = map[string]struct {
 }
 
 func TestOnlyNewContentChangesTheTable(t *testing.T) {
+	servertest.Slow(t)
 	for name, file := range writtenFiles {
 		for writerName, writer := range fileWriters {
 			t.Run(name+"/"+writerName, func(t *testing.T) {

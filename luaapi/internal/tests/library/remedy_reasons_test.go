@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -42,6 +43,7 @@ func lastEntry(l *policytest.Live, service string) (last journal.Entry) {
 }
 
 func TestARemedyKeepsTheTimeThatItAnnounces(t *testing.T) {
+	servertest.Slow(t)
 	for _, tt := range []struct{ fields, announces, then string }{
 		{`backoff = "5m",`, "unless it recovers, attempt 2 of 3 follows at TIME", "attempt 2 of 3"},
 		{`backoff = "5m", max = 1,`, "unless it recovers, the remedy gives up at TIME", "it has given up after 1 attempt"},
@@ -180,6 +182,7 @@ func gaveUp(l *policytest.Live) string {
 }
 
 func TestGivingUpStaysTrueAfterAnEdit(t *testing.T) {
+	servertest.Slow(t)
 	const afterTwo = "the remedy has given up after 2 attempts. "
 	for _, tt := range []struct {
 		name, before, after, want string
