@@ -54,7 +54,10 @@ func (src source) code(n syntax.Node) string {
 func (src source) checkHereDocuments(tree *syntax.File) error {
 	for node := range syntax.Preorder(tree) {
 		r, isRedirect := node.(*syntax.Redirect)
-		isHereDocument := isRedirect && (r.Op == syntax.Hdoc || r.Op == syntax.DashHdoc)
+		if !isRedirect {
+			continue
+		}
+		isHereDocument := r.Op == syntax.Hdoc || r.Op == syntax.DashHdoc
 		if isHereDocument && !r.ClosePos.IsValid() {
 			return fmt.Errorf("%v: unclosed here-document %#q", src.position(r), src.code(r.Word))
 		}
