@@ -90,18 +90,27 @@ func TestJSONWants(t *testing.T) {
 
 func TestInvalidJSON(t *testing.T) {
 	for body, want := range map[string]string{
-		"":                         "json: the body is not JSON: it ends too early",
-		`{"a":`:                    "json: the body is not JSON: it ends too early",
-		`{"a":1} x`:                "json: the body is not JSON: something comes after its end",
-		"\ufeff{}":                 "json: a is missing or null",
-		"<html>":                   "json: the body is not JSON: invalid character '<' looking for beginning of value",
-		" {} \r\n\t":               "json: a is missing or null",
-		"null":                     "json: a is missing or null",
-		strings.Repeat("[", 20000): "json: the body is not JSON: invalid character '[' exceeded max depth",
+		"":           "json: the body is not JSON: it ends too early",
+		`{"a":`:      "json: the body is not JSON: it ends too early",
+		`{"a":1} x`:  "json: the body is not JSON: something comes after its end",
+		"\ufeff{}":   "json: a is missing or null",
+		"<html>":     "json: the body is not JSON: invalid character '<' looking for beginning of value",
+		" {} \r\n\t": "json: a is missing or null",
+		"null":       "json: a is missing or null",
 	} {
 		if got := errorText(judgeJSON([]JSONWant{{Path: "a"}}, []byte(body))); got != want {
 			t.Errorf("%.20q: got %s, want %s", body, got, want)
 		}
+	}
+}
+
+// The middle of the message depends on the version of Go.
+func TestJSONThatIsNestedTooDeeply(t *testing.T) {
+	const prefix, suffix = "json: the body is not JSON: ", "exceeded max depth"
+	body := strings.Repeat("[", 20000)
+	got := errorText(judgeJSON([]JSONWant{{Path: "a"}}, []byte(body)))
+	if !strings.HasPrefix(got, prefix) || !strings.HasSuffix(got, suffix) {
+		t.Errorf("got %s, want %s... %s", got, prefix, suffix)
 	}
 }
 

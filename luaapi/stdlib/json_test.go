@@ -65,6 +65,7 @@ func TestJSONReasons(t *testing.T) {
 		{`json.decode("1 1e999")`, `more text after the value`},
 		{`json.decode("1 2")`, `more text after the value`},
 		{`json.decode("[1] x")`, `line 1, column 5: invalid character 'x'`},
+		{`json.decode("[1]\n\n ]")`, `line 3, column 2: invalid character ']'`},
 		{`json.decode("{\"a\":1,\n\"a\":2}")`, `line 2, column 4: the name "a" is repeated in one object`},
 		{`json.decode("\"\255\"")`, `line 1, column 2: not UTF-8`},
 		{`json.decode("1e999")`, `the number 1e999 is too large`},

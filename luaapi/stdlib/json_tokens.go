@@ -8,8 +8,10 @@ import (
 )
 
 const (
+	jsonSpace = " \t\r\n"
+
 	// betweenTokens has the white space and the separators of JSON, which say nothing in a text of valid syntax.
-	betweenTokens = " \t\r\n,:"
+	betweenTokens = jsonSpace + ",:"
 
 	// afterLiteral has the characters that can follow a number, true, false or null.
 	afterLiteral = betweenTokens + "]}"
@@ -56,7 +58,11 @@ func findSyntaxError(text string) (validLength int, err error) {
 	if _, isSyntax := errors.AsType[*json.SyntaxError](err); !isSyntax {
 		err = errors.New("more text after the value")
 	}
-	return validLength, errorAt(text, int(decoder.InputOffset()), err)
+
+	// From Go 1.27 on, the decoder stops before the white space that precedes an invalid token.
+	rest := strings.TrimLeft(text[validLength:], jsonSpace)
+	offset := max(int(decoder.InputOffset()), len(text)-len(rest))
+	return validLength, errorAt(text, offset, err)
 }
 
 // next returns the next token. It returns the syntax error instead if that may have cut the token short.
