@@ -165,7 +165,12 @@ func (l *listing) nameOf(o *types.TypeName) string {
 	if !o.Exported() && o.Pkg() != nil {
 		return "unexported" // no program has its name
 	}
-	return fullName(o)
+	name := fullName(o)
+	if name == "encoding/json/jsontext.Value" {
+		// The records have the older name, which is an alias of this type from Go 1.27 on.
+		return "encoding/json.RawMessage"
+	}
+	return name
 }
 
 func (l *listing) signature(s *types.Signature) string {
