@@ -59,7 +59,8 @@ func findSyntaxError(text string) (validLength int, err error) {
 		err = errors.New("more text after the value")
 	}
 
-	// From Go 1.27 on, the decoder stops before the white space that precedes an invalid token.
+	// The position is the end of a valid token, or the start of an invalid one. From Go 1.27 on, the decoder stops
+	// before the white space that precedes an invalid token.
 	rest := strings.TrimLeft(text[validLength:], jsonSpace)
 	offset := max(int(decoder.InputOffset()), len(text)-len(rest))
 	return validLength, errorAt(text, offset, err)
