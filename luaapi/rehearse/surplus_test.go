@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -71,23 +72,23 @@ const (
 func TestEachFunctionUsesOrReportsAnArgumentTooMany(t *testing.T) {
 	var ofPolicies []stubbedFunction
 	stubs := stubbedFunctions(t)
-	for file, functions := range stubs {
+	for _, file := range slices.Sorted(maps.Keys(stubs)) {
 		if file != "test.d.lua" && file != "keepalived.d.lua" {
-			ofPolicies = append(ofPolicies, functions...)
+			ofPolicies = append(ofPolicies, stubs[file]...)
 		}
 	}
 	const play = `for _, call in ipairs { "http.get", "tcp.connect", "udp.connect" } do t:answer(call, {}, {}) end
 t:load "p.lua" t:wait "10s"`
 
 	t.Run("policy", func(t *testing.T) {
-		policy := loadsTheLibrary() + objectsOfAPolicy + callsOf(ofPolicies) + "end)"
+		policy := loadsTheLibrary() + objectsOfAPolicy + pausedCallsOf(ofPolicies) + "end)"
 		expectReports(t, runStory(t, policy, play), "p.lua", 2, ofPolicies)
 	})
 	t.Run("keepalived", func(t *testing.T) {
 		// The block url is a callable table, because url is also a module.
 		// TestASurplusArgumentOfKeepalivedsURLGetsAHint in package luaapi covers it.
 		words := slices.DeleteFunc(stubs["keepalived.d.lua"], func(f stubbedFunction) bool { return f.name == "url" })
-		policy := `require "keepalived" after(0, function()` + callsOf(words) + "end)"
+		policy := `require "keepalived" after(0, function()` + pausedCallsOf(words) + "end)"
 		expectReports(t, runStory(t, policy, play), "p.lua", 2, words)
 	})
 	t.Run("test", func(t *testing.T) {
@@ -115,6 +116,12 @@ func callsOf(functions []stubbedFunction) string {
 		lines += f.callWithSurplus() + "\n"
 	}
 	return lines
+}
+
+// pausedCallsOf is [callsOf] for a job. Each line begins with a wait, which renews the CPU budget: under the race
+// detector, all calls together can exceed it.
+func pausedCallsOf(functions []stubbedFunction) string {
+	return strings.ReplaceAll(callsOf(functions), "\n", "\nsleep(0) ")
 }
 
 // expectReports expects a warning for each function that has a limit. Their calls begin at a line of a file.
