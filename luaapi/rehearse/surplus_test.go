@@ -119,7 +119,7 @@ func callsOf(functions []stubbedFunction) string {
 }
 
 // pausedCallsOf is [callsOf] for a job. Each line begins with a wait, which renews the CPU budget: under the race
-// detector, all calls together can exceed it.
+// detector, all calls together can exceed it. A test file needs no waits, because it has the larger budget for loading.
 func pausedCallsOf(functions []stubbedFunction) string {
 	return strings.ReplaceAll(callsOf(functions), "\n", "\nsleep(0) ")
 }
