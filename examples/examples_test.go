@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -29,11 +30,14 @@ import (
 
 var update = flag.Bool("update", false, "write the golden plans anew")
 
+// A plan leaves out the servers of a maintenance window that is active, so the plans are made in virtual time. That
+// always begins on a Saturday at 00:00 UTC, which is outside the examples' windows in every time zone.
 func TestPlansAreAsInTheirGoldenFiles(t *testing.T) {
 	for _, file := range policyFiles(t) {
 		t.Run(filepath.Dir(file), func(t *testing.T) {
 			golden := filepath.Join(filepath.Dir(file), "plan.golden")
-			got := planOf(t, file)
+			var got string
+			synctest.Test(t, func(t *testing.T) { got = planOf(t, file) })
 			if *update {
 				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
