@@ -23,7 +23,7 @@ const readmeCooldown = time.Minute
 
 // readmeRecipe also names the backup job, and moves it to a time at which it cannot disturb a story.
 func readmeRecipe(t *testing.T) recipe {
-	later := time.Now().Add(12 * time.Hour).Format(`"4 15 * * *", { name = "backup" }`)
+	later := `"` + distantCron() + `", { name = "backup" }`
 	shown := recipeOnPage(t, "README.md", "connection_rate")
 	return shown.with(t, "> 500", "> 12", "< 100", "< 2", `"10s"`, `"3s"`, `"0 3 * * *"`, later)
 }

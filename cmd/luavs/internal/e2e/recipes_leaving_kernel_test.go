@@ -71,8 +71,7 @@ func TestExtendedKernelRecipePoolFollowsBlueGreen(t *testing.T) {
 
 func TestExtendedKernelRecipePoolLeavesForMaintenance(t *testing.T) {
 	// The window must not disturb the story, and one report has to last for all of it.
-	later := time.Now().Add(12 * time.Hour).Format("4 15 * * *")
-	r := recipeOfExample(t, "maintenance").with(t, "0 2 * * 0", later, `"30s"`, `"1h"`)
+	r := recipeOfExample(t, "maintenance").with(t, "0 2 * * 0", distantCron(), `"30s"`, `"1h"`)
 	onBothDataPlanes(t, func(s *recipeSite) {
 		s.startAgents()
 		d := s.runAlone(r.with(s.t, "/etc/luavs/maintenance", s.dir))

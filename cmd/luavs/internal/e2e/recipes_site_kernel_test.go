@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"luavs/docs"
 	"luavs/engine/status"
@@ -56,6 +57,13 @@ func (r recipe) with(t *testing.T, edits ...string) recipe {
 		}
 	}
 	return recipe(strings.NewReplacer(edits...).Replace(string(r)))
+}
+
+// distantCron returns a daily cron expression that is next due in half a day. It replaces the schedule of a job or
+// window in a test that runs in real time, so that the result does not depend on the time of day.
+func distantCron() string {
+	later := time.Now().Add(12 * time.Hour)
+	return fmt.Sprintf("%d %d * * *", later.Minute(), later.Hour())
 }
 
 // A recipeSite has the addresses that the manual uses: the VIP 10.0.0.1, Prometheus at 10.0.0.7, and the servers of

@@ -19,9 +19,12 @@ import (
 // TestKernelTutorialWorks follows docs/tutorial.md with the programs of a fresh Debian: it saves the policy,
 // pastes the scripts and runs the commands. It repeats a command until its output is the one on the page.
 func TestKernelTutorialWorks(t *testing.T) {
+	// The nightly job must run only when the page runs it, or it could drain web1 again after the resume.
+	page := recipe(docs.Page(t, "tutorial.md")).with(t, "0 3 * * *", distantCron())
+
 	r := startTutorial(t)
 	steps := regexp.MustCompile("(?ms)^<!-- test: stop-daemon -->$|^```([a-z]+)\n(.*?)^```$")
-	for _, step := range steps.FindAllStringSubmatch(docs.Page(t, "tutorial.md"), -1) {
+	for _, step := range steps.FindAllStringSubmatch(string(page), -1) {
 		switch kind, text := step[1], step[2]; kind {
 		case "":
 			r.pressCtrlC()
