@@ -201,11 +201,14 @@ api_address() {
 try 'The API address' api_address
 
 life_of_keys() {
+	# Midnight may pass while the key is created, so it can expire on either of two days.
+	earliest_expiry=$(date -d '90 days' +%F)
 	kept=$(new_key kept)
+	latest_expiry=$(date -d '90 days' +%F)
 	first=$(new_key twice)
 	second=$(new_key twice)
 	brief=$(new_key brief --for 1s)
-	luavs key list | grep kept | grep -F "$(date -d '90 days' +%F)"
+	luavs key list | grep kept | grep -F -e "$earliest_expiry" -e "$latest_expiry"
 	luavs key revoke twice
 	crashed=$(daemon_pid)
 	kill -KILL "$crashed"
