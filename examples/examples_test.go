@@ -31,7 +31,7 @@ import (
 var update = flag.Bool("update", false, "write the golden plans anew")
 
 // A plan leaves out the servers of a maintenance window that is active, so the plans are made in virtual time. That
-// always begins on a Saturday at 00:00 UTC, which is outside the examples' windows in every time zone.
+// always begins on a Saturday at 00:00 UTC, and an example's window must avoid that moment in every time zone.
 func TestPlansAreAsInTheirGoldenFiles(t *testing.T) {
 	for _, file := range policyFiles(t) {
 		t.Run(filepath.Dir(file), func(t *testing.T) {
