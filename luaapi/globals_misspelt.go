@@ -297,14 +297,16 @@ func (v *nameValidator) validateFallbackField(u globalUse, g *global) {
 
 // mayNeedPermission reports whether the arguments of a module's function can name something that needs a permission.
 func mayNeedPermission(u globalUse, module lua.LValue) bool {
-	switch u.Name {
-	case "env", "exec", "file":
-		return true
-	case "http", "prometheus", "tcp":
+	if takesSockets(u.Name) {
 		// A function that the policy has put there may reach its socket in another way, such as by running curl.
 		return isBuiltInFunction(module, u.Field)
 	}
-	return false
+	return u.Name == "env" || u.Name == "exec" || u.Name == "file"
+}
+
+// takesSockets reports whether the functions of a module can connect to Unix sockets.
+func takesSockets(module string) bool {
+	return module == "http" || module == "prometheus" || module == "tcp"
 }
 
 // isBuiltInFunction reports whether a field of a module is a function of LuaVS. Those that are written in Lua are Go
@@ -327,12 +329,22 @@ func (v *nameValidator) validateCallPermissions(u globalUse, module lua.LValue) 
 	}
 	function := u.Name + "." + u.Field
 	for _, call := range v.files.find(u.file).ModuleCalls(u.Line, function) {
-		if err := v.rt.Allow.ForbidsCall(u.Name, u.Field, call); err != nil {
+		err := v.rt.Allow.ForbidsCall(u.Name, u.Field, call)
+		switch {
+		case err == nil:
+			v.hints.inspectProgram(u.position(), function, call)
+		case v.mayPredateSockets(u.Name):
+			v.hints.addForStatus(u.position(), err.Error())
+		default:
 			v.reporter.errorf(u.position(), "%s", err)
-			continue
 		}
-		v.hints.inspectProgram(u.position(), function, call)
 	}
+}
+
+// mayPredateSockets reports whether a forbidden call of a module must not keep the policy from loading. Releases without
+// Unix sockets load a policy that names one, and an operator who allows none may just have upgraded from them.
+func (v *nameValidator) mayPredateSockets(module string) bool {
+	return takesSockets(module) && len(v.rt.Allow.Sockets) == 0 && !v.rt.isStrict
 }
 
 // looksMistaken reports whether a name that the table lacks comes from another language or is misspelled.

@@ -31,6 +31,9 @@ type hintList struct {
 
 	// lines holds the hints, each prefixed with its position.
 	lines []string
+
+	// forStatus holds those that luavs status and luavs reload show, because luavs check rejects their cause instead.
+	forStatus []string
 }
 
 // add records a hint. It ignores an empty text, a duplicate, and any hint after the policy has loaded.
@@ -44,6 +47,12 @@ func (h *hintList) add(at host.Position, text string) {
 	}
 	undo.Save(h.rt.VM.Undo(), &h.lines)
 	h.lines = append(h.lines, line)
+}
+
+// addForStatus records a hint that the daemon shows while the policy is active. Call it only after the file has run,
+// because it cannot be undone.
+func (h *hintList) addForStatus(at host.Position, text string) {
+	h.forStatus = append(h.forStatus, at.In(h.rt.Name)+": "+text)
 }
 
 // inspectCheck adds hints for a check whose program cannot start, or whose durations look like milliseconds. The

@@ -95,6 +95,7 @@ func (ld *loader) buildConfig(p *Policy) model.Config {
 		Problems:     p.problems,
 		Dismiss:      ld.rt.Errors.Dismiss,
 		Usage:        p.usage,
+		Hints:        slices.Clip(ld.hints.forStatus),
 	}
 	for _, d := range ld.services {
 		config.Services = append(config.Services, d.service)

@@ -107,6 +107,25 @@ func TestDataFollowNeedsThePermissionForItsSocket(t *testing.T) {
 	}
 }
 
+// Releases without Unix sockets load these calls, and fail only when one runs. The rest of such a policy may well
+// balance a site, so an upgrade must not stop it.
+func TestASocketIsOnlyAHintForAnOperatorWhoAllowsNone(t *testing.T) {
+	const flag = "start luavs with --allow-socket=/srv/b.sock"
+	for call, want := range map[string]string{
+		`tcp.connect "/srv/b.sock"`:                                   flag,
+		`http.get(unknown, { socket = "/srv/b.sock" })`:               flag,
+		`prometheus.query(unknown, "up", { socket = "/srv/b.sock" })`: flag,
+		`http.get(unknown, { socket = "b.sock" })`:                    "want the absolute path",
+	} {
+		src := policyThatCalls(call)
+
+		hints := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Hints
+
+		policytest.ExpectContains(t, "the hints of "+call, strings.Join(hints, "\n"), want)
+		policytest.ExpectLoadError(t, src, luaapi.Options{Strict: true}, want)
+	}
+}
+
 // Releases without Unix sockets leave a policy to run a program, from a function that it may put into a module.
 func TestAPolicysOwnFunctionInAModuleNeedsNoSocket(t *testing.T) {
 	for function, arguments := range map[string]string{
