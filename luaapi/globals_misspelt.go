@@ -342,9 +342,9 @@ func (v *nameValidator) validateCallPermissions(u globalUse, module lua.LValue) 
 }
 
 // mayPredateSockets reports whether a forbidden call of a module must not keep the policy from loading. Releases without
-// Unix sockets load a policy that names one, and an operator who allows none may just have upgraded from them.
+// Unix sockets load a policy that names one. It must also load once the operator allows a socket for another call.
 func (v *nameValidator) mayPredateSockets(module string) bool {
-	return takesSockets(module) && len(v.rt.Allow.Sockets) == 0 && !v.rt.isStrict
+	return takesSockets(module) && !v.rt.isStrict
 }
 
 // looksMistaken reports whether a name that the table lacks comes from another language or is misspelled.

@@ -49,10 +49,13 @@ func (h *hintList) add(at host.Position, text string) {
 	h.lines = append(h.lines, line)
 }
 
-// addForStatus records a hint that the daemon shows while the policy is active. Call it only after the file has run,
-// because it cannot be undone.
+// addForStatus records a hint that the daemon shows while the policy is active. It ignores a duplicate. Call it only
+// after the file has run, because it cannot be undone.
 func (h *hintList) addForStatus(at host.Position, text string) {
-	h.forStatus = append(h.forStatus, at.In(h.rt.Name)+": "+text)
+	line := at.In(h.rt.Name) + ": " + text
+	if !slices.Contains(h.forStatus, line) {
+		h.forStatus = append(h.forStatus, line)
+	}
 }
 
 // inspectCheck adds hints for a check whose program cannot start, or whose durations look like milliseconds. The

@@ -94,7 +94,7 @@ func TestACallWithAForbiddenConstantIsRejected(t *testing.T) {
 	}
 	for _, tt := range tests {
 		src := policyThatCalls(tt.call)
-		policytest.ExpectLoadError(t, src, luaapi.Options{Allow: narrowPermissions}, "policy.lua:3: "+tt.want)
+		policytest.ExpectLoadError(t, src, luaapi.Options{Allow: narrowPermissions, Strict: true}, "policy.lua:3: "+tt.want)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestDataFollowNeedsThePermissionForItsSocket(t *testing.T) {
 
 // Releases without Unix sockets load these calls, and fail only when one runs. The rest of such a policy may well
 // balance a site, so an upgrade must not stop it.
-func TestASocketIsOnlyAHintForAnOperatorWhoAllowsNone(t *testing.T) {
+func TestAForbiddenSocketIsOnlyAHint(t *testing.T) {
 	const flag = "start luavs with --allow-socket=/srv/b.sock"
 	for call, want := range map[string]string{
 		`tcp.connect "/srv/b.sock"`:                                   flag,
@@ -123,6 +123,27 @@ func TestASocketIsOnlyAHintForAnOperatorWhoAllowsNone(t *testing.T) {
 
 		policytest.ExpectContains(t, "the hints of "+call, strings.Join(hints, "\n"), want)
 		policytest.ExpectLoadError(t, src, luaapi.Options{Strict: true}, want)
+	}
+}
+
+// The flag applies to all policies, so following the hint for one socket must not stop a policy that names another.
+func TestAllowingOneSocketKeepsAPolicyWithAnotherLoading(t *testing.T) {
+	src := policyThatCalls(`tcp.connect "/srv/a.sock" tcp.connect "/srv/b.sock"`)
+
+	got := policytest.LoadError(t, src, luaapi.Options{Allow: narrowPermissions})
+
+	if got != "" {
+		t.Errorf("got the error %s, want none", got)
+	}
+}
+
+func TestEachSocketInALineGetsOneHint(t *testing.T) {
+	src := policyThatCalls(`return tcp.connect "/srv/a.sock" or tcp.connect "/srv/b.sock"`)
+
+	hints := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Hints
+
+	if len(hints) != 2 {
+		t.Errorf("got the hints %q, want one for each of the two sockets", hints)
 	}
 }
 
