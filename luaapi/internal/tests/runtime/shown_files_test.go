@@ -21,7 +21,8 @@ func messagesAboutFile(t *testing.T, policyPath, file string, allow host.Permiss
 	// Only the JSON and YAML files of the test have an extension, and only those are used as lists of servers.
 	source := ""
 	if filepath.Ext(file) != "" {
-		source = fmt.Sprintf(`source.file { path = %q }`, file)
+		// The secret can pass for a host name. A closed port makes its lookup fail without leaving the machine.
+		source = fmt.Sprintf(`source.file { path = %q, resolver = "127.0.0.1:1" }`, file)
 	}
 	src := fmt.Sprintf(`virtual_server "10.0.0.1:80" {
   check = {
