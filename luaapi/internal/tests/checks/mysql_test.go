@@ -39,10 +39,11 @@ CREATE USER secure@'%' IDENTIFIED BY 's3cret' REQUIRE SSL;
 `
 
 // mariadbHosts gives names to the addresses of clients, because the server counts the interrupted logins only of hosts
-// that have a name.
+// that have a name. It would ask the name server about any other address.
 const mariadbHosts = `127.0.0.1 localhost
 127.0.0.2 lb1.example.org
 127.0.0.3 lb2.example.org
+127.0.0.4 proxy.example.org
 `
 
 // mariadbStartScript runs in a mount namespace of its own, so that only the server sees the replaced hosts file.
