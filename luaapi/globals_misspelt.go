@@ -321,8 +321,8 @@ func isBuiltInFunction(module lua.LValue, field string) bool {
 }
 
 // validateCallPermissions reports a call whose literal arguments name a variable, a program, a file or a socket that
-// the policy is not allowed to use, and adds a hint for a program that cannot start. It skips a line that already has
-// an error, which is probably the same one.
+// the policy is not allowed to use. Without [Options.StrictSockets], such a socket only gets a hint, as does a program
+// that cannot start. It skips a line that already has an error, which is probably the same one.
 func (v *nameValidator) validateCallPermissions(u globalUse, module lua.LValue) {
 	if !mayNeedPermission(u, module) || v.reporter.hasErrorAt(u.position()) {
 		return
@@ -333,18 +333,12 @@ func (v *nameValidator) validateCallPermissions(u globalUse, module lua.LValue) 
 		switch {
 		case err == nil:
 			v.hints.inspectProgram(u.position(), function, call)
-		case v.mayPredateSockets(u.Name):
+		case takesSockets(u.Name) && !v.rt.strictSockets:
 			v.hints.addForStatus(u.position(), err.Error())
 		default:
 			v.reporter.errorf(u.position(), "%s", err)
 		}
 	}
-}
-
-// mayPredateSockets reports whether a forbidden call of a module must not keep the policy from loading. Releases without
-// Unix sockets load a policy that names one. It must also load once the operator allows a socket for another call.
-func (v *nameValidator) mayPredateSockets(module string) bool {
-	return takesSockets(module) && !v.rt.isStrict
 }
 
 // looksMistaken reports whether a name that the table lacks comes from another language or is misspelled.

@@ -51,7 +51,7 @@ func (p Permissions) Forbids(module, function string) error {
 }
 
 // ForbidsCall returns an error if the arguments in the text of a policy rule out that the call ever
-// works. So it fails while the policy loads, too.
+// works, so that the loader can report the call before it runs.
 func (p Permissions) ForbidsCall(module, function string, call syntax.ModuleCall) (err error) {
 	what := module + "." + function
 	socket := literalSocket(module, call)

@@ -94,7 +94,7 @@ func TestACallWithAForbiddenConstantIsRejected(t *testing.T) {
 	}
 	for _, tt := range tests {
 		src := policyThatCalls(tt.call)
-		policytest.ExpectLoadError(t, src, luaapi.Options{Allow: narrowPermissions, Strict: true}, "policy.lua:3: "+tt.want)
+		policytest.ExpectLoadError(t, src, luaapi.Options{Allow: narrowPermissions, StrictSockets: true}, "policy.lua:3: "+tt.want)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestAForbiddenSocketIsOnlyAHint(t *testing.T) {
 		hints := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Hints
 
 		policytest.ExpectContains(t, "the hints of "+call, strings.Join(hints, "\n"), want)
-		policytest.ExpectLoadError(t, src, luaapi.Options{Strict: true}, want)
+		policytest.ExpectLoadError(t, src, luaapi.Options{StrictSockets: true}, want)
 	}
 }
 
