@@ -31,7 +31,8 @@ func pagesWithPolicies(t *testing.T) map[string]string {
 
 func TestEachLuaExampleInTheManualLoadsAsAPolicy(t *testing.T) {
 	options := luaapi.Options{
-		Log: policytest.DiscardLog,
+		Log:           policytest.DiscardLog,
+		StrictSockets: true,
 		Allow: host.Permissions{
 			Programs: host.Programs{Allowed: true},
 			Folders:  []string{"/etc/luavs"},

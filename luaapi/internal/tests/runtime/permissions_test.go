@@ -11,7 +11,8 @@ import (
 )
 
 // A call that the daemon's flags forbid would fail whenever it runs. The policy is therefore rejected when it loads,
-// so that "luavs check" reports the call. In these tests, the helper load grants the permissions that are missing.
+// so that "luavs check" reports the call. For a socket, only "luavs check" rejects it, and the daemon gives a hint. In
+// these tests, policytest.Load grants the missing permissions, except for sockets.
 
 func TestAPolicyWithoutThePermissionsItNeedsIsRejected(t *testing.T) {
 	const policy = `local site = env.get("SITE")
@@ -57,6 +58,9 @@ var narrowPermissions = host.Permissions{
 	Sockets:  []string{"/srv/a.sock"},
 }
 
+// strictOptions load a policy as "luavs check" does, so that every forbidden call is an error.
+var strictOptions = luaapi.Options{Allow: narrowPermissions, StrictSockets: true}
+
 // policyThatCalls returns a policy with the call in line 3, in a handler that does not run while the policy loads.
 // The loader cannot know the value of the variable named unknown.
 func policyThatCalls(call string) string {
@@ -69,7 +73,6 @@ end)`
 func TestACallWithAForbiddenConstantIsRejected(t *testing.T) {
 	const wrongDirectory = "programs are allowed in /usr/lib/luavs only; " +
 		"put it there, or start luavs with --allow-exec for its directory"
-	const wrongSocket = "the socket /srv/b.sock is not allowed here: start luavs with --allow-socket=/srv/b.sock"
 	tests := []struct{ call, want string }{
 		{`exec.run { "/bin/sh", "-c", "true" }`, "exec.run: exec /bin/sh: " + wrongDirectory},
 		{`exec.run({ "sh" })`, "exec.run: exec /"},
@@ -81,11 +84,6 @@ func TestACallWithAForbiddenConstantIsRejected(t *testing.T) {
 		{`exec.shell(unknown, { user = 'root', timeout = "1s" })`, "exec.shell: programs run as nobody"},
 		{`file.read("/etc/hosts")`, "file.read: /etc/hosts is not in /srv/lists; start luavs with --allow-files=/etc"},
 		{`file.lines "/srv/lists/../hosts"`, "file.lines: /srv/lists/../hosts is not in /srv/lists"},
-		{`tcp.connect "/srv/b.sock"`, "tcp.connect: " + wrongSocket},
-		{`http.get(unknown, { socket = "/srv/b.sock" })`, "http.get: " + wrongSocket},
-		{`http.stream(unknown, { socket = "/srv/b.sock" })`, "http.stream: " + wrongSocket},
-		{`http.request { url = unknown, socket = "/srv/b.sock" }`, "http.request: " + wrongSocket},
-		{`prometheus.query(unknown, "up", { socket = "/srv/b.sock" })`, "prometheus.query: " + wrongSocket},
 		{`file.exists [[/etc/hosts]]`, "file.exists: /etc/hosts is not in"},
 		{
 			`log.info("x", { home = env.get("HOME", "nowhere") })`,
@@ -94,7 +92,21 @@ func TestACallWithAForbiddenConstantIsRejected(t *testing.T) {
 	}
 	for _, tt := range tests {
 		src := policyThatCalls(tt.call)
-		policytest.ExpectLoadError(t, src, luaapi.Options{Allow: narrowPermissions, StrictSockets: true}, "policy.lua:3: "+tt.want)
+		policytest.ExpectLoadError(t, src, luaapi.Options{Allow: narrowPermissions}, "policy.lua:3: "+tt.want)
+	}
+}
+
+func TestStrictSocketsRejectsAForbiddenSocket(t *testing.T) {
+	const wrongSocket = "the socket /srv/b.sock is not allowed here: start luavs with --allow-socket=/srv/b.sock"
+	tests := []struct{ call, want string }{
+		{`tcp.connect "/srv/b.sock"`, "tcp.connect: " + wrongSocket},
+		{`http.get(unknown, { socket = "/srv/b.sock" })`, "http.get: " + wrongSocket},
+		{`http.stream(unknown, { socket = "/srv/b.sock" })`, "http.stream: " + wrongSocket},
+		{`http.request { url = unknown, socket = "/srv/b.sock" }`, "http.request: " + wrongSocket},
+		{`prometheus.query(unknown, "up", { socket = "/srv/b.sock" })`, "prometheus.query: " + wrongSocket},
+	}
+	for _, tt := range tests {
+		policytest.ExpectLoadError(t, policyThatCalls(tt.call), strictOptions, "policy.lua:3: "+tt.want)
 	}
 }
 
@@ -159,7 +171,7 @@ func TestAPolicysOwnFunctionInAModuleNeedsNoSocket(t *testing.T) {
 		definition := "function " + function + `() return exec.run { "/usr/lib/luavs/ask" } end`
 		src := policyThatCalls(function+"("+arguments+")") + "\n" + definition
 
-		got := policytest.LoadError(t, src, luaapi.Options{Allow: narrowPermissions})
+		got := policytest.LoadError(t, src, strictOptions)
 
 		if got != "" {
 			t.Errorf("%s: got the error %s, want none", function, got)
@@ -185,7 +197,7 @@ func TestACallThatMayBeAllowedIsAccepted(t *testing.T) {
 		`local env = { get = print } env.get("HOME")`,
 	}
 	for _, call := range calls {
-		got := policytest.LoadError(t, policyThatCalls(call), luaapi.Options{Allow: narrowPermissions})
+		got := policytest.LoadError(t, policyThatCalls(call), strictOptions)
 
 		if got != "" {
 			t.Errorf("%s: got the error %s, want none", call, got)
