@@ -32,30 +32,32 @@ type hintList struct {
 	// lines holds the hints, each prefixed with its position.
 	lines []string
 
-	// forStatus holds those that luavs status and luavs reload show, because luavs check rejects their cause instead.
+	// forStatus holds those that luavs status and luavs reload also show.
 	forStatus []string
 }
 
-// add records a hint. It ignores an empty text, a duplicate, and any hint after the policy has loaded.
+// add records a hint for the commands that review a policy, such as luavs check and luavs plan.
 func (h *hintList) add(at host.Position, text string) {
+	h.addTo(&h.lines, at, text)
+}
+
+// addForStatus records a hint that the daemon also shows while the policy is active.
+func (h *hintList) addForStatus(at host.Position, text string) {
+	h.add(at, text)
+	h.addTo(&h.forStatus, at, text)
+}
+
+// addTo appends a hint to a list. It ignores an empty text, a duplicate, and any hint after the policy has loaded.
+func (h *hintList) addTo(list *[]string, at host.Position, text string) {
 	if text == "" || !h.rt.Loading.Load() {
 		return
 	}
 	line := at.In(h.rt.Name) + ": " + text
-	if slices.Contains(h.lines, line) {
+	if slices.Contains(*list, line) {
 		return
 	}
-	undo.Save(h.rt.VM.Undo(), &h.lines)
-	h.lines = append(h.lines, line)
-}
-
-// addForStatus records a hint that the daemon shows while the policy is active. It ignores a duplicate. Call it only
-// after the file has run, because it cannot be undone.
-func (h *hintList) addForStatus(at host.Position, text string) {
-	line := at.In(h.rt.Name) + ": " + text
-	if !slices.Contains(h.forStatus, line) {
-		h.forStatus = append(h.forStatus, line)
-	}
+	undo.Save(h.rt.VM.Undo(), list)
+	*list = append(*list, line)
 }
 
 // inspectCheck adds hints for a check whose program cannot start, or whose durations look like milliseconds. The
