@@ -11,6 +11,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
+	"luavs/engine/state"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/fingerprint"
@@ -118,7 +119,14 @@ func (s *Set) TakeOver(previous *Set) {
 // forgetDeleted keeps an alert that is declared again later from starting with an old status. If the director in charge
 // still has the alert, it writes the shared record again.
 func (s *Set) forgetDeleted() {
-	deleteRecords(s.env.Store.Values(s.env.Name), func(name string) bool { return s.find(name) == nil })
+	values := s.env.Store.Values(s.env.Name)
+	isDeleted := func(name string) bool { return s.find(name) == nil }
+	for _, r := range recordsWhere(values, state.LocalAlertPrefix, isDeleted) {
+		r.delete()
+	}
+	for _, r := range recordsWhere(values, sharedPrefix, isDeleted) {
+		r.withdraw()
+	}
 }
 
 // Problems returns a problem for each alert that is firing. It does not block.

@@ -19,6 +19,10 @@ type status struct {
 
 	// ID determines the key that receivers know. It is chosen when the wait begins, and so outlasts renaming the file.
 	ID string `json:"id"`
+
+	// IsWithdrawn marks the inactive status that a director without the alert leaves in the shared record. Unlike a
+	// missing record, it does not say that the condition has ended.
+	IsWithdrawn bool `json:"withdrawn,omitempty"`
 }
 
 func (s status) isActive() bool { return !s.Since.IsZero() }
@@ -34,7 +38,8 @@ const outageTolerance = time.Hour
 
 // unlessStale returns the status, or the inactive one if it is a wait that should have ended long ago.
 func (s status) unlessStale(wait time.Duration, now time.Time) status {
-	if !s.IsFiring && now.Sub(s.Since)-wait > outageTolerance {
+	isPending := s.isActive() && !s.IsFiring
+	if isPending && now.Sub(s.Since)-wait > outageTolerance {
 		return status{}
 	}
 	return s
@@ -42,7 +47,8 @@ func (s status) unlessStale(wait time.Duration, now time.Time) status {
 
 const sharedPrefix = state.AlertPrefix + "shared/"
 
-// A record is a value in the policy's store that holds a status. It does not exist while that is inactive.
+// A record is a value in the policy's store that holds a status. It does not exist while that is inactive, except
+// briefly after [record.withdraw].
 type record struct {
 	values *state.Values
 	key    string
@@ -62,14 +68,14 @@ func recordsOf(values *state.Values, name string) records {
 	return records{local: record{values, state.LocalAlertPrefix + name}, shared: record{values, sharedPrefix + name}}
 }
 
-func deleteRecords(values *state.Values, isDeleted func(name string) bool) {
-	for _, prefix := range []string{state.LocalAlertPrefix, sharedPrefix} {
-		for _, key := range values.Names(prefix) {
-			if isDeleted(strings.TrimPrefix(key, prefix)) {
-				values.Delete(key)
-			}
+// recordsWhere returns the records under a prefix whose alerts have a matching name.
+func recordsWhere(values *state.Values, prefix string, matches func(name string) bool) (found []record) {
+	for _, key := range values.Names(prefix) {
+		if matches(strings.TrimPrefix(key, prefix)) {
+			found = append(found, record{values, key})
 		}
 	}
+	return found
 }
 
 // load returns the saved status. A damaged record counts as a missing one, which only begins the wait again.
@@ -89,15 +95,37 @@ func (r record) save(s status) error {
 		return nil
 	}
 	if !s.isActive() {
-		r.values.Delete(r.key)
+		r.delete()
 		return nil
 	}
-	text, err := json.Marshal(s)
-	if err == nil {
-		err = r.values.Set(r.key, text, time.Time{})
-	}
+	err := r.write(s, time.Time{})
 	if err != nil {
 		return fmt.Errorf("cannot save its state, so a restart or a failover would lose it: %w", err)
 	}
 	return nil
 }
+
+// withdrawalLifetime outlasts the warm-up, after which the leader no longer adopts the shared record.
+const withdrawalLifetime = 2 * warmUp
+
+// withdraw replaces the status with a withdrawn one that expires. Repeating that does not extend its life.
+func (r record) withdraw() {
+	if r.load().IsWithdrawn {
+		return
+	}
+	err := r.write(status{IsWithdrawn: true}, time.Now().Add(withdrawalLifetime))
+	if err != nil {
+		// Even a full store must not keep the old status.
+		r.delete()
+	}
+}
+
+func (r record) write(s status, expires time.Time) error {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return r.values.Set(r.key, text, expires)
+}
+
+func (r record) delete() { r.values.Delete(r.key) }

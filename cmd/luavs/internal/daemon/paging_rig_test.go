@@ -27,10 +27,13 @@ import (
 )
 
 const (
-	// surgePolicy pages when the figures of its director have shown a surge for surgeWait.
-	surgePolicy = `
+	policyWithoutAlert = `
 virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
 notify.webhook { name = "pager", url = "http://pager/", min_severity = "critical", batch = 1 }
+`
+
+	// surgePolicy pages when the figures of its director have shown a surge for surgeWait.
+	surgePolicy = policyWithoutAlert + `
 alert "surge" { critical = true, after = "2m", function()
   return must(http.get "http://figures/").body == "true", "too many clients"
 end }

@@ -269,7 +269,7 @@ func TestABackupThatLacksAnAlertDoesNotResolveIt(t *testing.T) {
 		s.startSurge()
 		backup := s.directors[1]
 
-		backup.write(sharingPair + `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`)
+		backup.write(sharingPair + policyWithoutAlert)
 		backup.reload()
 		advance(time.Minute)
 		backup.write(sharingPair + surgePolicy)
@@ -279,6 +279,54 @@ func TestABackupThatLacksAnAlertDoesNotResolveIt(t *testing.T) {
 		advance(3 * time.Minute)
 
 		s.expectPages("problem")
+	})
+}
+
+// A rollback or a rolling edit moves the VIP away, and changes the former master before the new one has its own figures.
+func TestANewMasterKeepsAnAlertThatTheBackupDeletes(t *testing.T) {
+	servertest.Slow(t)
+	for link, declarations := range map[string]string{"peers": sharingPair, "etcd": pairVRRP + etcdShare} {
+		byRestart := func(all []*pagingDirector) {
+			all[0].stop()
+			all[0].write(declarations + policyWithoutAlert)
+			startAfter(10*time.Second, all[0])
+		}
+		byReload := func(all []*pagingDirector) {
+			all[0].stop()
+			startAfter(10*time.Second, all[0])
+			advance(10 * time.Second)
+			all[0].write(declarations + policyWithoutAlert)
+			all[0].reload()
+		}
+		for way, deleteAlert := range map[string]func([]*pagingDirector){"restart": byRestart, "reload": byReload} {
+			for _, state := range []string{"pending", "firing"} {
+				t.Run(link+"/"+way+"/"+state, func(t *testing.T) {
+					withPagingSite(t, declarations, func(s *pagingSite) {
+						s.playStory(pagingStories[state], disturbance{happen: deleteAlert})
+					})
+				})
+			}
+		}
+	}
+}
+
+func TestAnAlertThatAPairDeletesAndDeclaresAgainBeginsAnew(t *testing.T) {
+	servertest.Slow(t)
+	withPagingSite(t, sharingPair, func(s *pagingSite) {
+		s.startSurge()
+
+		for _, policy := range []string{policyWithoutAlert, surgePolicy} {
+			for _, d := range s.directors {
+				d.write(sharingPair + policy)
+				d.reload()
+			}
+			advance(10 * time.Second)
+		}
+		advance(time.Minute)
+		s.expectPages("problem resolved")
+
+		advance(surgeWait)
+		s.expectPages("problem resolved problem")
 	})
 }
 
