@@ -135,11 +135,18 @@ func (a *alert) follow(r role, isShared bool, now time.Time) {
 		// No other director knows of the page, so this one remains responsible for resolving it.
 		r = leader
 	}
+	staysLeader := r == leader && p.role == leader
 	p.assume(r, now)
 
 	switch {
 	case isShared && !p.isAuthority(now):
-		p.adopt(a.records.shared.load().unlessStale(a.wait, now))
+		shared := a.records.shared.load().unlessStale(a.wait, now)
+		isWithdrawn := !shared.isActive() && a.records.withdrawal.isRecent()
+		if isWithdrawn && staysLeader {
+			// A backup cannot end the alert. An earlier withdrawal counts, because it may be the former leader's.
+			return
+		}
+		p.adopt(shared)
 	case r == follower:
 		p.status = status{}
 	}

@@ -51,11 +51,7 @@ func (p *progress) assume(r role, now time.Time) {
 	}
 }
 
-// adopt takes on a saved status. The leader keeps its own if another director has merely deleted the declaration.
 func (p *progress) adopt(s status) {
-	if s.IsWithdrawn && p.role == leader {
-		return
-	}
 	if !s.Since.Equal(p.status.Since) || !s.isSamePhase(p.status) {
 		p.status = s
 		p.isInherited = true

@@ -6,6 +6,7 @@ package alerts
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -120,13 +121,27 @@ func (s *Set) TakeOver(previous *Set) {
 // still has the alert, it writes the shared record again.
 func (s *Set) forgetDeleted() {
 	values := s.env.Store.Values(s.env.Name)
-	isDeleted := func(name string) bool { return s.find(name) == nil }
-	for _, r := range recordsWhere(values, state.LocalAlertPrefix, isDeleted) {
-		r.delete()
+	for _, name := range s.deletedNames(values, state.LocalAlertPrefix) {
+		values.Delete(state.LocalAlertPrefix + name)
 	}
-	for _, r := range recordsWhere(values, sharedPrefix, isDeleted) {
-		r.withdraw()
+	for _, name := range s.deletedNames(values, sharedPrefix) {
+		err := recordsOf(values, name).withdrawal.announce()
+		if err != nil {
+			s.env.Log().Info("cannot announce that an alert was deleted, so a new master may resolve it", "alert", name, "err", err)
+		}
+		values.Delete(sharedPrefix + name)
 	}
+}
+
+// deletedNames returns the alerts that have a record under a prefix, but are not declared.
+func (s *Set) deletedNames(values *state.Values, prefix string) (names []string) {
+	for _, key := range values.Names(prefix) {
+		name := strings.TrimPrefix(key, prefix)
+		if s.find(name) == nil {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // Problems returns a problem for each alert that is firing. It does not block.

@@ -3,7 +3,6 @@ package alerts
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	"luavs/engine/state"
@@ -19,10 +18,6 @@ type status struct {
 
 	// ID determines the key that receivers know. It is chosen when the wait begins, and so outlasts renaming the file.
 	ID string `json:"id"`
-
-	// IsWithdrawn marks the inactive status that a director without the alert leaves in the shared record. Unlike a
-	// missing record, it does not say that the condition has ended.
-	IsWithdrawn bool `json:"withdrawn,omitempty"`
 }
 
 func (s status) isActive() bool { return !s.Since.IsZero() }
@@ -38,8 +33,7 @@ const outageTolerance = time.Hour
 
 // unlessStale returns the status, or the inactive one if it is a wait that should have ended long ago.
 func (s status) unlessStale(wait time.Duration, now time.Time) status {
-	isPending := s.isActive() && !s.IsFiring
-	if isPending && now.Sub(s.Since)-wait > outageTolerance {
+	if !s.IsFiring && now.Sub(s.Since)-wait > outageTolerance {
 		return status{}
 	}
 	return s
@@ -47,14 +41,13 @@ func (s status) unlessStale(wait time.Duration, now time.Time) status {
 
 const sharedPrefix = state.AlertPrefix + "shared/"
 
-// A record is a value in the policy's store that holds a status. It does not exist while that is inactive, except
-// briefly after [record.withdraw].
+// A record is a value in the policy's store that holds a status. It does not exist while that is inactive.
 type record struct {
 	values *state.Values
 	key    string
 }
 
-// records are the two records of an alert.
+// records are what the store has for an alert.
 type records struct {
 	// local has what this director has decided. It is all that a starting director knows, since the shared record may
 	// be outdated until it has heard from the others.
@@ -62,20 +55,16 @@ type records struct {
 
 	// shared has what the director in charge has decided, and is replicated.
 	shared record
+
+	withdrawal withdrawal
 }
 
 func recordsOf(values *state.Values, name string) records {
-	return records{local: record{values, state.LocalAlertPrefix + name}, shared: record{values, sharedPrefix + name}}
-}
-
-// recordsWhere returns the records under a prefix whose alerts have a matching name.
-func recordsWhere(values *state.Values, prefix string, matches func(name string) bool) (found []record) {
-	for _, key := range values.Names(prefix) {
-		if matches(strings.TrimPrefix(key, prefix)) {
-			found = append(found, record{values, key})
-		}
+	return records{
+		local:      record{values, state.LocalAlertPrefix + name},
+		shared:     record{values, sharedPrefix + name},
+		withdrawal: withdrawal{values, withdrawalPrefix + name},
 	}
-	return found
 }
 
 // load returns the saved status. A damaged record counts as a missing one, which only begins the wait again.
@@ -95,37 +84,15 @@ func (r record) save(s status) error {
 		return nil
 	}
 	if !s.isActive() {
-		r.delete()
+		r.values.Delete(r.key)
 		return nil
 	}
-	err := r.write(s, time.Time{})
+	text, err := json.Marshal(s)
+	if err == nil {
+		err = r.values.Set(r.key, text, time.Time{})
+	}
 	if err != nil {
 		return fmt.Errorf("cannot save its state, so a restart or a failover would lose it: %w", err)
 	}
 	return nil
 }
-
-// withdrawalLifetime outlasts the warm-up, after which the leader no longer adopts the shared record.
-const withdrawalLifetime = 2 * warmUp
-
-// withdraw replaces the status with a withdrawn one that expires. Repeating that does not extend its life.
-func (r record) withdraw() {
-	if r.load().IsWithdrawn {
-		return
-	}
-	err := r.write(status{IsWithdrawn: true}, time.Now().Add(withdrawalLifetime))
-	if err != nil {
-		// Even a full store must not keep the old status.
-		r.delete()
-	}
-}
-
-func (r record) write(s status, expires time.Time) error {
-	text, err := json.Marshal(s)
-	if err != nil {
-		return err
-	}
-	return r.values.Set(r.key, text, expires)
-}
-
-func (r record) delete() { r.values.Delete(r.key) }

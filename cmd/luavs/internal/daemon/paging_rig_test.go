@@ -148,6 +148,11 @@ func (d *pagingDirector) write(policy string) {
 
 func (d *pagingDirector) reload() { must(d.site.T, d.admin.Reload(d.site.Context())) }
 
+func (d *pagingDirector) edit(policy string) {
+	d.write(policy)
+	d.reload()
+}
+
 // pausePager pauses or resumes the pager.
 func (d *pagingDirector) pausePager(r engine.PauseRequest) {
 	r.Names, r.By = []string{"pager"}, "maria"

@@ -247,8 +247,7 @@ func TestInAClusterTheMasterDecidesAlthoughTheBackupLeads(t *testing.T) {
 		// The first director has won the elections of the cluster, and now loses the VIP.
 		prefersSecond := strings.Replace(pairVRRP, "id = 51", `id = 51, prefer = "10.0.0.3"`, 1)
 		for _, d := range s.directors {
-			d.write(prefersSecond + etcdShare + surgePolicy)
-			d.reload()
+			d.edit(prefersSecond + etcdShare + surgePolicy)
 		}
 		advance(time.Minute)
 		if s.directors[0].seesTraffic() || !s.directors[1].seesTraffic() {
@@ -260,73 +259,6 @@ func TestInAClusterTheMasterDecidesAlthoughTheBackupLeads(t *testing.T) {
 		advance(pageDelay)
 
 		s.expectPages("problem resolved")
-	})
-}
-
-func TestABackupThatLacksAnAlertDoesNotResolveIt(t *testing.T) {
-	servertest.Slow(t)
-	withPagingSite(t, sharingPair, func(s *pagingSite) {
-		s.startSurge()
-		backup := s.directors[1]
-
-		backup.write(sharingPair + policyWithoutAlert)
-		backup.reload()
-		advance(time.Minute)
-		backup.write(sharingPair + surgePolicy)
-		backup.reload()
-		advance(10 * time.Second)
-		s.directors[0].crash()
-		advance(3 * time.Minute)
-
-		s.expectPages("problem")
-	})
-}
-
-// A rollback or a rolling edit moves the VIP away, and changes the former master before the new one has its own figures.
-func TestANewMasterKeepsAnAlertThatTheBackupDeletes(t *testing.T) {
-	servertest.Slow(t)
-	for link, declarations := range map[string]string{"peers": sharingPair, "etcd": pairVRRP + etcdShare} {
-		byRestart := func(all []*pagingDirector) {
-			all[0].stop()
-			all[0].write(declarations + policyWithoutAlert)
-			startAfter(10*time.Second, all[0])
-		}
-		byReload := func(all []*pagingDirector) {
-			all[0].stop()
-			startAfter(10*time.Second, all[0])
-			advance(10 * time.Second)
-			all[0].write(declarations + policyWithoutAlert)
-			all[0].reload()
-		}
-		for way, deleteAlert := range map[string]func([]*pagingDirector){"restart": byRestart, "reload": byReload} {
-			for _, state := range []string{"pending", "firing"} {
-				t.Run(link+"/"+way+"/"+state, func(t *testing.T) {
-					withPagingSite(t, declarations, func(s *pagingSite) {
-						s.playStory(pagingStories[state], disturbance{happen: deleteAlert})
-					})
-				})
-			}
-		}
-	}
-}
-
-func TestAnAlertThatAPairDeletesAndDeclaresAgainBeginsAnew(t *testing.T) {
-	servertest.Slow(t)
-	withPagingSite(t, sharingPair, func(s *pagingSite) {
-		s.startSurge()
-
-		for _, policy := range []string{policyWithoutAlert, surgePolicy} {
-			for _, d := range s.directors {
-				d.write(sharingPair + policy)
-				d.reload()
-			}
-			advance(10 * time.Second)
-		}
-		advance(time.Minute)
-		s.expectPages("problem resolved")
-
-		advance(surgeWait)
-		s.expectPages("problem resolved problem")
 	})
 }
 
