@@ -47,6 +47,7 @@ func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
 		release12: "0e2e0fa4",
 		release13: "1fb0ce13",
 		release14: "ca968a27",
+		release15: "d6ed165d",
 	}
 	for version, commit := range commits {
 		releasedNames, err := os.ReadFile("../cmd/luavs/released/testdata/" + commit + "/lua.txt")

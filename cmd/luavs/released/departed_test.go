@@ -117,7 +117,8 @@ func withBrokenMachine(c model.Config) model.Config {
 	for _, service := range c.Services {
 		for _, srv := range service.Servers {
 			for i, declared := range srv.Checks {
-				if !luaapi.IsScript(declared.Probe) {
+				_, awaitsReports := declared.Probe.(checks.TTL)
+				if !awaitsReports && !luaapi.IsScript(declared.Probe) {
 					srv.Checks[i].Probe = brokenMachine{}
 				}
 			}
