@@ -47,6 +47,7 @@ function Saved:write(case, searches)
     rest_until = case.rest_until,
     recovers_until = case.recovers_until,
     well_since = case.well_since,
+    gone_as = case.gone_as,
     gave_up = case.gave_up,
     gave_up_after = case.gave_up_after,
     events = events,
@@ -80,6 +81,7 @@ function Saved:restore(case)
   case.rest_until = saved.rest_until + offset
   case.recovers_until = saved.recovers_until and saved.recovers_until + offset
   case.well_since = saved.well_since and saved.well_since + offset
+  case.gone_as = saved.gone_as
   case.gave_up = saved.gave_up
   case.gave_up_after = saved.gave_up_after
   case.expires = saved.expires
