@@ -239,6 +239,9 @@ type difference struct {
 	Text string
 }
 
+// String returns the result of tostring in Lua.
+func (d difference) String() string { return d.Text }
+
 // driftList returns the value of event.drift.
 func driftList(L *lua.LState, drift []plan.Difference) lua.LValue {
 	return object.List(L, drift, func(d plan.Difference) lua.LValue {

@@ -32,6 +32,19 @@ type connectionView struct {
 	PE, PEData                   string
 }
 
+// String returns the result of tostring in Lua, which is also how luavs eval and the log show an item of a list.
+func (c connectionView) String() string {
+	virtual := c.Protocol + " " + c.Virtual
+	if c.Fwmark != 0 {
+		virtual = fmt.Sprintf("fwmark %d", c.Fwmark)
+	}
+	state := c.State
+	if c.Template {
+		state = "template"
+	}
+	return fmt.Sprintf("%s -> %s -> %s (%s, expires = %.0f)", c.Client, virtual, c.Destination, state, c.Expires)
+}
+
 // connections implements ipvs.connections{...}. It returns a list, and whether there are
 // more.
 func (m *Module) connections(L *lua.LState) int {

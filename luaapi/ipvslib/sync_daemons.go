@@ -1,6 +1,7 @@
 package ipvslib
 
 import (
+	"fmt"
 	"net/netip"
 
 	lua "github.com/yuin/gopher-lua"
@@ -17,6 +18,11 @@ type daemonView struct {
 	SyncID, MaxLen  int
 	Group           string
 	Port, TTL       int
+}
+
+// String returns the result of tostring in Lua.
+func (d daemonView) String() string {
+	return fmt.Sprintf("%s sync daemon on %s (sync_id = %d)", d.Role, d.Interface, d.SyncID)
 }
 
 // daemons implements ipvs.daemons().

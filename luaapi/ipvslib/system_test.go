@@ -25,6 +25,9 @@ func TestScriptsReadAndChangeSettingsOfIPVS(t *testing.T) {
 			for _, d in ipairs(ipvs.daemons()) do print(d.role, d.interface, d.sync_id, d.group, d.port, d.ttl) end
 			ipvs.stop_daemon("backup")
 			print(#ipvs.daemons())`, Want: "backup\tlo\t7\t224.0.0.81\t8848\t1\n0"},
+		{Name: "a sync daemon prints its role and interface", Script: `
+			ipvs.start_daemon { role = "backup", interface = "lo", sync_id = 7 }
+			print(ipvs.daemons()[1])`, Want: "backup sync daemon on lo (sync_id = 7)"},
 		{Name: "a daemon is as it should be, however often that is said", Script: `
 			local function look() for _, d in ipairs(ipvs.daemons()) do print(d.role, d.sync_id, d.port, d.ttl) end end
 			local function say(port) print(ipvs.ensure_daemon { role = "master", interface = "lo", sync_id = 7, port = port }) look() end

@@ -29,6 +29,9 @@ func Verdict(results []lua.LValue) (state health.State, err error) {
 
 type voteView struct{ Director, State, Reason string }
 
+// String returns the result of tostring in Lua.
+func (v voteView) String() string { return v.Director + ": " + v.State }
+
 // VoteList returns the argument of a rule.
 func VoteList(L *lua.LState, votes []share.Opinion) lua.LValue {
 	counts := map[health.State]int{health.StateUp: 0, health.StateDown: 0, health.StateUnknown: 0}
