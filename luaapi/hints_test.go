@@ -48,6 +48,20 @@ func TestAMisspeltCheckOfAModuleGetsAHint(t *testing.T) {
 	}
 }
 
+func TestANotifierWithAnEmptyListOfServicesGetsAHint(t *testing.T) {
+	chdirToArchive(t, modulesWithChecks)
+	const hint = `^line 2: services = {} covers all virtual servers[^\n]*$`
+
+	for notifier, want := range map[string]string{
+		`notify.slack { url = "http://chat/", services = {} }`:                hint,
+		`notify.alertmanager { url = "http://chat/", services = {} }`:         hint,
+		`notify.slack { url = "http://chat/", services = { "10.0.0.1:80" } }`: `^$`,
+		`notify.alertmanager { url = "http://chat/" }`:                        `^$`,
+	} {
+		expectHints(t, `virtual_server "10.0.0.1:80" {} `+notifier, want)
+	}
+}
+
 // Cron fires when either the day of the month or the weekday matches. The author of this schedule probably means the
 // first Wednesday of each month.
 func TestACronScheduleWithBothDayFieldsGetsAHint(t *testing.T) {

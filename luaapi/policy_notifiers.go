@@ -14,6 +14,10 @@ import (
 	"luavs/luaapi/notify"
 )
 
+// emptyServicesHint is for a notifier whose author probably expects an empty list to select nothing.
+const emptyServicesHint = "services = {} covers all virtual servers of this file, as if it were omitted; " +
+	`to report only your own alerts, see "Raise your own alert" in docs/how-to/monitor.md`
+
 // notifyModule returns the Lua module notify, with the kinds of notifier in Go and those in lib/notify.
 func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 	module := notify.Module(ld.rt.Host, L, ld.declareNotifier)
@@ -32,6 +36,9 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 	if f.Has("name") {
 		n.Name = readOwnerName(f, "name", "")
 		n.Pause = pause.Switch{Values: rt.storedValues(), Kind: model.PauseNotifier, Name: n.Name}
+	}
+	if services, isList := f.Value("services").(*lua.LTable); isList && services.Len() == 0 {
+		ld.hints.add(n.At, emptyServicesHint)
 	}
 	gate := readGate(rt, f)
 	ld.reporter.finishTable(n.At, f)

@@ -75,6 +75,15 @@ func TestRecipesActOnTheRightServers(t *testing.T) {
 	}
 }
 
+func TestANotifierCanReportOnlyThePolicysOwnAlerts(t *testing.T) {
+	const page = "how-to/monitor.md"
+	runStory(t, docs.Snippet(t, page, "own-alert")+docs.Snippet(t, page, "only-own-alerts"), recipePrelude+`
+		t:answer("http.post", {}, { status = 200 })
+		b:refuses() t:wait "5m" t:expect_called("http.post", {}, 0)
+		a:stats { connection_rate = 1500 } t:wait "5m" t:expect_called("http.post", { body = "surge is firing" }, 1)
+		a:stats { connection_rate = 10 } b:recovers() t:wait "5m" t:expect_called("http.post", {}, 2)`)
+}
+
 func TestAChangeHandlerSeesTheNewRotation(t *testing.T) {
 	const handler = `on("change", function(ev)
 		store.set("seen", ("%s %s %s"):format(web.servers[1].serving, web.members[1].ip, web.quorum))
