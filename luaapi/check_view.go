@@ -16,11 +16,11 @@ type checkState struct {
 	// State is "up", "down" or "unknown".
 	State string
 	// Outcome is the result of the last run: "pass", "fail", "degraded" or "unknown".
-	Outcome string
+	Outcome string `lua:"unwatched"`
 	// Cause is the kind of failure in the last run, such as "timeout". It is empty if the run passed.
-	Cause string
+	Cause string `lua:"unwatched"`
 	// Busy is true if the last run failed because the server has too many connections.
-	Busy bool
+	Busy bool `lua:"unwatched"`
 	// Reason describes the last result in one line.
 	Reason string
 	// Took is the duration of the last run in seconds.
@@ -32,10 +32,10 @@ type checkState struct {
 	// Fall is the number of consecutive failures after which the check is down.
 	Fall int
 	// Runs counts all runs, and Errors those with the outcome "unknown".
-	Runs   uint64
-	Errors uint64
+	Runs   uint64 `lua:"unwatched"`
+	Errors uint64 `lua:"unwatched"`
 	// Expires is the Unix time at which the server's TLS certificate expires, or 0 if the check saw none.
-	Expires float64
+	Expires float64 `lua:"unwatched"`
 	// Advice is the weight that the check suggests, such as "weight 50 %". It is empty if there is none.
 	Advice string
 }
