@@ -189,6 +189,13 @@ func virtualServerFields() map[string]func(*lua.LState, *virtualServer) lua.LVal
 		"quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
 			return textOrNil(string(vs.current(L).Quorum))
 		},
+		"has_quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
+			quorum := vs.current(L).Quorum
+			if quorum == "" {
+				return lua.LNil
+			}
+			return lua.LBool(quorum == model.QuorumGained)
+		},
 		"failing_open": func(L *lua.LState, vs *virtualServer) lua.LValue {
 			return lua.LBool(vs.current(L).FailingOpen)
 		},

@@ -13,6 +13,9 @@ type callback struct {
 	isSnapshot bool
 	isCheck    bool
 
+	// isCondition is true if LuaVS asks only whether the function's first result is true.
+	isCondition bool
+
 	// second is the class of the second argument, if that is known.
 	second Class
 }
@@ -43,7 +46,9 @@ var callbacks = map[string]callback{
 	"vrrp on":                      {class: Event},
 	"announce on":                  {class: Event},
 	"remedy":                       {class: Event},
-	"remedy only_if":               {class: Event},
+	"remedy only_if":               {class: Event, isCondition: true},
+	"vrrp fit":                     {isCondition: true},
+	"announce fit":                 {isCondition: true},
 }
 
 // bindParameters records what the parameters of all functions receive.
@@ -93,6 +98,11 @@ func (f *file) bindCallbacks(path string, e ast.Expr) {
 		}
 		fn.hasCaller, fn.isCheck = true, c.isCheck
 		fn.receive(first, value{class: c.second})
+		for _, results := range fn.returns {
+			if c.isCondition && len(results) > 0 {
+				f.addCondition(results[0])
+			}
+		}
 	}
 
 	table, isTable := e.(*ast.TableExpr)

@@ -74,6 +74,29 @@ func TestWhichKeysOfAPolicyFunctionNeverMatchAgain(t *testing.T) {
 	}
 }
 
+func TestWhereTheQuorumIsACondition(t *testing.T) {
+	for code, want := range map[string]bool{
+		`if web.quorum then end`:                                       true,
+		`if t.a then elseif t.b and web.quorum then end`:               true,
+		`while web.quorum or t.a do end`:                               true,
+		`repeat local q = web.quorum until q`:                          true,
+		`return not web.quorum`:                                        true,
+		`return web.quorum and 1 or 2`:                                 true,
+		`vrrp "a" { fit = function() return web.quorum, "why" end }`:   true,
+		`remedy { only_if = function(e) return e.service.quorum end }`: true,
+		`if web.quorum == "lost" or web.quorum ~= nil then end`:        false,
+		`if web.has_quorum or t.quorum then end`:                       false,
+		`return web.quorum or "none"`:                                  false,
+		`return t.a and web.quorum`:                                    false,
+		`vrrp "a" { fit = function() return true, web.quorum end }`:    false,
+		`on("change", function(e) return e.service.quorum end)`:        false,
+	} {
+		if got := len(inspect(t, code).QuorumConditions) > 0; got != want {
+			t.Errorf("%s: got %v, want %v", code, got, want)
+		}
+	}
+}
+
 func TestWhatCodeMayDoToServers(t *testing.T) {
 	type changes struct{ adds, weighs, assigns bool }
 	for code, want := range map[string]changes{

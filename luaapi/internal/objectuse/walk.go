@@ -9,6 +9,9 @@ type file struct {
 	functions map[ast.Expr]*function
 	calls     []*ast.FuncCallExpr
 	accesses  []access
+
+	// conditions are the expressions of which the code asks only whether they are true.
+	conditions []ast.Expr
 }
 
 // An access reads or writes object[key], or calls that as a method.
@@ -105,15 +108,18 @@ func (s *scope) statement(stmt ast.Stmt) {
 		s.inner().block(stmt.Stmts)
 	case *ast.IfStmt:
 		s.expressions(stmt.Condition)
+		s.addCondition(stmt.Condition)
 		s.inner().block(stmt.Then)
 		s.inner().block(stmt.Else)
 	case *ast.WhileStmt:
 		s.expressions(stmt.Condition)
+		s.addCondition(stmt.Condition)
 		s.inner().block(stmt.Stmts)
 	case *ast.RepeatStmt:
 		body := s.inner()
 		body.block(stmt.Stmts)
 		body.expressions(stmt.Condition)
+		s.addCondition(stmt.Condition)
 	case *ast.NumberForStmt:
 		s.expressions(stmt.Init, stmt.Limit, stmt.Step)
 		body := s.inner()
@@ -162,6 +168,16 @@ func (s *scope) access(a access) {
 	s.accesses = append(s.accesses, a)
 }
 
+// addCondition records a condition, or the operands of one that is made with "and" or "or".
+func (f *file) addCondition(e ast.Expr) {
+	if logical, isLogical := e.(*ast.LogicalOpExpr); isLogical {
+		f.addCondition(logical.Lhs)
+		f.addCondition(logical.Rhs)
+	} else {
+		f.conditions = append(f.conditions, e)
+	}
+}
+
 // expressions skips those that are nil.
 func (s *scope) expressions(all ...ast.Expr) {
 	for _, e := range all {
@@ -180,6 +196,10 @@ func (s *scope) expressions(all ...ast.Expr) {
 			}
 		case *ast.LogicalOpExpr:
 			s.expressions(e.Lhs, e.Rhs)
+			// The left side of "or" is no condition by itself, because it is also the result if it is true.
+			if e.Operator == "and" {
+				s.addCondition(e.Lhs)
+			}
 		case *ast.RelationalOpExpr:
 			s.expressions(e.Lhs, e.Rhs)
 		case *ast.StringConcatOpExpr:
@@ -190,6 +210,7 @@ func (s *scope) expressions(all ...ast.Expr) {
 			s.expressions(e.Expr)
 		case *ast.UnaryNotOpExpr:
 			s.expressions(e.Expr)
+			s.addCondition(e.Expr)
 		case *ast.UnaryLenOpExpr:
 			s.expressions(e.Expr)
 		}

@@ -12,6 +12,7 @@ func TestTheWrongUseOfAnObjectGetsAHint(t *testing.T) {
 	const (
 		ofServer  = `real server has no field "wieght" (did you mean "weight"?)`
 		ofService = `virtual server has no field "ups"`
+		quorum    = "use has_quorum"
 		snapshot  = "each call of a policy function"
 	)
 	job := func(body string) string { return `every(9, function() ` + body + ` end)` }
@@ -32,6 +33,11 @@ func TestTheWrongUseOfAnObjectGetsAHint(t *testing.T) {
 		policy(`for _, s in ipairs(vs.servers) do t[s] = 1 end`):                   snapshot,
 		`local function count(s) t.n[s] = 1 end ` + policy(`count(vs.servers[1])`): snapshot,
 		job(`for _, s in ipairs(web.members) do t[s] = 1 end`):                     "each read of members",
+
+		job(`print(web.quorum and "enable" or "disable")`):       quorum,
+		job(`local q = web.quorum if t.x or q then print() end`): quorum,
+		job(`while not web.quorum do sleep(1) end`):              quorum,
+		job(`print(web.quorum or "none", web.has_quorum and 1)`): "",
 
 		job(`for _, rs in ipairs(t) do print(rs.wieght) end`):                                     "",
 		job(`local web = t print(web.ups)`):                                                       "",

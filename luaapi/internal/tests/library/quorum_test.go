@@ -27,6 +27,7 @@ web = virtual_server "10.0.0.1:80" {
 	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
 		l.Advance(3 * time.Second)
 		l.ExpectLua("the quorum at the start", `return web.quorum`, "gained")
+		l.ExpectLua("has_quorum at the start", `return tostring(web.has_quorum)`, "true")
 		l.ExpectLua("events at the start", listEvents, "")
 
 		l.FailChecks("192.168.0.1:80")
@@ -36,10 +37,19 @@ web = virtual_server "10.0.0.1:80" {
 		l.Load(policy + `health["192.168.0.1:80"] = false`)
 		l.Advance(time.Second)
 		l.ExpectLua("the quorum after a reload", `return web.quorum`, "lost")
+		l.ExpectLua("has_quorum after a reload", `return tostring(web.has_quorum)`, "false")
 
 		l.PassChecks("192.168.0.1:80")
 		l.Advance(3 * time.Second)
 		l.ExpectLua("events since the reload", listEvents, "quorum_gained 10.0.0.1:80 gained")
+	})
+}
+
+func TestHasQuorumIsNilIfThePolicyReportsNoQuorum(t *testing.T) {
+	const policy = `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+		l.ExpectLua("has_quorum", `return tostring(web.has_quorum)`, "nil")
 	})
 }
 
