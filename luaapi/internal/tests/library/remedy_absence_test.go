@@ -39,7 +39,7 @@ virtual_server "10.0.0.1:80" {
 		{"server", "absent 90s, healthy 90s", "1"},
 		{"server", "absent 90s, reload, absent 10s, healthy 90s", "1"},
 		{"server", "healthy 90s, absent 90s", "1"},
-		{"server", "absent 90s, healthy 90s, absent 90s", "1"},
+		{"server", "absent 5s, healthy 90s, absent 90s", "1"},
 		{"server", "absent 90s, rename", "1"},
 		{"server", "absent 90s, rename, healthy 30s", "1"},
 		{"server", "absent 10m", "1"},
