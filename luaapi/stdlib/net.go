@@ -80,9 +80,14 @@ func (d *socketDialer) dial(ctx context.Context, network string, to dialOptions)
 	host.SetContact(ctx, check.NoContact)
 	transcript.From(ctx).ConnectingTo(to.addr)
 
+	deadline, hasDeadline := ctx.Deadline()
 	conn, err := d.connect(ctx, network, to, &lookup)
 	if err != nil {
 		d.Free(1)
+		if hasDeadline && time.Until(deadline) <= 0 {
+			// The dialer has used the deadline of the check, which another of its tasks may have postponed since.
+			<-ctx.Done()
+		}
 		if isTimeout(err) {
 			return nil, noAnswer(to.timeout, lookup.note())
 		}

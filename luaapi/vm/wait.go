@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 )
@@ -75,7 +76,17 @@ func (t *task) runUnlocked(w func(ctx context.Context)) (err error) {
 		t.budget.restart()
 	}()
 	w(t.ctx)
+	awaitExpiry(t.ctx)
 	return nil
+}
+
+// awaitExpiry waits for the end of a context whose deadline has passed. Package net has its own timer for that deadline,
+// which may fire first. The task must not continue in between, as if only its call had timed out.
+func awaitExpiry(ctx context.Context) {
+	deadline, hasDeadline := ctx.Deadline()
+	if hasDeadline && time.Until(deadline) <= 0 {
+		<-ctx.Done()
+	}
 }
 
 // Context returns the context of the task that runs L. It ends when the task
