@@ -186,3 +186,55 @@ func TestARunOnDemandLeavesOutTheEvaluator(t *testing.T) {
 	expect(t, "the outcome", result.Outcome, checks.Pass)
 	expect(t, "the response", result.Response, nil)
 }
+
+// newLoopOfEvaluatedServers is [newLoopOfServers] for checks with an evaluator.
+func newLoopOfEvaluatedServers(count int) *fakeLoop {
+	loop := newLoopOfServers(count)
+	for _, m := range loop.set.all {
+		m.check.Evaluator = returning(passed)
+	}
+	return loop
+}
+
+// evaluateAt plays a run whose probe gets a response at one second after noon, and whose evaluator ends at another.
+func (l *fakeLoop) evaluateAt(m *Monitor, responds, ends int, result checks.Result) {
+	l.set.probeEnded(m, checks.Result{Outcome: checks.Pass, Response: &check.Response{}}, secondsAfterNoon(responds))
+	l.set.handleResult(m, result, secondsAfterNoon(ends))
+}
+
+func secondsAfterNoon(n int) time.Time { return noon.Add(time.Duration(n) * time.Second) }
+
+func TestEvaluatorsThatTimeOutAreNoSignOfIsolation(t *testing.T) {
+	loop := newLoopOfEvaluatedServers(4)
+	for _, m := range loop.set.all[:3] {
+		loop.evaluateAt(m, 1, 5, timedOut)
+	}
+	loop.set.Report(loop.set.all[3], timedOut, secondsAfterNoon(6))
+
+	expect(t, "changes of isolation", len(loop.isolationChanges), 0)
+}
+
+func TestAnEvaluatorThatTimesOutInALostNetworkIsForgiven(t *testing.T) {
+	loop := newLoopOfEvaluatedServers(4)
+	cutOff := loop.set.all[0]
+	loop.evaluateAt(cutOff, 1, 5, timedOut)
+	for _, m := range loop.set.all[1:] {
+		loop.set.Report(m, timedOut, secondsAfterNoon(6))
+	}
+
+	expect(t, "changes of isolation", len(loop.isolationChanges), 1)
+	cutOff.RevertFailures(secondsAfterNoon(1))
+	expect(t, "the state", cutOff.State(), health.StateUp)
+}
+
+func TestResponsesShowThatTheNetworkIsSteadyWhateverTheirEvaluation(t *testing.T) {
+	for name, result := range map[string]checks.Result{"a verdict": rejected, "a timeout": timedOut} {
+		loop := newLoopOfEvaluatedServers(1)
+		m := loop.set.all[0]
+
+		loop.evaluateAt(m, 1, 2, result)
+		loop.evaluateAt(m, 3, 4, result)
+
+		expect(t, name, loop.set.isolation.steadySince, secondsAfterNoon(2))
+	}
+}
