@@ -9,12 +9,18 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/engine/health"
 	"luavs/luaapi/stdlib"
 )
 
 // A responseFunction is the [model.Evaluator] that calls the function of check.http, check.https, check.tcp or
 // check.udp for one server.
-type responseFunction struct{ serverCode }
+type responseFunction struct {
+	serverCode
+
+	// degradedWeight is the field degraded_weight of the check.
+	degradedWeight checks.Advice
+}
 
 // String describes the function, as in "the function of check.http at web.lua:3".
 func (c *responseFunction) String() string {
@@ -53,8 +59,11 @@ func (c *responseFunction) withFindingsOf(passed, result checks.Result) checks.R
 		result.Cause = passed.Cause
 		result.Reason = passed.Reason
 	}
-	if result.Outcome == checks.Fail && !c.declared.usesUDP() {
-		// The server has accepted this connection, whatever has become of one that the function has opened.
+	if result.Outcome == checks.Degraded && passed.Outcome == checks.Degraded {
+		result.Advice = c.adviceWhileDegraded(result.Advice)
+	}
+	if result.Outcome == checks.Fail {
+		// The server has responded, whatever has become of a connection that the function has opened.
 		result.Contact = check.Accepted
 	}
 
@@ -65,4 +74,23 @@ func (c *responseFunction) withFindingsOf(passed, result checks.Result) checks.R
 		result.Reason = checks.OneLine(strings.TrimSuffix(result.Reason, note) + note)
 	}
 	return result
+}
+
+// adviceWhileDegraded returns the advice for a server that the probe has found degraded. The field degraded_weight wins,
+// because the server has asked for fewer clients, unless the function gives it fewer still.
+func (c *responseFunction) adviceWhileDegraded(ofFunction checks.Advice) checks.Advice {
+	if c.degradedWeight.Kind == checks.NoAdvice || ofFunction.Kind == checks.NoAdvice {
+		return ofFunction
+	}
+	if c.weightWith(ofFunction) < c.weightWith(c.degradedWeight) {
+		return ofFunction
+	}
+	return c.degradedWeight
+}
+
+// weightWith returns what one advice makes of the server's declared weight.
+func (c *responseFunction) weightWith(advice checks.Advice) int {
+	sum := health.NewWeightSum(c.rs.dest.Weight)
+	sum.Add(advice)
+	return sum.Weight()
 }

@@ -8,7 +8,7 @@ const (
 	// NoContact means that the server is not known to have accepted a TCP connection.
 	NoContact Contact = iota
 
-	// Accepted means that the server has accepted the connection.
+	// Accepted means that the server has accepted the connection, or has sent the datagram that a function evaluates.
 	Accepted
 
 	// Mismatched means that the server has also sent something else than the response that the run was waiting for.
@@ -37,8 +37,9 @@ func (r Result) IsLateOrWrong() bool {
 	switch r.Cause {
 	case TLS, Protocol, Status, Header, Body:
 		return true
-	case Timeout, Refused:
-		// A server that has run out of workers may accept a connection only to reset it.
+	case Timeout, Refused, Unreachable:
+		// A server that has run out of workers may accept a connection only to reset it. And once it has responded, the
+		// function of its check may fail to reach another service.
 		return r.Contact != NoContact
 	}
 	return false

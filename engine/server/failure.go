@@ -18,7 +18,8 @@ const (
 	// failureClosed means that the connection was refused, or that there is no route to the server.
 	failureClosed
 
-	// failureReset means that the server has accepted the connection, and then reset it.
+	// failureReset means that the server has accepted the connection, and then reset it. It also covers a server that has
+	// responded, if the function of its check cannot connect to another service.
 	failureReset
 
 	// failureSilent means that the run has timed out without a connection.
@@ -39,9 +40,7 @@ func failureOf(r checks.Result) failure {
 		return noFailure
 	}
 	switch r.Cause {
-	case checks.Unreachable:
-		return failureClosed
-	case checks.Refused:
+	case checks.Refused, checks.Unreachable:
 		if r.Contact == check.NoContact {
 			return failureClosed
 		}

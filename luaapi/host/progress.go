@@ -44,8 +44,9 @@ func SetContact(ctx context.Context, contact check.Contact) {
 }
 
 // WithContact returns the result of the task's check with what [SetContact] has recorded, if the check has failed.
+// A server that has become unreachable has no contact, even if it had accepted a connection before.
 func (p *progress) WithContact(result check.Result) check.Result {
-	if result.Outcome == check.Fail {
+	if result.Outcome == check.Fail && result.Cause != check.Unreachable {
 		result.Contact = check.Contact(p.contact.Load())
 	}
 	return result

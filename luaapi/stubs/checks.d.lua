@@ -39,7 +39,7 @@
 ---@field downinter? luavs.duration the interval while the check is down and keeps failing
 ---@field jitter? luavs.duration|string a random delay before each run, shorter than this: a duration, or a share of every such as "10%"
 ---@field initial? "unknown"|"up"|"down"|"fully-up"|"fully-down" the state of the check before its first result; "unknown" by default
----@field degraded_weight? integer|string the server's weight while results are degraded and suggest none: 5 or "50%"
+---@field degraded_weight? integer|string the server's weight while results are degraded: 5 or "50%"; a function's own weight wins if it is lower, or if only the function finds the server degraded
 ---@field per_director? boolean each director runs it and decides for itself, also with share
 ---@field during? luavs.Window it is suspended outside this window
 ---@field except? luavs.Window it is suspended inside this window

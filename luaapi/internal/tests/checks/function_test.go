@@ -35,16 +35,14 @@ func serveResponse(t *testing.T, response string) string {
 // httpPaths has fields that make check.http run in the poller, and in a goroutine.
 var httpPaths = []string{``, `redirects = 1,`}
 
+// Package rehearse compares the verdicts themselves, because it can add those of luavs test.
 func TestAFunctionGivesTheSameResultsAsInCheckLua(t *testing.T) {
 	const function = `function(res, rs)
 	  if res.body == "describe" then
 	    return true, table.concat({ res.status, tostring(res.ok), res.url, rs.addr, res.headers["X-TAG"] or "-", type(res.took) }, " ")
 	  end
 	  if res.body == "must" then return must(res).ok end
-	  local page = try(res:json())
-	  if page.bug then return page.bug.of.code end
-	  if page.raise then error(page.raise, 0) end
-	  return page.outcome, page.reason, page.third, page.facts
+	  return try(res:json()).outcome
 	end`
 	responses := []string{
 		httpResponse(200, "", "describe"),
@@ -57,15 +55,6 @@ func TestAFunctionGivesTheSameResultsAsInCheckLua(t *testing.T) {
 		httpResponse(200, "", "<html>"),
 		httpResponse(200, "Content-Encoding: gzip\r\n", "\x1f\x8b"),
 		httpResponse(200, "", `{"outcome":true,"padding":"`+strings.Repeat("x", 200<<10)+`"}`),
-	}
-	for _, page := range []string{
-		`{"outcome":true}`, `{"outcome":true,"reason":"fine","third":7}`, `{"outcome":true,"third":"50%"}`,
-		`{"outcome":true,"third":-1}`, `{"outcome":"degraded","reason":"slow"}`, `{"outcome":false}`,
-		`{"outcome":false,"reason":"no","third":"status"}`, `{"outcome":false,"reason":"ours","third":"local"}`,
-		`{"outcome":"standby","facts":{"run_id":"a"}}`, `{"outcome":"busy"}`, `{"outcome":"orphan","reason":"alone"}`,
-		`{"outcome":"yes"}`, `{"reason":"only a reason"}`, `{}`, `{"bug":1}`, `{"raise":"broken"}`,
-	} {
-		responses = append(responses, httpResponse(200, "", page))
 	}
 
 	// Both forms have the function in the same lines, because errors name them.
@@ -167,14 +156,55 @@ func TestAFunctionKeepsWhatTheProbeHasFound(t *testing.T) {
 func TestAFunctionChoosesWhetherFailOpenMayKeepItsServer(t *testing.T) {
 	addr := serveResponse(t, httpResponse(200, "", "<html>"))
 	for body, mayKeep := range map[string]bool{
-		`return false, "no"`:                 false,
-		`try(res:json())`:                    false,
-		`return false, "no", "body"`:         true,
-		`try(res:json(), "no JSON", "body")`: true,
+		`return false, "no"`:                  false,
+		`try(res:json())`:                     false,
+		`return false, "no", "body"`:          true,
+		`try(res:json(), "no JSON", "body")`:  true,
+		`try(nil, "no route", "unreachable")`: true,
 	} {
 		result := loadAndRunCheck(t, addr, `check.http { function(res) `+body+` end }`)
 		if result.IsLateOrWrong() != mayKeep {
 			t.Errorf("%s: got %+v, want late or wrong to be %v", body, result, mayKeep)
+		}
+	}
+}
+
+func TestCheckLuaHasNoContactWithAServerThatHasBecomeUnreachable(t *testing.T) {
+	addr := serveResponse(t, httpResponse(200, "", ""))
+
+	result := loadAndRunCheck(t, addr, `check.lua { function(rs) try(tcp.connect(rs.addr)) return false, "lost", "unreachable" end }`)
+
+	if result.Cause != checks.Unreachable || result.IsLateOrWrong() {
+		t.Errorf("got %+v, want a failure that fail_open does not tolerate", result)
+	}
+}
+
+func TestTheLowerWeightAppliesToAServerThatTheProbeFindsDegraded(t *testing.T) {
+	tests := []struct {
+		status               int
+		field, results, want string
+	}{
+		{404, `0`, `true, nil, 80`, "weight 0"},
+		{404, `0`, `"degraded", "slow", "+5"`, "weight 0"},
+		{404, `5`, `true, nil, 80`, "weight 5"},
+		{404, `"50%"`, `true, nil, 80`, "weight 50 %"},
+		{404, `"50%"`, `true, nil, 3`, "weight 3"},
+		{404, `5`, `true, nil, 0`, "weight 0"},
+		{404, `nil`, `true, nil, 200`, "weight 200"},
+		{404, `200`, `true`, ""},
+		{200, `0`, `true, nil, 80`, "weight 80"},
+		{200, `0`, `"degraded", "slow", 80`, "weight 80"},
+	}
+	for _, test := range tests {
+		addr := serveResponse(t, httpResponse(test.status, "", ""))
+		src := fmt.Sprintf(`virtual_server "10.0.0.1:80" { real_server %q { weight = 100 },
+		  check = check.http { degraded_status = 404, degraded_weight = %s, function() return %s end } }`, addr, test.field, test.results)
+		declared := policytest.Load(t, "web.lua", src, luaapi.Options{}).Config().Services[0].Servers[0].Checks[0]
+
+		result := runCheck(t, declared, addr)
+
+		if result.Advice.String() != test.want {
+			t.Errorf("%+v: got %+v", test, result)
 		}
 	}
 }
