@@ -3,6 +3,8 @@ package proxy
 import (
 	"net/netip"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // An ending is why a connection or a flow has ended. Programs read the values in the log, so they never change.
@@ -20,6 +22,16 @@ const (
 	endStopped     ending = "stopped"
 	endError       ending = "error"
 )
+
+// endingAfter returns the ending for an error of [connectNow] or [openFlow]. The servers are not to blame if the director
+// has run out of ports, files or memory.
+func endingAfter(errno unix.Errno) ending {
+	switch errno {
+	case unix.EADDRNOTAVAIL, unix.EAGAIN, unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM:
+		return endError
+	}
+	return endNoServer
+}
 
 // A record collects what the log says about a connection or a flow. It belongs to a worker until that passes it to
 // [connectionLog.add]. What is not logged has the nil record, which ignores everything.

@@ -166,14 +166,14 @@ func (w *worker) start(f *flow) bool {
 	}
 	w.makeRoom()
 	fd, errno := openFlow(f.to.addr)
-	if errno == unix.EAGAIN || errno == unix.EMFILE || errno == unix.ENFILE { // EAGAIN: no local port is free
+	if lacksPortOrFile(errno) {
 		w.flows.noteShortage(w.second())
 		w.makeRoom()
 		fd, errno = openFlow(f.to.addr)
 	}
 	if errno != 0 {
 		f.listener.service.close(f.to, w.second())
-		w.log.add(f.record, endNoServer)
+		w.log.add(f.record, endingAfter(errno))
 		return false
 	}
 	f.fd, f.tag = fd, w.newTag()
@@ -184,6 +184,12 @@ func (w *worker) start(f *flow) bool {
 		return false
 	}
 	return true
+}
+
+// lacksPortOrFile reports whether [openFlow] has failed for lack of what other flows hold. EAGAIN means that no local
+// port is free.
+func lacksPortOrFile(errno unix.Errno) bool {
+	return errno == unix.EAGAIN || errno == unix.EMFILE || errno == unix.ENFILE
 }
 
 // redirect sends a flow to another destination, because nothing listens at its own. It returns false if

@@ -3,15 +3,19 @@
 package proxy
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
 	"testing"
 	"time"
 
+	"luavs/checks/checktest"
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
 )
+
+const firstNarrowPort, lastNarrowPort = 40000, 40199
 
 // narrowPorts leaves the network namespace 200 local ports until the test ends.
 func narrowPorts(t *testing.T) {
@@ -22,7 +26,7 @@ func narrowPorts(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.WriteFile(path, before, 0) })
-	if err := os.WriteFile(path, []byte("40000 40199"), 0); err != nil {
+	if err := os.WriteFile(path, fmt.Append(nil, firstNarrowPort, lastNarrowPort), 0); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -72,6 +76,31 @@ func TestKernelFlowsLeavePortsFree(t *testing.T) {
 			for range healthChecks {
 				bindUDP(t, "127.0.0.1", 0)
 			}
+		})
+	}
+}
+
+func TestKernelLogBlamesNoServerForAShortageOfPorts(t *testing.T) {
+	for network, protocol := range map[string]ipvs.Protocol{"tcp": ipvs.TCP, "udp": ipvs.UDP} {
+		t.Run(network, func(t *testing.T) {
+			l, logged := newLoggingLab(t, protocol)
+			l.set(ipvs.AddDestination, ipvs.Destination{Addr: netip.MustParseAddrPort("127.0.0.1:7411"), Weight: 1})
+			narrowPorts(t)
+			for port := firstNarrowPort; port <= lastNarrowPort; port++ {
+				bindUDP(t, "0.0.0.0", port)
+				listener := checktest.Made(t, listenTCP, netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(port)))
+				t.Cleanup(listener.close)
+			}
+			source := map[string]net.Addr{"tcp": &net.TCPAddr{Port: 7412}, "udp": &net.UDPAddr{Port: 7412}}[network]
+
+			// The proxy may reset the connection before the dial returns.
+			c, err := (&net.Dialer{LocalAddr: source}).Dial(network, l.spec.Addr.String())
+			if err == nil {
+				defer c.Close()
+				c.Write([]byte("?"))
+			}
+
+			logged.await(t, ":7412 ", "end=error")
 		})
 	}
 }
