@@ -315,9 +315,13 @@ func (b *backend) ip(o options, name string) string {
 	return ip.String()
 }
 
-// cannot notes a rule that no field of a check can express.
+// cannot notes a rule that no field of a check can express. Only a rule that changes the dialogue needs check.lua.
 func (b *backend) cannot(l *line, what string) {
-	b.remarks.Note(l.at, draft.Impossible, "%s %s: no field of a check does this; write it with check.lua", l.name, what)
+	advice := "write it with check.lua"
+	if l.arg(0) == "expect" {
+		advice = "add a function to the check, which evaluates the response"
+	}
+	b.remarks.Note(l.at, draft.Impossible, "%s %s: no field of a check does this; %s", l.name, what, advice)
 }
 
 // expectation returns what an expect rule matches, such as "status" or "! string", and its patterns.

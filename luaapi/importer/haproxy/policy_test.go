@@ -290,7 +290,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + serverA + "check ssl port 81", "check.tcp { port = 81,"},
 		{web + serverA + "send-proxy-v2" + serverB + "send-proxy", "let this one expect v2 too"},
 		{web + serverA + serverB + "send-proxy", "let this one expect v1 too"},
-		{web + "option httpchk|http-check expect ! string down" + serverA + "check", "check.lua"},
+		{web + "option httpchk|http-check expect ! string down" + serverA + "check", "add a function to the check"},
 		{web + "option httpchk|http-check send meth GET|http-check send uri /b" + serverA + "check", "send for the same connection"},
 		{web + "option transparent" + serverA, "may change who gets traffic"},
 		{web + "mode http|http-request deny if { path /admin }" + serverA, "IPVS does not inspect requests"},

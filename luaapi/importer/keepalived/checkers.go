@@ -116,7 +116,7 @@ func urlRules(entries []*entry) map[string]rule {
 				return impossible("LuaVS cannot read this expression: %v", err)
 			}
 			if noMatch {
-				return impossible("LuaVS cannot negate a match; write a check.lua that fails if the text is present")
+				return impossible("LuaVS cannot negate a match; use check.http with a function that fails if the text is present")
 			}
 			return result{code: "regex " + draft.Quote(text)}
 		},

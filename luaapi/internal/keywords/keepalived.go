@@ -69,7 +69,7 @@ var (
 		{"status_code", "status", "write status = 200 in check.http"},
 		{"virtualhost", "host", `write host = "www.example.org" in check.http`},
 		{"regex regex_options digest", "body_match", `write body = "ready" or body_match = "(?i)ready" in check.http`},
-		{"regex_no_match", "", "write a check.lua that looks for the text"},
+		{"regex_no_match", "", "add a function to check.http that fails if response.body has the text"},
 		{"regex_min_offset regex_max_offset regex_stack", "", needless},
 	}
 

@@ -357,7 +357,7 @@ words.url = {
   virtualhost = text,
   digest = md5,
   regex = text,
-  regex_no_match = "LuaVS only looks for text that must be present: write check = check.lua { ... }",
+  regex_no_match = "LuaVS only looks for text that must be present: write check = check.http { function(response) ... end }",
   regex_options = 'write them into the expression, as in regex = "(?i)ready"',
   regex_stack = "LuaVS does not need it: leave it out",
   regex_min_offset = "LuaVS searches the whole page: leave it out",
