@@ -55,17 +55,21 @@ func (d Destination) unicastFault() *fault {
 	return nil
 }
 
-// mayChangeFamily reports whether the destination can be of another family than its service.
-func (d Destination) mayChangeFamily(by forwarder) bool {
-	isProxied := by == byProxy && d.Forward != Direct
-	return isProxied || d.Forward == Tunnel
+// MixesFamilies reports whether IPVS cannot forward to a destination, because its service has the other address family.
+// A tunnel may cross families, and a monitor has none.
+func MixesFamilies(of ServiceKey, d Destination) bool {
+	hasOtherFamily := d.Addr.IsValid() && FamilyOf(d.Addr.Addr()) != of.Family
+	return hasOtherFamily && d.Forward != Tunnel && !of.IsMonitor()
 }
+
+// connectsTo reports whether a forwarder opens its own connection to a destination, and so can use either family.
+func (by forwarder) connectsTo(d Destination) bool { return by == byProxy && d.Forward != Direct }
 
 func (d Destination) forwardFault(of ServiceKey, by forwarder) *fault {
 	switch {
 	case !slices.Contains([]ForwardMethod{NAT, Local, Tunnel, Direct}, d.Forward):
 		return invalid("forwarding method %v is not nat, local, tunnel or dr", d.Forward)
-	case FamilyOf(d.Addr.Addr()) != of.Family && !d.mayChangeFamily(by):
+	case MixesFamilies(of, d) && !by.connectsTo(d):
 		return invalid("%v cannot forward %v packets to an %v address; only tunnel can",
 			d.Forward, of.Family, FamilyOf(d.Addr.Addr()))
 	case d.Forward != Tunnel && d.Encapsulation != Encapsulation{}:

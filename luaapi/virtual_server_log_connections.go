@@ -10,7 +10,7 @@ import (
 func readLogConnections(f *args.Fields, at host.Position, forIPVS bool, hints *hintList) bool {
 	isWanted := f.Bool("log_connections", false)
 	if isWanted && forIPVS {
-		hints.add(at, "log_connections has no effect, because IPVS logs no connections; "+
+		hints.addForStatus(at, "log_connections has no effect, because IPVS logs no connections; "+
 			"give luavs the flag --dataplane proxy, or leave out the field")
 		return false
 	}

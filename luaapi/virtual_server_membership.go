@@ -35,7 +35,7 @@ func (e invalidChange) Unwrap() error { return e.error }
 // addresses of a dual-stack machine relies on one being refused, and would otherwise put the machine in rotation twice.
 func memberDeclarer(rt *runtime, d *declaredService, defaults serverDefaults) func(model.Member) (model.Server, error) {
 	spec := d.service.Spec
-	takesBothFamilies := spec.IsMonitor() || slices.ContainsFunc(d.servers, (*realServer).crossesFamilies)
+	takesBothFamilies := slices.ContainsFunc(d.servers, (*realServer).mixesFamilies)
 	return func(m model.Member) (model.Server, error) {
 		dest := defaults.dest
 		dest.Addr = m.Addr
@@ -52,8 +52,9 @@ func memberDeclarer(rt *runtime, d *declaredService, defaults serverDefaults) fu
 			listedTagsAtCreation: m.Tags,
 		}
 		err := rt.validateDestination(dest, spec)
-		if err == nil && !takesBothFamilies {
-			err = dest.Validate(spec)
+		if err == nil && rs.mixesFamilies() && !takesBothFamilies {
+			err = fmt.Errorf("%v is not of the address family of %v; declare such a server with real_server",
+				m.Addr, spec.ServiceKey)
 		}
 		err = errors.Join(err, validateServerPort(dest, spec))
 		if err != nil {
@@ -63,10 +64,7 @@ func memberDeclarer(rt *runtime, d *declaredService, defaults serverDefaults) fu
 	}
 }
 
-// crossesFamilies reports whether only the proxy can reach a server, because its virtual server has the other family.
-func (rs *realServer) crossesFamilies() bool {
-	return rs.hasOtherFamilyThan(rs.service) && rs.dest.Forward != ipvs.Tunnel
-}
+func (rs *realServer) mixesFamilies() bool { return ipvs.MixesFamilies(rs.service, rs.dest) }
 
 // hasOtherFamilyThan is false for a server without a valid address.
 func (rs *realServer) hasOtherFamilyThan(service ipvs.ServiceKey) bool {

@@ -53,11 +53,11 @@ func (o *doctorOptions) readDirector(ctx context.Context, paths []string, env En
 	var err error
 	switch {
 	case len(paths) > 0:
-		configs, err = o.load(paths, env)
+		configs, err = o.load(paths, d.dataplane(), env)
 	case errDaemon == nil:
 		configs = o.loadActive(d)
 	default:
-		configs, err = o.load([]string{defaultPolicies}, env)
+		configs, err = o.load([]string{defaultPolicies}, d.dataplane(), env)
 		if err != nil {
 			err = fmt.Errorf("no daemon is running at %s, and %w; name the policies: luavs doctor PATH", socket, err)
 		}
@@ -76,13 +76,15 @@ func readTable(env Env) (ipvs.Table, error) {
 	return kernel.Table()
 }
 
-func (o *doctorOptions) loadOptions() (luaapi.Options, error) {
+func (o *doctorOptions) loadOptions(dataplane daemon.Dataplane) (luaapi.Options, error) {
 	spec, err := sharing.ReadFlags(o.share)
-	return luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(o.allowed, o.socket), Share: spec}, err
+	options := dataplane.PolicyOptions(ipvs.NewMemory(), permissions(o.allowed, o.socket))
+	options.Share = spec
+	return options, err
 }
 
-func (o *doctorOptions) load(paths []string, env Env) ([]model.Config, error) {
-	options, err := o.loadOptions()
+func (o *doctorOptions) load(paths []string, dataplane daemon.Dataplane, env Env) ([]model.Config, error) {
+	options, err := o.loadOptions(dataplane)
 	if err != nil {
 		return nil, err
 	}
@@ -102,11 +104,11 @@ var allNetworks = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustP
 
 // loadRunning loads a policy that the daemon runs. It may declare any VIP and route, because nothing is applied here.
 // Files, variables and programs would be used with the operator's privileges, so they still need their flags.
-func (o *doctorOptions) loadRunning(path string) ([]model.Config, error) {
+func (o *doctorOptions) loadRunning(path string, dataplane daemon.Dataplane) ([]model.Config, error) {
 	if !filepath.IsAbs(path) {
 		return nil, fmt.Errorf("%s is a relative path; pass the file to luavs doctor", path)
 	}
-	options, err := o.loadOptions()
+	options, err := o.loadOptions(dataplane)
 	if err != nil {
 		return nil, err
 	}
@@ -120,18 +122,22 @@ func (o *doctorOptions) loadRunning(path string) ([]model.Config, error) {
 	return configsOf(policies), nil
 }
 
-// usesProxy reports whether the daemon runs the built-in proxy. Releases before 0.11.0 do not name their data plane,
-// and show the proxy only by where it listens.
-func (d *directorState) usesProxy() bool {
-	if d.status.Dataplane != "" {
-		return daemon.Dataplane(d.status.Dataplane) == daemon.Proxy
+// dataplane returns the data plane of the daemon, or IPVS if there is no daemon. Releases before 0.11.0 do not name
+// theirs, and show the proxy only by where it listens.
+func (d *directorState) dataplane() daemon.Dataplane {
+	listens := func(s status.ServiceStatus) bool { return s.ServedAt != "" }
+	switch {
+	case d.status.Dataplane != "":
+		return daemon.Dataplane(d.status.Dataplane)
+	case slices.ContainsFunc(servicesOf(d.status), listens):
+		return daemon.Proxy
 	}
-	return slices.ContainsFunc(servicesOf(d.status), func(s status.ServiceStatus) bool { return s.ServedAt != "" })
+	return daemon.Kernel
 }
 
 // separateProxied moves the virtual servers of a daemon with the proxy out of the reach of the rules about IPVS.
 func (d *directorState) separateProxied() {
-	if !d.usesProxy() {
+	if d.dataplane() != daemon.Proxy {
 		return
 	}
 	isOfDaemon := map[string]bool{}
@@ -165,7 +171,7 @@ func (d *directorState) otherProblems() int {
 // loadActive returns the daemon's policies. For a file that does not load here, the status stands in.
 func (o *doctorOptions) loadActive(d *directorState) (all []model.Config) {
 	for _, p := range d.status.Policies {
-		configs, err := o.loadRunning(p.Name)
+		configs, err := o.loadRunning(p.Name, d.dataplane())
 		if err == nil {
 			all = append(all, configs...)
 			continue

@@ -49,6 +49,7 @@ func TestDoctorWithoutIPVS(t *testing.T) {
 func TestDoctorBesideADaemon(t *testing.T) {
 	const vip = `vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1" } }`
 	const web = `virtual_server "10.0.0.1:80" { real_server "127.0.0.2:81" }`
+	const onlyForProxy = `virtual_server "10.0.0.1:80" { proxy_protocol = "v2", real_server "[::1]:81" }`
 	portTaken := []status.ServiceStatus{{Name: "web", Service: "tcp 10.0.0.1:80"}}
 	for _, c := range []struct {
 		policy, want, unwanted string
@@ -63,6 +64,7 @@ func TestDoctorBesideADaemon(t *testing.T) {
 		{policy: web, dataplane: "proxy", services: portTaken, want: "the daemon runs with --dataplane proxy", unwanted: "modprobe"},
 		{policy: web, dataplane: "proxy", services: portTaken, flags: "--server 127.0.0.2", want: "The built-in proxy", unwanted: "ip route"},
 		{policy: vip, unwanted: "out of rotation"},
+		{policy: onlyForProxy, dataplane: "proxy", services: portTaken, unwanted: "does not load"},
 		{policy: `env.get("HOME")`, want: "--allow-env", unwanted: "relative"},
 		{policy: vip, open: model.ProblemVIPFault, want: "The daemon has 1 other problem; see luavs status."},
 		{policy: vip, open: "forwarding-off", unwanted: "luavs status"},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/internal/daemon"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/notify"
@@ -38,7 +39,7 @@ func (o *notifyOptions) run(paths []string, env Env) error {
 	if !o.test {
 		return usagef("notify: this sends real messages; confirm with --test")
 	}
-	policies, err := loadInactive(paths, luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(o.allowed, o.socket)}, env)
+	policies, err := loadInactive(paths, daemon.Memory.PolicyOptions(ipvs.NewMemory(), permissions(o.allowed, o.socket)), env)
 	defer closePolicies(policies)
 	if err != nil {
 		return err

@@ -76,8 +76,7 @@ func (o *planOptions) run(paths []string, env Env) error {
 		return err
 	}
 	defer closeKernel()
-	forIPVS := o.dataplane == daemon.Kernel
-	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, ForIPVS: forIPVS, Allow: permissions(o.allowed, o.socket)}, env)
+	policies, err := loadInactive(paths, o.dataplane.PolicyOptions(kernel, permissions(o.allowed, o.socket)), env)
 	defer closePolicies(policies)
 	if err != nil {
 		return err
@@ -90,7 +89,7 @@ func (o *planOptions) run(paths []string, env Env) error {
 	defer stop()
 	p := preview{have: have, sysctls: hint.Read(kernel), marks: o.marks, probe: o.probe, paths: paths}
 	var daemonErr error
-	if forIPVS { // each process has its own simulation
+	if o.dataplane == daemon.Kernel { // each process has its own simulation
 		daemonErr = p.askDaemon(ctx, o.socket)
 	}
 	err = p.print(ctx, policies, env)

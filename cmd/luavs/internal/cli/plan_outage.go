@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"luavs/cmd/luavs/internal/daemon"
 	"luavs/ipvs"
-	"luavs/luaapi"
 	"luavs/luaapi/rehearse"
 )
 
@@ -37,7 +37,7 @@ func (o *planOptions) simulateOutage(paths []string, env Env) error {
 	outage.Allow = permissions(o.allowed, o.socket)
 	outage.At = cmp.Or(outage.At, time.Now().Round(0))
 	outage.For = cmp.Or(outage.For, defaultOutage)
-	policies, err := loadInactive(paths, luaapi.Options{Kernel: ipvs.NewMemory(), Allow: outage.Allow}, env)
+	policies, err := loadInactive(paths, daemon.Memory.PolicyOptions(ipvs.NewMemory(), outage.Allow), env)
 	closePolicies(policies)
 	if err != nil {
 		return err

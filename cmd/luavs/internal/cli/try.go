@@ -16,6 +16,7 @@ import (
 	"luavs/checks/regularfile"
 	"luavs/checks/textfile"
 	"luavs/checks/transcript"
+	"luavs/cmd/luavs/internal/daemon"
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -69,7 +70,9 @@ func (o *tryOptions) run(args []string, env Env) error {
 	}
 	ctx, stop := untilSignal()
 	defer stop()
-	p, err := luaapi.Load(ctx, path, text, luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(o.allowed, socket), Log: newLoadLog(env.Err)})
+	options := daemon.Memory.PolicyOptions(ipvs.NewMemory(), permissions(o.allowed, socket))
+	options.Log = newLoadLog(env.Err)
+	p, err := luaapi.Load(ctx, path, text, options)
 	if err != nil {
 		return printMistakes(err, env.Err)
 	}

@@ -57,6 +57,13 @@ func (d Dataplane) Open(openKernel KernelOpener, o proxy.Options) (luaapi.Kernel
 	return nil, nil, fmt.Errorf("unknown data plane %q", d)
 }
 
+// PolicyOptions returns the options with which a policy may declare just what the data plane can forward. The kernel may
+// be a simulation of it. [Memory] accepts what either of the others does, so it suits commands that do not know which
+// will run the policy.
+func (d Dataplane) PolicyOptions(kernel luaapi.Kernel, allow luaapi.Permissions) luaapi.Options {
+	return luaapi.Options{Kernel: kernel, ForIPVS: d == Kernel, Allow: allow}
+}
+
 // AssumedSysctls returns the kernel settings that hints assume for a data plane that is not running. Advice on such
 // settings is useful only if IPVS forwards the traffic.
 func (d Dataplane) AssumedSysctls() hint.Sysctls {

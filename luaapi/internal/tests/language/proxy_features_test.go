@@ -2,6 +2,7 @@ package language_test
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"luavs/engine/model"
@@ -47,6 +48,9 @@ func TestAServerOfTheOtherFamilyJoinsOnlyBesideADeclaredOne(t *testing.T) {
 		if joins := err == nil; joins != want {
 			t.Errorf("beside %s: got the error %v, want it to join: %v", servers, err, want)
 		}
+		if err != nil && strings.Contains(err.Error(), "tunnel") {
+			t.Errorf("beside %s: the error %q advises a tunnel, which the proxy rejects", servers, err)
+		}
 	}
 }
 
@@ -56,6 +60,9 @@ func TestLogConnectionsIsIgnoredWithAHintUnderIPVS(t *testing.T) {
 		policy := policytest.Load(t, "ssh.lua", text, luaapi.Options{ForIPVS: forIPVS})
 
 		policytest.ExpectHint(t, policy, wantHint)
+		if inStatus := policy.Config().Hints; (len(inStatus) > 0) != forIPVS {
+			t.Errorf("for IPVS: %v, but the status has the hints %q", forIPVS, inStatus)
+		}
 		if logs := policy.Config().Services[0].Spec.LogConnections; logs == forIPVS {
 			t.Errorf("for IPVS: %v, but LogConnections is %v", forIPVS, logs)
 		}
