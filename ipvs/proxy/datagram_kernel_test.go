@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/checktest"
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
 )
@@ -88,8 +87,11 @@ func TestKernelLogBlamesNoServerForAShortageOfPorts(t *testing.T) {
 			narrowPorts(t)
 			for port := firstNarrowPort; port <= lastNarrowPort; port++ {
 				bindUDP(t, "0.0.0.0", port)
-				listener := checktest.Made(t, listenTCP, netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(port)))
-				t.Cleanup(listener.close)
+				listener, err := net.ListenTCP("tcp4", &net.TCPAddr{Port: port})
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { listener.Close() })
 			}
 			source := map[string]net.Addr{"tcp": &net.TCPAddr{Port: 7412}, "udp": &net.UDPAddr{Port: 7412}}[network]
 
