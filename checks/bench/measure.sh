@@ -8,10 +8,11 @@
 #	redis      PING on a new connection; check.redis is written in Lua
 #	json       a script gets a page over a kept connection, and reads a field of its JSON
 #	json-close the same with the header "Connection: close"
-#	function   as json-close for nginx, but LuaVS uses check.http with a function, as in the README
+#	function   as json-close for nginx, but LuaVS uses check.http with a function, which decodes the whole page
+#	path       the same, but the function decodes only the value at a path, as in the README
 #	http-json  as json for nginx, but LuaVS uses check.http { json = ... }, with a new connection for each check
 #
-# The variable BODY may have a size in bytes, to which a long string fills up the JSON page.
+# The JSON page has 55 bytes. For the kinds function and path, the variable PAGE may have a size in KiB for page.sh.
 #
 # It prints the CPU time for each check in microseconds, the checks a second, and the program's
 # memory in bytes. The server counts the checks, so a program that falls behind does not look cheap.
@@ -27,6 +28,10 @@ port=8080
 status_port=8081
 modules=/usr/lib/nginx/modules
 PATH=$PATH:/usr/sbin
+
+# A server is healthy if its page has this value in this field.
+field=status healthy=ok
+[ -z "${PAGE:-}" ] || field=components.db.status healthy=UP
 
 fail() {
 	echo "$program $kind: $*" >&2
@@ -87,10 +92,8 @@ start_server() {
 	esac
 	page='{"status":"ok","load":0.25,"queue":3,"version":"1.4.2"}'
 	health="return 200 '$page';"
-	if [ -n "${BODY:-}" ]; then
-		rest="\",${page#?}"
-		start='{"padding":"'
-		{ printf %s "$start" && head -c $((BODY - ${#start} - ${#rest})) /dev/zero | tr '\0' x && printf %s "$rest"; } >health
+	if [ -n "${PAGE:-}" ]; then
+		"$here/page.sh" "$PAGE" >health
 		health="root $dir; sendfile on;"
 	fi
 	start_nginx server '' "
@@ -142,14 +145,15 @@ CONF
 start_nginx_checks() {
 	case $kind in
 	json | http-json) header= ;;
-	json-close | function) header='Connection: close\r\n' ;;
+	json-close | function | path) header='Connection: close\r\n' ;;
 	*) fail "no such check" ;;
 	esac
 	[ -e $modules/ngx_http_lua_module.so ] || fail "needs the Debian packages libnginx-mod-http-lua and lua-cjson"
 	addresses >servers.txt
 	start_nginx checks "load_module $modules/ndk_http_module.so; load_module $modules/ngx_http_lua_module.so;" \
 		"lua_max_pending_timers 9000; lua_max_running_timers 9000;
-		init_by_lua_block { EXTRA_HEADER = '$header' } init_worker_by_lua_file $here/nginx_checks.lua;"
+		init_by_lua_block { EXTRA_HEADER = '$header' function IS_HEALTHY(page) return page.$field == '$healthy' end }
+		init_worker_by_lua_file $here/nginx_checks.lua;"
 }
 
 start_floor() {
@@ -164,7 +168,8 @@ start_luavs() {
 	tcp | http | redis) check="$kind {" ;;
 	https) check="https { server_name = 'farm.test', roots = '$dir/certificate.pem'," ;;
 	http-json) check="http { path = '/health', json = { status = 'ok' }," ;;
-	function) check="http { path = '/health', function(response) return try(response:json()).status == 'ok' end," ;;
+	function) check="http { path = '/health', function(response) return try(response:json()).$field == '$healthy' end," ;;
+	path) check="http { path = '/health', function(response) return try(response:json '$field') == '$healthy' end," ;;
 	json) check="lua { function(rs) return try(http.get($url)):json().status == 'ok' end," ;;
 	json-close) check="lua { function(rs) return try(http.get($url, { headers = { Connection = 'close' } })):json().status == 'ok' end," ;;
 	*) fail "no such check" ;;

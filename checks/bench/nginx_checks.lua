@@ -1,5 +1,5 @@
 -- The json checks of measure.sh for nginx's Lua module: a timer for each server, spread over the second.
--- luacheck: read globals ngx io EXTRA_HEADER
+-- luacheck: read globals ngx io EXTRA_HEADER IS_HEALTHY
 local cjson = require "cjson"
 
 local function healthy(host, port)
@@ -16,7 +16,7 @@ local function healthy(host, port)
   until not name
   local body = assert(conn:receive(tonumber(headers["content-length"])))
   if headers.connection == "close" then conn:close() else conn:setkeepalive() end
-  return status == "200" and cjson.decode(body).status == "ok"
+  return status == "200" and IS_HEALTHY(cjson.decode(body))
 end
 
 local servers = {}

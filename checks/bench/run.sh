@@ -2,8 +2,10 @@
 # run.sh LUAVS [SECONDS [ROW...]] compares the CPU time of checks with that of a peer.
 #
 # A row is a kind of measure.sh, or floor: the json check of the program bench-checks, which must be in
-# the directory of LUAVS. The row bodies is the kind function with pages of three sizes. The default is all rows. Each is measured for SECONDS,
-# by default 10, with each number of servers in the variable SERVERS, by default "30 300 3000".
+# the directory of LUAVS. The default is all rows. Each is measured for SECONDS, by default 10, with
+# each number of servers in the variable SERVERS, by default "30 300 3000".
+# The row bodies is the kinds path and function with each page in the variable PAGES, by default
+# "1 5 100" KiB. It has 300 servers, or 20 from 100 KiB on.
 # LuaVS and its peer run at the same time, so that a machine whose speed varies affects both alike.
 # The variable PEER may have the path of another luavs, which is then the peer in every row.
 #
@@ -46,14 +48,18 @@ print_memory() { # RESULTS RESULTS-FOR-ONE
 	}'
 }
 
-# compare_bodies prints the CPU time and the memory with pages of 1 KiB, 100 KiB and 1 MiB.
+# compare_bodies prints the CPU time and the memory with structured pages.
 compare_bodies() {
-	kind=function servers=${SERVERS:-30}
-	for kib in 1 100 1024; do
-		row="function with $kib KiB"
-		results=$(BODY=$((kib * 1024)) && export BODY && both "$servers" "$seconds")
-		print_cpu "$results"
-		echo "$results" | awk -v peer="$peer" '{ printf "  memory: luavs %.0f MB, %s %.0f MB\n", $6 / 1e6, peer, $3 / 1e6 }'
+	for kind in path function; do
+		for kib in ${PAGES:-1 5 100}; do
+			row="$kind with $kib KiB" sizes=300
+			[ "$kib" -lt 100 ] || sizes=20
+			for servers in ${SERVERS:-$sizes}; do
+				results=$(PAGE=$kib && export PAGE && both "$servers" "$seconds")
+				print_cpu "$results"
+				echo "$results" | awk -v peer="$peer" '{ printf "  memory: luavs %.0f MB, %s %.0f MB\n", $6 / 1e6, peer, $3 / 1e6 }'
+			done
+		done
 	done
 }
 
@@ -61,7 +67,7 @@ for row; do
 	program=$luavs kind=$row peer=haproxy sizes='30 300 3000'
 	case $row in
 	https) sizes='30 100' ;; # HAProxy would need more than a core for 300
-	function | bodies | json | json-close | http-json) peer=nginx ;;
+	function | path | bodies | json | json-close | http-json) peer=nginx ;;
 	floor) program=$(dirname "$luavs")/bench-checks kind=json peer=nginx ;;
 	esac
 	[ -z "${PEER:-}" ] || peer=$(realpath "$PEER")
