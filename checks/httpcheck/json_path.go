@@ -113,25 +113,3 @@ func (p JSONPath) String() string {
 	}
 	return b.String()
 }
-
-// find returns the value at the path, or nil if there is none.
-func (p JSONPath) find(document any) any {
-	value := document
-	for _, step := range p {
-		value = step.find(value)
-	}
-	return value
-}
-
-// find returns the member or element of parent that the step selects, or nil if there is none.
-func (s jsonStep) find(parent any) any {
-	if s.index == byName {
-		object, _ := parent.(map[string]any)
-		return object[s.name]
-	}
-	list, _ := parent.([]any)
-	if s.index >= len(list) {
-		return nil
-	}
-	return list[s.index]
-}

@@ -144,7 +144,7 @@ func FuzzJSONPath(f *testing.F) {
 		}
 		reparsed := checktest.Made(t, ParseJSONPath, path.String())
 		expect(t, "path after parsing its text again", reparsed, path)
-		path.find(map[string]any{"a": []any{nil}})
+		path.Find(`{"a":[null]}`)
 	})
 }
 

@@ -1,13 +1,13 @@
 package httpcheck
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"luavs/checks/check"
 )
@@ -26,29 +26,35 @@ type JSONWant struct {
 // maxExcerpt is how many bytes of a setting or a value a message repeats.
 const maxExcerpt = 60
 
-// judgeJSON returns an error for the first want that a body does not meet.
+// judgeJSON returns an error for the first want that a body does not meet. It decodes only the wanted values.
 func judgeJSON(wants []JSONWant, body []byte) error {
-	document, err := decodeJSON(body)
-	if err != nil {
-		return check.Faultf(check.Body, "json: the body is not JSON: %v", err)
-	}
-	for _, w := range wants {
+	searches := make([]*jsonSearch, len(wants))
+	for i, w := range wants {
 		path, err := ParseJSONPath(w.Path)
 		if err != nil {
 			return err
 		}
-		if text := w.mismatch(path.find(document)); text != "" {
-			return check.Faultf(check.Body, "json: %s %s", check.Shorten(w.Path, maxExcerpt), text)
+		searches[i] = &jsonSearch{path: path}
+	}
+
+	const byteOrderMark = "\ufeff"
+	text := strings.TrimPrefix(string(body), byteOrderMark)
+	if !searchJSON(text, searches) {
+		_, err := decodeJSON(text)
+		return check.Faultf(check.Body, "json: the body is not JSON: %v", err)
+	}
+	for i, w := range wants {
+		value, _ := decodeJSON(text[searches[i].start:searches[i].end]) // Only a missing value fails, and is then nil.
+		if mismatch := w.mismatch(value); mismatch != "" {
+			return check.Faultf(check.Body, "json: %s %s", check.Shorten(w.Path, maxExcerpt), mismatch)
 		}
 	}
 	return nil
 }
 
 // decodeJSON decodes one JSON text, which only space may follow.
-func decodeJSON(body []byte) (any, error) {
-	const byteOrderMark = "\ufeff"
-	body = bytes.TrimPrefix(body, []byte(byteOrderMark))
-	decoder := json.NewDecoder(bytes.NewReader(body))
+func decodeJSON(text string) (any, error) {
+	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	var document any
 	if err := decoder.Decode(&document); err != nil {

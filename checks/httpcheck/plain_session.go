@@ -122,8 +122,8 @@ func (s *session) receiveBody(data []byte) (poller.Action, error) {
 	return poller.ReceiveMore, nil
 }
 
-// longJSON is the size from which decoding a body takes longer than the rest of a run.
-const longJSON = 2 << 10
+// longJSON is the size from which searching a body takes longer than the rest of a run.
+const longJSON = 8 << 10
 
 // judgeBody evaluates the body, or leaves that to [session.Deferred] if it would delay the other runs of the poller.
 func (s *session) judgeBody() error {

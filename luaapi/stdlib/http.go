@@ -2,12 +2,10 @@ package stdlib
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
-	"layeh.com/gopher-luar"
 
 	"luavs/checks/check"
 	"luavs/luaapi/args"
@@ -49,19 +47,6 @@ func (r HTTPResult) compressionNote() string {
 // BecameGet reports whether a redirect has turned the request into a GET, which has no body. As a method, it
 // would be visible in Lua.
 func BecameGet(r HTTPResult) bool { return r.becameGet }
-
-// JSON returns the body decoded, or nil and a reason.
-func (r HTTPResult) JSON(L *luar.LState) int {
-	v, err := codecOf(L.LState).decodeBody(L.LState, r)
-	if err != nil {
-		// The path and the query of a URL may hold a token, so the reason has only the host.
-		err = fmt.Errorf("cannot read the response of %s (status %d) as JSON: %w%s",
-			hostOfURL(r.URL), r.Status, err, r.compressionNote())
-		return host.ReturnError(L.LState, err)
-	}
-	L.Push(v)
-	return 1
-}
 
 // newHTTP returns the module http.
 func newHTTP(h *host.Host, L *lua.LState, c *httpClients) *lua.LTable {

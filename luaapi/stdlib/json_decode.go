@@ -1,22 +1,26 @@
 package stdlib
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks"
+	"luavs/checks/jsonscan"
 	"luavs/luaapi/vm"
 )
+
+// byteOrderMark is what Windows programs begin a text with.
+const byteOrderMark = "\ufeff"
 
 // A jsonReader converts one text to a value.
 type jsonReader struct {
 	codec  *jsonCodec
 	state  *lua.LState
-	tokens jsonTokens
+	tokens jsonscan.Scanner
 
 	// items counts the values so far, of which there may be maxItems.
 	items    int
@@ -33,59 +37,56 @@ func (c *jsonCodec) decode(L *lua.LState, text string) (lua.LValue, error) {
 	return c.parse(L, text, maxJSONItems)
 }
 
-// longBody is the size from which decoding a body could use up the time budget of a task. It must not be lowered,
-// because policies rely on no other task running while a shorter body is decoded.
-const longBody = 64 << 10
-
-// decodeBody is decode for the body of a response, whose limits grow with max_body. Other tasks run while a long body is
-// decoded, or if the request has allowed it.
-func (c *jsonCodec) decodeBody(L *lua.LState, res HTTPResult) (v lua.LValue, err error) {
-	text := res.Body
-	if len(text) < longBody && !res.parallelJSON {
-		return c.decode(L, text)
-	}
-	const bytesPerItem = maxJSON / maxJSONItems
-	vm.Compute(L, func() { v, err = c.parse(L, text, max(maxJSONItems, res.maxBody/bytesPerItem)) })
-	vm.Work(L, len(text))
-	return v, err
-}
-
 // parse needs no VM lock: it only creates tables, which does not touch the state.
 func (c *jsonCodec) parse(L *lua.LState, text string, maxItems int) (lua.LValue, error) {
-	text = strings.TrimPrefix(text, "\ufeff") // Windows programs begin a text with a byte order mark.
-	if !utf8.ValidString(text) {
-		return nil, errorAt(text, invalidAt(text), errors.New("not UTF-8"))
+	text = strings.TrimPrefix(text, byteOrderMark)
+	return c.parsePart(L, text, 0, len(text), maxItems)
+}
+
+// parseAt is like parse, but converts only the value at a path. The rest of the text needs only valid syntax, as for
+// the field json of check.http.
+func (c *jsonCodec) parseAt(L *lua.LState, text string, path checks.JSONPath, maxItems int) (lua.LValue, error) {
+	text = strings.TrimPrefix(text, byteOrderMark)
+	start, end, isJSON := path.Find(text)
+	if !isJSON {
+		_, err := findSyntaxError(text)
+		return nil, cmp.Or(encodingError(text, 0, len(text)), err)
 	}
-	r := &jsonReader{codec: c, state: L, tokens: newJSONTokens(text), maxItems: maxItems}
-	v, err := r.nextValue(0)
-	if err != nil {
+	if start == end {
+		return nil, errNoValue
+	}
+	return c.parsePart(L, text, start, end, maxItems)
+}
+
+// parsePart converts the value between two offsets of a text. Positions in errors count from the start of the text.
+func (c *jsonCodec) parsePart(L *lua.LState, text string, start, end, maxItems int) (lua.LValue, error) {
+	if err := encodingError(text, start, end); err != nil {
 		return nil, err
 	}
-	// The syntax error may come after the end of the value.
-	if r.tokens.syntaxError != nil {
-		return nil, r.tokens.syntaxError
+	r := jsonReader{codec: c, state: L, tokens: jsonscan.Scanner{Text: text[:end], Offset: start}, maxItems: maxItems}
+	v, err := r.value(0)
+	if err == nil && !r.tokens.AtEnd() {
+		err = errSyntax
+	}
+	if err != nil {
+		return nil, firstError(text, r.tokens.Offset, err)
 	}
 	return v, nil
 }
 
-// nextValue reads a value that is inside depth arrays and objects.
-func (r *jsonReader) nextValue(depth int) (lua.LValue, error) {
-	token, err := r.tokens.next()
-	if err != nil {
-		return nil, err
+// value reads a value that is inside depth arrays and objects.
+func (r *jsonReader) value(depth int) (lua.LValue, error) {
+	token := r.tokens.Token()
+	if token == "" {
+		return nil, errSyntax
 	}
-	return r.value(token, depth)
-}
-
-// value is like nextValue, for a value whose first token has been read.
-func (r *jsonReader) value(token string, depth int) (lua.LValue, error) {
 	r.items++
 	if r.items > r.maxItems {
-		return nil, r.errorf("more than %d values", r.maxItems)
+		return nil, fmt.Errorf("more than %d values", r.maxItems)
 	}
 	isNested := token == "[" || token == "{"
 	if isNested && depth == maxJSONDepth {
-		return nil, r.errorf("more than %d levels of arrays and objects", maxJSONDepth)
+		return nil, fmt.Errorf("more than %d levels of arrays and objects", maxJSONDepth)
 	}
 
 	switch token[0] {
@@ -94,8 +95,7 @@ func (r *jsonReader) value(token string, depth int) (lua.LValue, error) {
 	case '{':
 		return r.object(depth + 1)
 	case '"':
-		text, err := unquote(token)
-		return lua.LString(text), err
+		return lua.LString(unquote(token)), nil
 	case 't':
 		return lua.LTrue, nil
 	case 'f':
@@ -103,59 +103,72 @@ func (r *jsonReader) value(token string, depth int) (lua.LValue, error) {
 	case 'n':
 		return r.codec.null, nil
 	}
-	return r.number(token)
+	return jsonNumber(token)
 }
 
+// usualSize is the room in a new array or object. Without a size, gopher-lua reserves room for 32 entries.
+const usualSize = 4
+
 func (r *jsonReader) array(depth int) (lua.LValue, error) {
-	t := r.state.CreateTable(0, 0)
-	t.Metatable = r.codec.array
-	for i := 1; ; i++ {
-		token, err := r.tokens.next()
-		if err != nil || token == "]" {
-			return t, err
+	if r.tokens.Accept(']') {
+		return r.newArray(0), nil // Room for entries would count against the policy's memory.
+	}
+	t := r.newArray(usualSize)
+	for i := 1; !r.tokens.Accept(']'); i++ {
+		if i > 1 && !r.tokens.Accept(',') {
+			return nil, errSyntax
 		}
-		v, err := r.value(token, depth)
+		v, err := r.value(depth)
 		if err != nil {
 			return nil, err
 		}
 		t.RawSetInt(i, v)
 	}
+	return t, nil
+}
+
+func (r *jsonReader) newArray(size int) *lua.LTable {
+	t := r.state.CreateTable(size, 0)
+	t.Metatable = r.codec.array
+	return t
 }
 
 func (r *jsonReader) object(depth int) (lua.LValue, error) {
-	const usualFields = 4 // without a size, gopher-lua reserves room for 32
-	t := r.state.CreateTable(0, usualFields)
-	for {
-		token, err := r.tokens.next()
-		if err != nil || token == "}" {
-			return t, err
+	t := r.state.CreateTable(0, usualSize)
+	for i := 1; !r.tokens.Accept('}'); i++ {
+		if i > 1 && !r.tokens.Accept(',') {
+			return nil, errSyntax
 		}
-		name, err := unquote(token)
-		if err != nil {
-			return nil, err
+		token := r.tokens.Token()
+		if !strings.HasPrefix(token, `"`) {
+			return nil, errSyntax
 		}
+		name := unquote(token)
 		if t.RawGetString(name) != lua.LNil {
-			return nil, r.errorf("the name %q is repeated in one object", name)
+			return nil, fmt.Errorf("the name %q is repeated in one object", name)
 		}
-		v, err := r.nextValue(depth)
+		if !r.tokens.Accept(':') {
+			return nil, errSyntax
+		}
+		v, err := r.value(depth)
 		if err != nil {
 			return nil, err
 		}
 		t.RawSetString(name, v)
 	}
+	return t, nil
 }
 
-func (r *jsonReader) number(token string) (lua.LValue, error) {
-	v, err := jsonNumber(token)
-	if err != nil {
-		return nil, r.errorf("%w", err)
-	}
-	return v, nil
-}
+// unquote returns the value of a string token. That is always a copy, so that it does not keep the whole text alive.
+func unquote(token string) string { return strings.Clone(jsonscan.Unquote(token)) }
 
 // jsonNumber returns a number, or its digits as a string if it is a whole
 // number that Lua cannot hold exactly.
 func jsonNumber(text string) (lua.LValue, error) {
+	if isSmallInteger(text) {
+		n, err := strconv.ParseInt(text, 10, 64)
+		return lua.LNumber(n), err
+	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return nil, fmt.Errorf("the number %.40s is too large", text)
@@ -168,17 +181,14 @@ func jsonNumber(text string) (lua.LValue, error) {
 	return lua.LNumber(n), nil
 }
 
-// errorf returns an error at the end of the last token.
-func (r *jsonReader) errorf(format string, values ...any) error {
-	return errorAt(r.tokens.valid, r.tokens.offset, fmt.Errorf(format, values...))
-}
-
-// invalidAt returns the offset of the first byte that is not UTF-8.
-func invalidAt(text string) int {
-	for i, r := range text {
-		if r == utf8.RuneError && !strings.HasPrefix(text[i:], "\uFFFD") {
-			return i
+// isSmallInteger reports whether a text is the most common kind of number, which is also the quickest to convert. A sign
+// rules it out, because an integer cannot be -0.
+func isSmallInteger(text string) bool {
+	const exactDigits = 15
+	for _, c := range []byte(text) {
+		if c < '0' || c > '9' {
+			return false
 		}
 	}
-	return len(text)
+	return len(text) <= exactDigits
 }

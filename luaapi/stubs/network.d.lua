@@ -50,10 +50,12 @@ http = {}
 ---@field took number seconds
 local result = {}
 
----The body decoded as json.decode does.
----@return any value nil if the text is not valid JSON
+---The body decoded as json.decode does, or only the value at a path, which takes much less CPU time.
+---@param path? string such as "components.db.status" or "queues[0].depth"; array indexes start at 0
+---@return any value nil if the text is not valid JSON, or has nothing at the path; null is json.null
 ---@return string? reason
-function result:json() end
+---@return "body"? cause only with a path
+function result:json(path) end
 
 ---@class luavs.http.stream_options: luavs.http.options
 ---@field method? string default "GET"

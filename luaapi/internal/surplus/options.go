@@ -19,6 +19,18 @@ func LastTable(L *lua.LState, function string, n int) *lua.LTable {
 	return options
 }
 
+// OnlyString returns the only argument of a view's method, which gopher-luar calls without the object. If that is no
+// string, it warns of what the policy has written there. Released versions accept any value, so it raises no error.
+func OnlyString(L *lua.LState, method string) (text string, isString bool) {
+	const objectAndArgument = 2
+	argument := L.Get(1)
+	s, isString := argument.(lua.LString)
+	if !isString && argument != lua.LNil && writtenArguments(L) >= objectAndArgument {
+		misuse.Ignore(L, method, "want a string, got "+args.ShowType(argument))
+	}
+	return string(s), isString
+}
+
 // ReadWithOptions reads the table of a function, to which argument n may add options, as in
 // exec.run({ "ls" }, { timeout = "20s" }). Read must have no effects, because it may run twice.
 //

@@ -83,8 +83,8 @@ func TestAFunctionSeesTheWholeBodyOrNothing(t *testing.T) {
 		{chunked + "0\r\n\r\n", `body_limit = 5,`, "fail verdict: saw 5"},
 		{chunked + "0\r\n\r\n", `body_limit = 4,`, "fail body: the body is larger than body_limit"},
 		{httpResponse(200, "", `{"a":1}`), `body_limit = 7, json = { a = 1 },`, "fail verdict: saw 7"},
-		{httpResponse(200, "", `{"a":1}`+strings.Repeat(" ", 3000)), `body_limit = 4000, json = { a = 1 },`, "fail verdict: saw 3007"},
-		{httpResponse(200, "", `{"a":2}`+strings.Repeat(" ", 3000)), `body_limit = 4000, json = { a = 1 },`, "fail body: json: a"},
+		{httpResponse(200, "", `{"a":1}`+strings.Repeat(" ", 9000)), `body_limit = 9999, json = { a = 1 },`, "fail verdict: saw 9007"},
+		{httpResponse(200, "", `{"a":2}`+strings.Repeat(" ", 9000)), `body_limit = 9999, json = { a = 1 },`, "fail body: json: a"},
 		{chunked, ``, "fail protocol: body after 5 bytes"},
 		{strings.TrimSuffix(page(9), "x"), ``, "fail protocol: body after 8 bytes"},
 		{strings.TrimSuffix(page(9), "x"), `rules = "haproxy", body = "x",`, "fail protocol: body after 8 bytes"},
@@ -116,7 +116,7 @@ func TestAReasonSaysThatTheBodyIsCompressed(t *testing.T) {
 	for _, condition := range []string{
 		`body = "ok"`, `body_match = "ok"`, `json = { ok = true }`,
 		`function(res) return try(res:json()).ok end`, `function(res) return res.body == "ok", "not ok" end`,
-		`function(res) return res:json().ok end`,
+		`function(res) return res:json().ok end`, `function(res) return try(res:json "ok") end`,
 	} {
 		for _, fields := range httpPaths {
 			declared := `check.http { ` + fields + condition + ` }`
@@ -161,6 +161,8 @@ func TestAFunctionChoosesWhetherFailOpenMayKeepItsServer(t *testing.T) {
 		`return false, "no", "body"`:          true,
 		`try(res:json(), "no JSON", "body")`:  true,
 		`try(nil, "no route", "unreachable")`: true,
+		`try(res:json "status")`:              true,
+		`must(res:json "status")`:             true,
 	} {
 		result := loadAndRunCheck(t, addr, `check.http { function(res) `+body+` end }`)
 		if result.IsLateOrWrong() != mayKeep {
@@ -329,20 +331,26 @@ func TestTheFunctionsOfTheManual(t *testing.T) {
 		body, want string
 	}{
 		{"function-json", 503, `{"components":{"db":{"status":"UP"},"mail":{"status":"DOWN"}}}`, "pass the database is UP"},
-		{"function-json", 503, `{"components":{"db":{"status":"DOWN"}}}`, "fail the database is DOWN"},
-		{"function-json", 503, `{"status":"OUT_OF_SERVICE"}`, "fail the database is missing"},
-		{"function-json", 503, `{"components":null}`, "fail the database is missing"},
-		{"function-json", 503, `{"components":{"db":null}}`, "fail the database is missing"},
-		{"function-json", 503, `<h1>Service Unavailable</h1>`, "fail cannot read the response"},
+		{"function-json", 503, `{"components":{"db":{"status":"DOWN"}}}`, "fail verdict the database is DOWN"},
+		{"function-json", 503, `{"components":{"db":{"status":null}}}`, "fail verdict the database is null"},
+		{"function-json", 503, `{"status":"OUT_OF_SERVICE"}`, "fail body the response of HOST (status 503) has no components.db.status"},
+		{"function-json", 503, `{"components":null}`, "fail body the response of"},
+		{"function-json", 503, `null`, "fail body the response of"},
+		{"function-json", 503, `<h1>Service Unavailable</h1>`, "fail body cannot read the response"},
+		{"function-boolean", 200, `{"ready":true}`, "pass ready is true"},
+		{"function-boolean", 200, `{"ready":false}`, "fail verdict ready is false"},
+		{"function-boolean", 200, `{"ready":null}`, "fail verdict ready is null"},
+		{"function-boolean", 200, `{}`, "fail body the response of HOST (status 200) has no ready"},
+		{"function-boolean", 200, `busy`, "fail body cannot read the response"},
 		{"function-weight", 200, `{"load":0.2}`, "pass load 0.2 weight 80"},
 		{"function-weight", 200, `{"load":"0.8"}`, "pass load 0.8 weight 20"},
 		{"function-weight", 200, `{"load":3.5}`, "pass load 3.5 weight 1"},
-		{"function-json", 503, `null`, "fail the database is missing"},
-		{"function-weight", 200, `7`, "fail the page has no load"},
-		{"function-weight", 200, `{}`, "fail the page has no load"},
+		{"function-weight", 200, `{"load":null}`, "fail body the load is not a number"},
+		{"function-weight", 200, `7`, "fail body the response of HOST (status 200) has no load"},
+		{"function-weight", 200, `{}`, "fail body the response of HOST (status 200) has no load"},
 		{"function-metrics", 200, metrics + "queue_depth_max 500\nqueue_depth 7\n", "pass queue_depth is 7"},
-		{"function-metrics", 200, "queue_depth 1e+03\n" + metrics, "fail queue_depth is 1000"},
-		{"function-metrics", 200, metrics, "fail the page has no queue_depth"},
+		{"function-metrics", 200, "queue_depth 1e+03\n" + metrics, "fail verdict queue_depth is 1000"},
+		{"function-metrics", 200, metrics, "fail verdict the page has no queue_depth"},
 	}
 	if len(metrics) < 6e6 {
 		t.Fatalf("the page of metrics has only %d bytes", len(metrics))
@@ -351,9 +359,12 @@ func TestTheFunctionsOfTheManual(t *testing.T) {
 		recipe := docs.Snippet(t, "reference/check-lua.md", test.recipe)
 		declared := policytest.Load(t, "recipe.lua", recipe, luaapi.Options{}).Config().Services[0].Servers[0].Checks[0]
 
-		result := runCheck(t, declared, serveResponse(t, httpResponse(test.status, "", test.body)))
+		addr := serveResponse(t, httpResponse(test.status, "", test.body))
 
-		got := fmt.Sprint(result.Outcome, " ", result.Reason, " ", result.Advice)
+		result := runCheck(t, declared, addr)
+
+		verdict := strings.TrimSpace(fmt.Sprint(result.Outcome, " ", string(result.Cause)))
+		got := fmt.Sprint(verdict, " ", strings.ReplaceAll(result.Reason, addr, "HOST"), " ", result.Advice)
 		policytest.ExpectPrefix(t, test.recipe, got, test.want)
 	}
 }

@@ -28,7 +28,7 @@ end)
 test("fail_open respects a failure without that cause", function(t)
   start(t)
   t:edit('"no idle worker", "body"', '"no idle worker"')
-  t:server(first):answers { body = "{}" }
-  t:server(second):answers { body = "{}" }
+  t:server(first):answers { json = { pool = { idle = 0 } } }
+  t:server(second):answers { json = { pool = { idle = 0 } } }
   t:expect(vip, {}, { within = "20s" })
 end)
