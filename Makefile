@@ -51,8 +51,8 @@ export TMPDIR ?= /tmp
 # A test whose server is not installed fails; in a plain `go test` it is skipped.
 export LUAVS_TEST_ALL := 1
 
-# Consul and the Kubernetes API server, which Debian lacks, for make test-all. Without them, their tests run against
-# fakes alone.
+# Consul, the Kubernetes API server and MySQL, which Debian lacks, for make test-all. Without them, their tests run
+# against fakes or MariaDB alone.
 export LUAVS_TEST_REGISTRIES ?= $(if $(ALL),$(CURDIR)/.ci/cache/registries/bin)
 
 # Root may work in the clone of another user, as in a container.

@@ -72,14 +72,35 @@ func (c *client) converse(r *check.Run, server *serverConn, talk func(*check.Run
 // A queryFunc runs a query in a session and passes on its rows. Its error is a fault.
 type queryFunc func(query string, each func(row)) error
 
-// examine asks a server that has accepted the login for its role, and runs the query.
-func (c *client) examine(r *check.Run, replicaQuery string, run queryFunc) error {
+// examine asks a server that has accepted the login for its role, runs the query, and asks a replica for its lag.
+func (c *client) examine(r *check.Run, d dialect, run queryFunc) error {
 	r.AddStep("logged in")
-	if c.set.Role != AnyRole {
-		if err := askRole(r, c.set.Role, replicaQuery, run); err != nil {
-			return err
-		}
+	role, err := c.examineRole(r, d, run)
+	if err != nil {
+		return err
 	}
+	if err := c.examineQuery(r, run); err != nil {
+		return err
+	}
+	if c.set.MaxLag == 0 || role != Replica {
+		return nil
+	}
+	return d.examineLag(r, c.set.MaxLag, run)
+}
+
+// examineRole returns the role of the server, or [AnyRole] if the check does not depend on it.
+func (c *client) examineRole(r *check.Run, d dialect, run queryFunc) (Role, error) {
+	if !c.set.needsRole() {
+		return AnyRole, nil
+	}
+	role, err := askRole(d.replicaQuery, run)
+	if err != nil {
+		return AnyRole, err
+	}
+	return role, judgeRole(r, role, c.set.Role)
+}
+
+func (c *client) examineQuery(r *check.Run, run queryFunc) error {
 	if c.set.Query == "" {
 		return nil
 	}
@@ -88,31 +109,4 @@ func (c *client) examine(r *check.Run, replicaQuery string, run queryFunc) error
 		return err
 	}
 	return v.conclude(r)
-}
-
-// Simulate implements [check.Simulator]. The text of the reply is the role of the server or "busy", or the value
-// that the check evaluates.
-func (c *client) Simulate(ctx context.Context, _ check.Target, a check.Reply) check.Result {
-	r, err := a.Connect(ctx)
-	if err == nil && c.set.TLS {
-		err = c.tls.JudgeReply(r, a)
-	}
-	if err != nil {
-		return r.Failed(err)
-	}
-	role := Role(a.Text)
-	isRole := role == Primary || role == Replica
-	switch {
-	case c.set.Role != AnyRole && isRole:
-		err = judgeRole(r, role, c.set.Role)
-	case c.set.Role != AnyRole && a.Text == "busy":
-		err = tooManyConnections{check.Faultf(check.Status, "too many connections")}
-	case c.set.Query != "" && a.Text != "":
-		v := &rowValidator{set: &c.set}
-		v.add(row{{column: c.set.Column, text: a.Text}})
-		err = v.conclude(r)
-	case c.set.Role != AnyRole && a.Text != "":
-		err = check.Faultf(check.Protocol, "role %s, want %s or %s", check.Quote(a.Text), Primary, Replica)
-	}
-	return resultOf(r, err)
 }

@@ -2,6 +2,7 @@ package database
 
 import (
 	"testing"
+	"time"
 
 	"luavs/checks/check"
 )
@@ -25,13 +26,32 @@ func TestASimulatedReplyIsARoleOrAValue(t *testing.T) {
 		{Settings{Query: query}, "", passed},
 		{Settings{Query: query, Column: "ok"}, "1", passed},
 		{Settings{Query: query}, "0", check.Result{Outcome: check.Fail}},
+		{Settings{Query: query}, "disconnected", passed},
+		{Settings{Role: Primary}, "45s", check.Result{Outcome: check.Fail, Standby: true}},
+		{Settings{Role: Primary}, "45", check.Result{Outcome: check.Fail}},
+		{Settings{Role: Primary, Query: query}, "45s", passed},
+		{Settings{MaxLag: time.Minute}, "", passed},
+		{Settings{MaxLag: time.Minute}, "primary", passed},
+		{Settings{MaxLag: time.Minute}, "replica", passed},
+		{Settings{MaxLag: time.Minute}, "60", passed},
+		{Settings{MaxLag: time.Minute}, "1m", passed},
+		{Settings{MaxLag: time.Minute}, "61", check.Result{Outcome: check.Fail}},
+		{Settings{MaxLag: time.Minute}, "61s", check.Result{Outcome: check.Fail}},
+		{Settings{MaxLag: time.Minute}, "late", check.Result{Outcome: check.Fail}},
+		{Settings{MaxLag: time.Minute}, "busy", check.Result{Outcome: check.Fail, Busy: true}},
+		{Settings{MaxLag: time.Minute}, "disconnected", check.Result{Outcome: check.Fail, Orphan: true}},
+		{Settings{MaxLag: time.Minute, Role: Primary}, "1s", check.Result{Outcome: check.Fail, Standby: true}},
+		{Settings{MaxLag: time.Minute, Role: Replica}, "primary", check.Result{Outcome: check.Fail, Standby: true}},
+		{Settings{MaxLag: time.Minute, Query: query}, "61", passed},
+		{Settings{MaxLag: time.Minute, Query: query}, "0", check.Result{Outcome: check.Fail}},
+		{Settings{MaxLag: time.Minute, Query: query}, "61s", check.Result{Outcome: check.Fail}},
 	}
 	for _, tt := range tests {
 		c := newClient("mysql", tt.set)
 
 		r := c.Simulate(t.Context(), check.Target{}, check.Reply{Text: tt.text})
 
-		if r.Outcome != tt.want.Outcome || r.Standby != tt.want.Standby || r.Busy != tt.want.Busy {
+		if r.Outcome != tt.want.Outcome || r.Standby != tt.want.Standby || r.Busy != tt.want.Busy || r.Orphan != tt.want.Orphan {
 			t.Errorf("%q for role %q and query %q: got %+v, want %+v", tt.text, tt.set.Role, tt.set.Query, r, tt.want)
 		}
 	}
@@ -48,12 +68,12 @@ func TestAColumnIsFoundByNameOrPosition(t *testing.T) {
 
 func TestAPrimaryMustAnswerThatItIsNoReplica(t *testing.T) {
 	for answer, want := range map[cell]bool{{text: "f"}: true, {text: "t"}: false, {null: true}: false} {
-		err := askRole(check.Start(t.Context()), Primary, postgresqlReplicaQuery, func(_ string, each func(row)) error {
+		role, err := askRole(postgresqlReplicaQuery, func(_ string, each func(row)) error {
 			each(row{answer})
 			return nil
 		})
-		if passes := err == nil; passes != want {
-			t.Errorf("%+v: got %v, want passing = %v", answer, err, want)
+		if isPrimary := role == Primary; isPrimary != want {
+			t.Errorf("%+v: got %q and %v, want a primary = %v", answer, role, err, want)
 		}
 	}
 }

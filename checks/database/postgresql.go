@@ -56,7 +56,7 @@ func (c *PostgreSQL) talk(r *check.Run, server *serverConn) error {
 	session, err := c.login(r.Context, server)
 	// The driver has no typed error for this case.
 	asksForPassword := err != nil && server.password == "" && strings.Contains(err.Error(), "authentication method requirement")
-	needsQuery := c.set.Query != "" || c.set.Role != AnyRole
+	needsQuery := c.set.Query != "" || c.set.needsRole()
 	switch {
 	case err == nil:
 	case asksForPassword && needsQuery:
@@ -78,7 +78,7 @@ func (c *PostgreSQL) talk(r *check.Run, server *serverConn) error {
 		}
 		return nil
 	})
-	fault := c.examine(r, postgresqlReplicaQuery, run)
+	fault := c.examine(r, postgresqlDialect, run)
 	server.runID = c.askRunID(fault, postgresqlStartQuery, run)
 	return fault
 }
@@ -146,14 +146,19 @@ func isConnectionLimit(refused *pgconn.PgError) bool {
 	return refused.Code == tooManyConnectionsCode || slices.Contains(pgBouncerLimits, refused.Message)
 }
 
+const insufficientPrivilegeCode = "42501"
+
 // postgresqlFault returns the fault for an error of the driver.
 func postgresqlFault(r *check.Run, server *serverConn, err error) error {
 	var refused *pgconn.PgError
 	switch {
 	case errors.As(err, &refused):
 		fault := check.Faultf(check.Status, "%s: %s", refused.Code, refused.Message)
-		if isConnectionLimit(refused) {
+		switch {
+		case isConnectionLimit(refused):
 			return tooManyConnections{fault}
+		case refused.Code == insufficientPrivilegeCode:
+			return accessDenied{fault}
 		}
 		return fault
 	case strings.Contains(err.Error(), "server refused TLS connection"):

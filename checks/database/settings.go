@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
@@ -29,6 +30,9 @@ type Settings struct {
 	// Min and Max take the place of Expect: a number passes if it is within them, both included. Either may be nil.
 	Min, Max *float64
 
+	// MaxLag is how far a replica may be behind. It must also be connected to its primary. Zero tests neither.
+	MaxLag time.Duration
+
 	PasswordFile credential.SecretFile // in place of Password
 
 	TLS                   bool // the login goes over TLS
@@ -47,6 +51,7 @@ func (set *Settings) mistakes() error {
 	}
 	errs = append(errs,
 		check.MistakeUnless(set.Role == AnyRole || set.Role == Primary || set.Role == Replica, "role: want %q or %q", Primary, Replica),
+		check.MistakeUnless(set.MaxLag >= 0, "max_lag: want a positive duration"),
 		check.MistakeUnless(set.Query != "" || set.Column == "", "column: needs a query"),
 		check.MistakeUnless(set.Query != "" || !set.hasExpect(), "expect: needs a query"),
 		check.MistakeUnless(len(set.Expect) == 0 || !set.bounds().isSet(), "expect: want either values, or min and max"),
@@ -63,6 +68,7 @@ func (set *Settings) describe(id *check.Identity, kind string) string {
 	id.Digest("password", []byte(set.Password))
 	id.Field("password_file", set.PasswordFile.Path)
 	id.Field("role", string(set.Role))
+	id.Duration("max_lag", set.MaxLag)
 	id.Bytes("query", []byte(set.Query))
 	id.Field("column", set.Column)
 	if len(set.Expect) > 0 {

@@ -3,6 +3,7 @@ package checkspec
 import (
 	"math"
 	"strconv"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -21,6 +22,7 @@ func readDatabase(f *args.Fields, to Route) database.Settings {
 		Password:    password,
 		Database:    f.String("database", ""),
 		Role:        readRole(f),
+		MaxLag:      f.Duration("max_lag", 0, time.Millisecond),
 		Query:       f.String("query", ""),
 		Column:      readColumn(f),
 		TLS:         f.Bool("tls", false),

@@ -46,6 +46,12 @@ func TestRecipesActOnTheRightServers(t *testing.T) {
 			b:answers { text = "+PONG\r\n$" .. #replica .. "\r\n" .. replica .. "\r\n-ERR\r\n" }
 			t:wait "1m" a:refuses() t:wait "5m" restarts(0)
 			b:recovers() t:wait "30s" restarts(1) restarts(1, "192.168.0.1")`},
+		{"a lagging replica finishes its queries", "how-to/databases.md", "lag-drain", "", `
+			local vip, primary, replica = "10.0.0.2:5432", "192.168.0.1:5432", "192.168.0.2:5432"
+			b:connections(3, 0) t:wait "6s" t:expect(vip, { primary, replica })
+			b:answers { text = "31s" } t:wait "4m" t:expect(vip, { primary, [replica] = 0 })
+			t:wait "2m" t:expect(vip, { primary })
+			a:refuses() b:answers { text = "disconnected" } t:expect(vip, { replica }, { within = "20s" })`},
 		{"a roll restarts one server at a time", "how-to/rolling-deploys.md", "nightly-roll", "", `
 			t:answer("exec.run", {}, { after = "50s" })
 			t:run("restart", { wait = false }) t:wait "30s" t:expect("www", { B, C }) restarts(1)

@@ -114,6 +114,7 @@
 ---@field password_file? string the absolute path of a file with the password; needs --allow-files
 ---@field database? string the database to use
 ---@field role? "any"|"primary"|"master"|"replica" the role that the server must have; with the other one, it is a standby
+---@field max_lag? luavs.duration a replica fails if it is disconnected or further behind; a primary passes
 ---@field query? string the value that it returns must be true, or as expect says
 ---@field column? string|integer the name or position of the column with that value
 ---@field expect? string|number|boolean|(string|number|boolean)[]|{ min?: number, max?: number } the values that pass, or the bounds of a number

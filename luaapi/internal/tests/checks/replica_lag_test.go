@@ -1,31 +1,32 @@
 package checks_test
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"luavs/checks/servertest"
-	"luavs/docs"
-	"luavs/luaapi"
-	"luavs/luaapi/internal/policytest"
 )
 
-// These tests run the manual's recipes for a lagging replica against a real primary and a real replica.
+// These tests run max_lag against real primaries and replicas.
 
-const databasesPage = "how-to/databases.md"
+const lostPrimary = "fail verdict: the replica is not connected to its primary"
 
-// checkOfRecipe returns the text of the field check in a recipe.
-func checkOfRecipe(t *testing.T, marker string) string {
-	_, fromCheck, _ := strings.Cut(docs.Snippet(t, databasesPage, marker), "check = ")
-	check, _, found := strings.Cut(fromCheck, ",\n  real_server")
-	if !found {
-		t.Fatalf("the recipe %s has no check before its servers", marker)
-	}
-	return check
+// awaitLag waits until a check fails with the lag of the subject.
+func awaitLag(t *testing.T, addr, check, subject string) {
+	t.Helper()
+	want := regexp.MustCompile(`^fail verdict: ` + subject + ` is \d\S*s behind, want at most \d+m?s$`)
+	servertest.Await(t, func() error {
+		got := describeResult(loadAndRunCheck(t, addr, check))
+		return servertest.Want(want.MatchString(got), "got %q, want %s", got, want)
+	})
 }
 
-func TestThePostgreSQLRecipeTakesOutOnlyAReplicaThatIsBehind(t *testing.T) {
+func TestMaxLagOfPostgreSQL(t *testing.T) {
 	t.Parallel()
 	servertest.Installed(t, "postgresql")
 	runTool := func(server *servertest.Server, program, arguments string) {
@@ -43,84 +44,185 @@ func TestThePostgreSQLRecipeTakesOutOnlyAReplicaThatIsBehind(t *testing.T) {
 	runTool(b, "pg_basebackup", "-U postgres -N -R -c fast -h 127.0.0.1 -p "+a.Port())
 	replica := start(b)
 
-	// The strict check allows no lag at all, so that the test need not wait for half a minute.
-	recipe := checkOfRecipe(t, "postgresql-lag")
-	strict := strings.Replace(recipe, "max = 30", "max = 0", 1)
+	// Every commit is soon older than the strict limit, so the test need not wait for half a minute.
+	const (
+		strict  = `check.postgresql { user = "health", max_lag = "1ms" }`
+		lenient = `check.postgresql { user = "health", max_lag = "1h" }`
+	)
 	expectResult(t, primary, strict, "pass")
-	awaitResult(t, replica, strict, "pass")
-
 	execSQL(t, primary, postgresQuery("CREATE TABLE first ()"))
 	awaitResult(t, replica, postgresQuery("SELECT count(*) FROM first", "expect = 0"), "pass")
 	awaitResult(t, replica, strict, "pass")
+	expectResults(t, replica, []checkCase{
+		{postgresQuery("SELECT 1", `max_lag = "1h"`, `role = "replica"`), "pass"},
+		{postgresQuery("SELECT 0", `max_lag = "1h"`), `fail verdict: query: "0"`},
+		{`check.postgresql { max_lag = "1h", role = "primary" }`, "fail verdict: role replica, want primary"},
+	})
 
 	// Without a commit, the primary sends only whole pages, so the replica has a record that it cannot replay yet.
-	_, query, _ := strings.Cut(recipe, "[[")
-	query, _, _ = strings.Cut(query, "]]")
-	hasNoLagAmidARecord := "SELECT pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn() AND (" + query + ") = '0'"
+	isAmidARecord := postgresQuery("SELECT pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()")
 	servertest.Await(t, func() error {
 		expectResult(t, primary, postgresQuery("SELECT pg_logical_emit_message(false, 'bulk', repeat('x', 9000)) IS NOT NULL"), "pass")
-		return verifyResult(t, replica, postgresQuery(hasNoLagAmidARecord), "pass")
+		return errors.Join(
+			verifyResult(t, replica, isAmidARecord, "pass"),
+			verifyResult(t, replica, strict, "pass"),
+			verifyResult(t, replica, isAmidARecord, "pass"))
 	})
+
+	// One small transaction is late, although the replay is not paused.
+	setDelay := func(delay string) {
+		b.Write("data/postgresql.conf", "recovery_min_apply_delay = "+delay)
+		expectResult(t, replica, postgresQuery("SELECT pg_reload_conf()"), "pass")
+		awaitResult(t, replica, postgresQuery("SHOW recovery_min_apply_delay", fmt.Sprintf("expect = %q", delay)), "pass")
+	}
+	setDelay("1h")
+	servertest.Await(t, func() error {
+		expectResult(t, primary, postgresQuery("SELECT txid_current()"), "pass")
+		return verifyResult(t, replica, isAmidARecord, "pass")
+	})
+	awaitLag(t, replica, strict, "the replica")
+	awaitLag(t, replica, postgresQuery("SELECT 1", `max_lag = "1ms"`, `role = "replica"`), "the replica")
+	expectResult(t, replica, lenient, "pass")
+	setDelay("0")
+	awaitResult(t, replica, strict, "pass")
 
 	expectResult(t, replica, postgresQuery("SELECT 1 FROM pg_wal_replay_pause()"), "pass")
 	awaitResult(t, replica, postgresQuery("SELECT pg_get_wal_replay_pause_state()", `expect = "paused"`), "pass")
-	execSQL(t, primary, postgresQuery("CREATE TABLE second ()"))
-	servertest.Await(t, func() error {
-		reason := loadAndRunCheck(t, replica, strict).Reason
-		return servertest.Want(strings.HasSuffix(reason, "want at most 0"), "got %q, want a lag", reason)
-	})
-
+	execSQL(t, primary, postgresQuery("REVOKE SELECT ON pg_stat_wal_receiver FROM PUBLIC"))
+	awaitLag(t, replica, strict, "the replica")
 	expectResult(t, replica, postgresQuery("SELECT 1 FROM pg_wal_replay_resume()"), "pass")
+	awaitResult(t, replica, lenient, "unknown local: max_lag: grant the check's user access to pg_stat_wal_receiver")
+	execSQL(t, primary, postgresQuery("GRANT SELECT ON pg_stat_wal_receiver TO health"))
 	awaitResult(t, replica, strict, "pass")
 
 	runTool(a, "pg_ctl", "stop")
-	awaitResult(t, replica, recipe, `fail verdict: query: "disconnected", want a number`)
+	awaitResult(t, replica, lenient, lostPrimary)
+	if result := loadAndRunCheck(t, replica, lenient); !result.Orphan {
+		t.Errorf("got %+v, want an orphan", result)
+	}
+
+	runTool(b, "pg_ctl", "promote")
+	awaitResult(t, replica, strict, "pass")
 }
 
-func TestTheMySQLRecipeTakesOutOnlyAReplicaThatIsBehind(t *testing.T) {
+// A mysqlFlavor has what differs between MariaDB and MySQL in a test of replication.
+type mysqlFlavor struct {
+	// start starts a server with the users admin and health.
+	start func(t *testing.T, options ...string) *servertest.Server
+
+	// change sets the host, user, port and delay of a channel. Its arguments are the name, the port and the delay.
+	change string
+
+	// forChannel makes a statement apply to a channel. Its arguments are START or STOP, the name and the threads.
+	forChannel string
+}
+
+func TestMaxLagOfMariaDB(t *testing.T) {
 	t.Parallel()
 	servertest.Installed(t, "mariadb-server-core")
 	servertest.AsRoot(t)
-	a, _ := startMariaDB(t, "--server-id=1", "--log-bin=bin")
-	b, _ := startMariaDB(t, "--server-id=2", "--read-only")
-	primary, replica := a.Addr.String(), b.Addr.String()
-	run := func(addr string, statements ...string) {
-		for _, statement := range statements {
-			execSQL(t, addr, mysqlAsAdmin(statement))
-		}
-	}
+	testMaxLagOfMySQL(t, mysqlFlavor{
+		start: func(t *testing.T, options ...string) *servertest.Server {
+			server, _ := startMariaDB(t, options...)
+			return server
+		},
+		change: "CHANGE MASTER '%s' TO master_host = '127.0.0.1', master_user = 'admin', master_use_gtid = no," +
+			" master_port = %s, master_delay = %d",
+		forChannel: "%s REPLICA '%s' %s",
+	})
+}
 
-	// The recipe is a check.any, so a server stays if one of its checks passes. The last one is that of the lag.
-	recipe := docs.Snippet(t, databasesPage, "mysql-lag")
-	service := policytest.Load(t, "recipe.lua", recipe, luaapi.Options{}).Config().Services[0]
-	await := func(addr, want string) {
+// The test is skipped even under make if MySQL is not installed, because Debian lacks it.
+func TestExtendedMaxLagOfMySQL(t *testing.T) {
+	servertest.Extended(t)
+	t.Parallel()
+	servertest.AsRoot(t)
+	program := filepath.Join(os.Getenv("LUAVS_TEST_REGISTRIES"), "mysqld")
+	if _, err := os.Stat(program); err != nil {
+		t.Skip("needs mysqld in LUAVS_TEST_REGISTRIES; make test-all installs it if micromamba is present")
+	}
+	testMaxLagOfMySQL(t, mysqlFlavor{
+		start: func(t *testing.T, options ...string) *servertest.Server { return startMySQL(t, program, options) },
+		change: "CHANGE REPLICATION SOURCE TO source_host = '127.0.0.1', source_user = 'admin'," +
+			" source_port = %[2]s, source_delay = %[3]d FOR CHANNEL '%[1]s'",
+		forChannel: "%[1]s REPLICA %[3]s FOR CHANNEL '%[2]s'",
+	})
+}
+
+const mysqlAccounts = `SET sql_log_bin = 0;
+CREATE USER health IDENTIFIED BY 's3cret';
+GRANT REPLICATION CLIENT ON *.* TO health;
+CREATE USER admin;
+GRANT ALL ON *.* TO admin WITH GRANT OPTION;
+`
+
+func startMySQL(t *testing.T, program string, options []string) *servertest.Server {
+	server := servertest.New(t, servertest.Root)
+	server.Write("accounts.sql", mysqlAccounts)
+	mysqld := program + " --no-defaults --user=root --datadir=DIR/data --innodb-buffer-pool-size=16M --innodb-flush-method=nosync"
+	mustRun(t, server.Command("mysql-server", mysqld+" --initialize-insecure"))
+	const flags = " --bind-address=127.0.0.1 --port=PORT --socket=DIR/s --mysqlx=OFF --skip-name-resolve --init-file=DIR/accounts.sql "
+	server.Start("mysql-server", mysqld+flags+strings.Join(options, " "), passes(t, server, mysqlAsHealth("")))
+	return server
+}
+
+// The replica has two sources: the default channel, and one with a name.
+func testMaxLagOfMySQL(t *testing.T, flavor mysqlFlavor) {
+	const unnamed, named = "", "b"
+	sources := map[string]*servertest.Server{
+		unnamed: flavor.start(t, "--server-id=1", "--log-bin=bin"),
+		named:   flavor.start(t, "--server-id=2", "--log-bin=bin"),
+	}
+	primary := sources[unnamed].Addr.String()
+	replica := flavor.start(t, "--server-id=3", "--read-only").Addr.String()
+	run := func(addr, statement string, args ...any) {
 		t.Helper()
-		servertest.Await(t, func() error {
-			var got string
-			for _, check := range service.Servers[0].Checks {
-				if got != "pass" {
-					got = describeResult(runCheck(t, check, addr))
-				}
-			}
-			return servertest.Want(strings.HasPrefix(got, want), "got %q, want %q", got, want)
-		})
+		execSQL(t, addr, mysqlAsAdmin(fmt.Sprintf(statement, args...)))
 	}
+	follow := func(channel string, delay int) {
+		t.Helper()
+		run(replica, flavor.change, channel, sources[channel].Port(), delay)
+		run(replica, flavor.forChannel, "START", channel, "")
+	}
+	lag := mysqlAsHealth(`max_lag = "30s"`)
 
-	await(primary, "pass")
-	await(replica, noRow)
+	expectResult(t, primary, lag, "pass")
+	expectResult(t, replica, lag, "fail verdict: the server is read-only, but has no primary")
+	follow(unnamed, 0)
+	follow(named, 0)
+	awaitResult(t, replica, lag, "pass")
+	expectResults(t, replica, []checkCase{
+		{mysqlAsHealth(`max_lag = "30s", role = "replica", query = "SELECT 1"`), "pass"},
+		{mysqlAsHealth(`max_lag = "30s", query = "SELECT 0"`), `fail verdict: query: "0"`},
+		{mysqlAsHealth(`max_lag = "30s", role = "primary"`), "fail verdict: role replica, want primary"},
+	})
 
-	follow := fmt.Sprintf("CHANGE MASTER TO master_host = '127.0.0.1', master_user = 'admin', master_port = %s", a.Port())
-	run(replica, follow, "START REPLICA")
-	await(replica, "pass")
+	run(replica, "CREATE USER guest")
+	expectResult(t, replica, `check.mysql { user = "guest", max_lag = "30s" }`,
+		"unknown local: max_lag: grant the check's user SLAVE MONITOR in MariaDB, or REPLICATION CLIENT in MySQL")
 
-	const writeInThePast = "SET STATEMENT timestamp = 1000000000 FOR CREATE DATABASE old"
-	run(replica, "STOP REPLICA", "CHANGE MASTER TO master_delay = 2000000000", "START REPLICA")
-	run(primary, writeInThePast)
-	await(replica, `fail verdict: query: Seconds_Behind_Master is "`)
+	subjects := map[string]string{unnamed: "the replica", named: `the replica's channel "b"`}
+	for _, channel := range []string{unnamed, named} {
+		subject := subjects[channel]
+		run(replica, flavor.forChannel, "STOP", channel, "SQL_THREAD")
+		expectResult(t, replica, lag, "fail verdict: "+subject+" applies no changes")
+		run(replica, flavor.forChannel, "STOP", channel, "")
+		expectResult(t, replica, lag, "fail verdict: "+subject+" is not connected")
 
-	run(replica, "STOP REPLICA", "CHANGE MASTER TO master_delay = 0", "START REPLICA")
-	await(replica, "pass")
+		follow(channel, 3600)
+		run(sources[channel].Addr.String(), "CREATE DATABASE late_%s", channel)
+		awaitLag(t, replica, mysqlAsHealth(`max_lag = "1s"`), subject)
+		expectResult(t, replica, mysqlAsHealth(`max_lag = "1h"`), "pass")
+
+		run(replica, flavor.forChannel, "STOP", channel, "")
+		follow(channel, 0)
+		awaitResult(t, replica, mysqlAsHealth(`max_lag = "1s"`), "pass")
+	}
 
 	loadAndRunCheck(t, primary, mysqlAsAdmin("SHUTDOWN")) // the server may exit before it responds
-	await(replica, "fail verdict: query: Seconds_Behind_Master is NULL, want a number")
+	awaitResult(t, replica, lag, lostPrimary)
+
+	// A promoted replica is the primary, although it still has a dead channel.
+	run(replica, "SET GLOBAL read_only = 0")
+	expectResult(t, replica, lag, "pass")
 }

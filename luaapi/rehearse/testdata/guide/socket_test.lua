@@ -2,7 +2,7 @@ local vip, docker = "10.0.0.1:80", { socket = "/run/docker.sock", url = "/contai
 
 test("only Docker's own answer takes a container out", function(t)
   t:allow_raised_errors()
-  t:answer("http.get", docker, { json = { State = { Running = true } } })
+  t:answer("http.get", docker, { json = { State = { Status = "running", Running = true } } })
   t:load "socket.lua"
   t:expect(vip, { "web1" }, { within = "10s" })
   for _, failure in ipairs { "refuses", "hangs", { status = 500 } } do
@@ -10,6 +10,6 @@ test("only Docker's own answer takes a container out", function(t)
     t:wait "1m"
     t:expect(vip, { "web1" })
   end
-  t:answer("http.get", docker, { json = { State = { Running = false } } })
+  t:answer("http.get", docker, { json = { State = { Status = "paused", Running = true } } })
   t:expect(vip, {}, { within = "20s" })
 end)

@@ -1,0 +1,109 @@
+package database
+
+import (
+	"context"
+	"time"
+
+	"luavs/checks/check"
+)
+
+var postgresqlDialect = dialect{
+	replicaQuery: postgresqlReplicaQuery,
+	askLag:       askPostgreSQLLag,
+	lagPrivilege: "access to pg_stat_wal_receiver and the recovery functions",
+}
+
+// postgresqlReplayQuery returns the fields of a [replay], and needs no privilege.
+//
+// While a write is under way, the primary sends whole pages. A replica can therefore hold part of a record for any
+// length of time, but only if its data ends with a page. In that case, the last 64 KiB are not yet due for replay.
+const postgresqlReplayQuery = `SELECT
+	EXISTS (SELECT FROM pg_stat_wal_receiver),
+	CASE WHEN received % current_setting('wal_block_size')::int = 0 AND NOT pg_is_wal_replay_paused()
+		THEN received - 65536 ELSE received END,
+	pg_last_wal_replay_lsn() - '0/0',
+	pg_last_xact_replay_timestamp(),
+	extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp())
+FROM (SELECT pg_last_wal_receive_lsn() - '0/0' AS received) AS wal`
+
+// A replay is the progress of a replica at one moment.
+type replay struct {
+	isConnected   bool
+	due, replayed float64       // positions in the write-ahead log
+	lastCommit    string        // when the primary committed the last replayed transaction; empty if there is none
+	age           time.Duration // of that commit
+}
+
+func askReplay(run queryFunc) (replay, error) {
+	const columns = 5
+	var values row
+	if err := run(postgresqlReplayQuery, func(r row) { values = r }); err != nil {
+		return replay{}, err
+	}
+	if len(values) != columns {
+		return replay{}, check.Faultf(check.Protocol, "max_lag: got %d values for the state of the replay, want %d", len(values), columns)
+	}
+	p := replay{isConnected: isTrue(values[0].text), lastCommit: values[3].text}
+	p.due, _ = parseDecimal(values[1].text) // It is NULL until the replica has received something.
+	p.replayed, _ = parseDecimal(values[2].text)
+	p.age, _ = values[4].seconds()
+	return p, nil
+}
+
+// lag is zero without a backlog, and otherwise the age of the last commit.
+func (p replay) lag() (lag time.Duration, isKnown bool) {
+	if p.replayed >= p.due {
+		return 0, true
+	}
+	return p.age, p.lastCommit != ""
+}
+
+// askPostgreSQLLag evaluates how far the replay is behind the changes that the replica has received.
+//
+// After a quiet time and during a bulk write, the last commit is old although the backlog is new. A replica that seems
+// to be behind therefore gets a moment to replay that backlog.
+func askPostgreSQLLag(r *check.Run, limit time.Duration, run queryFunc) error {
+	first, err := askReplay(run)
+	if err != nil {
+		return err
+	}
+	lag, isKnown := first.lag()
+	isWithinLimit := isKnown && lag <= limit
+	if !first.isConnected || isWithinLimit {
+		return first.judge(r, limit)
+	}
+
+	awaitReplay(r.Context, limit)
+	second, err := askReplay(run)
+	if err != nil {
+		return err
+	}
+	// Newer changes may stay pending, unless a commit that was replayed meanwhile shows the true lag.
+	if second.lastCommit == first.lastCommit {
+		second.due = first.due
+	}
+	return second.judge(r, limit)
+}
+
+func (p replay) judge(r *check.Run, limit time.Duration) error {
+	lag, isKnown := p.lag()
+	switch {
+	case !p.isConnected:
+		return notConnected(wholeReplica)
+	case !isKnown:
+		return check.Faultf(check.Verdict, "the replica is behind, and has replayed no transaction since it started")
+	}
+	return judgeLag(r, wholeReplica, lag, limit)
+}
+
+// awaitReplay waits for up to a second. It leaves half of the run's time for the next query.
+func awaitReplay(ctx context.Context, limit time.Duration) {
+	delay := min(limit, time.Second)
+	if end, isLimited := ctx.Deadline(); isLimited {
+		delay = min(delay, time.Until(end)/2)
+	}
+	select {
+	case <-time.After(delay):
+	case <-ctx.Done():
+	}
+}
