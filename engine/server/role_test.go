@@ -111,3 +111,13 @@ func TestOneStandbyResultExplainsAFailureInTheRegistry(t *testing.T) {
 		expect(t, "why down", f.View(nil).WhyDown, model.OtherRole)
 	})
 }
+
+// An operator may force the replicas of a read VIP up when their primary is gone.
+func TestAnOrphanCompetesForWritesOnlyAsAStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		orphanedStandby := orphan
+		orphanedStandby.Standby = true
+		expect(t, "an orphan", after(t, results(orphan)).CompetesForWrites(), false)
+		expect(t, "an orphaned standby", after(t, results(orphanedStandby)).CompetesForWrites(), true)
+	})
+}
