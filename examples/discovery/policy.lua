@@ -12,7 +12,8 @@ virtual_server "10.0.0.1:80" {
   observe   = true,
 
   servers_from = {
-    source.dns { name = "_http._tcp.shop.example.org", type = "SRV", resolver = "192.0.2.53" },
+    -- Other pods get the addresses of those that are gone, so an empty list must apply.
+    source.dns { name = "_http._tcp.shop.example.org", type = "SRV", resolver = "192.0.2.53", allow_empty = true },
     source.file { path = "/etc/luavs/spare.yaml", allow_empty = true },
   },
 

@@ -11,6 +11,7 @@ virtual_server "10.0.0.1:80" {
   servers_from = source.kubernetes {
     service = "default/web",
     port = "http",
+    allow_empty = true, -- if the Service is deleted, other pods get its addresses
     server = { "https://192.168.0.11:6443", "https://192.168.0.12:6443" },
     roots = "/etc/luavs/kubernetes/ca.crt",
     bearer_file = "/etc/luavs/kubernetes/token",

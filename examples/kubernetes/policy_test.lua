@@ -20,3 +20,17 @@ test("the second API server takes over from the first", function(t)
   t:wait "1m"
   t:expect("web", { "10.244.0.5:8080" })
 end)
+
+test("the pods of a deleted Service get no clients", function(t)
+  local slice = {
+    metadata = { name = "web-1" }, addressType = "IPv4",
+    ports = { { name = "http", port = 8080 } }, endpoints = { { addresses = { "10.244.0.5" } } },
+  }
+  t:answer("http.get", { url = "192.168.0.1" }, { body = json.encode { metadata = { resourceVersion = "7" }, items = { slice } } })
+  t:answer("http.get", { url = "watch=true" }, { body = "" })
+  t:load "policy.lua"
+  t:expect("web", { "10.244.0.5:8080" }, { within = "1m" })
+  slice.metadata.resourceVersion = "8"
+  t:answer("http.get", { url = "watch=true" }, { body = json.encode { type = "DELETED", object = slice } .. "\n" })
+  t:expect("web", {}, { within = "1m" })
+end)
