@@ -18,7 +18,7 @@ import (
 	"luavs/luaapi"
 )
 
-// A container is what a dockerEngine knows of one.
+// A container is what a dockerEngine knows of one. Without a network, its Networks are null, as in Podman.
 type container struct{ name, role, state, network, ip string }
 
 // A dockerEngine has the operations ContainerList and SystemEvents of Docker's API, as version 1.41 specifies them.
@@ -65,9 +65,13 @@ func (e *dockerEngine) list(filters dockerFilters) []any {
 		if c.state == "exited" || !filters.match(map[string]string{"label": "role=" + c.role, "status": c.state}) {
 			continue
 		}
+		var networks map[string]any
+		if c.network != "" {
+			networks = map[string]any{c.network: map[string]string{"IPAddress": c.ip}}
+		}
 		all = append(all, map[string]any{
 			"Id": c.name, "Names": []string{"/" + c.name}, "State": c.state, "Labels": map[string]string{"role": c.role},
-			"NetworkSettings": map[string]any{"Networks": map[string]any{c.network: map[string]string{"IPAddress": c.ip}}},
+			"NetworkSettings": map[string]any{"Networks": networks},
 		})
 	}
 	return all
@@ -79,7 +83,10 @@ func (e *dockerEngine) streamEvents(ctx context.Context, w http.ResponseWriter, 
 	e.listeners = append(e.listeners, func(action string, c container) {
 		if filters.match(map[string]string{"type": "container", "event": action, "label": "role=" + c.role}) {
 			actor := map[string]any{"ID": c.name, "Attributes": map[string]string{"name": c.name, "role": c.role}}
-			events <- map[string]any{"Type": "container", "Action": action, "Actor": actor, "scope": "local"}
+			select {
+			case events <- map[string]any{"Type": "container", "Action": action, "Actor": actor, "scope": "local"}:
+			case <-ctx.Done():
+			}
 		}
 	})
 	e.mu.Unlock()
@@ -94,15 +101,21 @@ func (e *dockerEngine) streamEvents(ctx context.Context, w http.ResponseWriter, 
 	}
 }
 
-// change adds or replaces a container, and reports an event.
-func (e *dockerEngine) change(action string, c container) {
+// report sends an event. Docker does so before its list changes.
+func (e *dockerEngine) report(action string, c container) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, listener := range e.listeners {
+		listener(action, c)
+	}
+}
+
+// put adds or replaces a container in the list.
+func (e *dockerEngine) put(c container) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.containers = slices.DeleteFunc(e.containers, func(old container) bool { return old.name == c.name })
 	e.containers = append(e.containers, c)
-	for _, listener := range e.listeners {
-		listener(action, c)
-	}
 }
 
 func TestTheDockerExampleFollowsEvents(t *testing.T) {
@@ -122,40 +135,66 @@ func TestTheDockerExampleFollowsEvents(t *testing.T) {
 	lists, ended := make(chan model.Listing, 100), make(chan error, 1)
 	watcher := dockerSource(t, socket)
 	go func() { ended <- watcher.Watch(t.Context(), func(l model.Listing, _ error) { lists <- l }) }()
+	var latest model.Listing
 	expect := func(want string) {
 		t.Helper()
-		var got []string
 		servertest.Await(t, func() error {
+			got := "no new list"
 			for len(lists) > 0 {
-				got = nil
-				for _, m := range (<-lists).Members {
-					got = append(got, m.Name+"="+m.Addr.String())
+				latest = <-lists
+				if got = membersOf(latest); got == want {
+					return nil
 				}
 			}
-			slices.Sort(got)
-			if strings.Join(got, " ") != want {
-				return fmt.Errorf("the list is %v, want %s", got, want)
-			}
-			return nil
+			return fmt.Errorf("got %q, want %q", got, want)
 		})
 	}
 
 	const web1, web2 = "web1=172.17.0.2:80", "web2=172.17.0.3:80"
+	first := container{"web1", "web", "running", "bridge", "172.17.0.2"}
+	second := container{"web2", "web", "running", "bridge", "172.17.0.3"}
 	expect(web1)
-	engine.change("start", container{"elsewhere", "web", "running", "host", ""})
-	engine.change("start", container{"web2", "web", "running", "bridge", "172.17.0.3"})
+	engine.put(container{"elsewhere", "web", "running", "host", ""})
+	engine.put(container{"offline", "web", "running", "", ""})
+	engine.put(second)
+	engine.report("start", second)
 	expect(web1 + " " + web2)
-	engine.change("pause", container{"web2", "web", "paused", "bridge", "172.17.0.3"})
-	expect(web1)
-	engine.change("unpause", container{"web2", "web", "running", "bridge", "172.17.0.3"})
+
+	// An event can fall between two subscriptions, so it is repeated. The list still has the container.
+	expectToLeave := func(action string, c container, want string) {
+		t.Helper()
+		servertest.Await(t, func() error {
+			engine.report(action, c)
+			latest = <-lists
+			return servertest.Want(membersOf(latest) == want, "after %s, got %q, want %q", action, membersOf(latest), want)
+		})
+	}
+	expectToLeave("pause", second, web1)
+	engine.put(container{"web2", "web", "paused", "bridge", "172.17.0.3"})
+
+	engine.put(second) // No event follows this change.
 	expect(web1 + " " + web2)
-	engine.change("die", container{"web1", "web", "exited", "bridge", ""})
-	expect(web2)
+
+	engine.put(container{"web1", "web", "exited", "bridge", ""})
+	engine.report("die", first)
+	expectToLeave("die", second, "")
+	if !latest.ReallyEmpty || !strings.Contains(latest.Warning, "has no address") {
+		t.Errorf("got %+v, want an empty list that applies, and a warning about the containers without an address", latest)
+	}
 
 	server.Close()
 	if err := <-ended; err == nil {
 		t.Error("the loss of the engine is no error")
 	}
+}
+
+func membersOf(list model.Listing) string {
+	var all []string
+	for _, m := range list.Members {
+		all = append(all, m.Name+"="+m.Addr.String())
+	}
+	slices.Sort(all)
+	return strings.Join(all, " ")
 }
 
 // dockerSource returns the source of the example, for an engine at another socket.

@@ -19,6 +19,7 @@ func programs() map[string]string {
 		"curl":                "/usr/bin/curl",
 		"bash":                "/bin/bash",
 		"dbus":                "/lib/systemd/system/dbus.service",
+		"docker.io":           "/usr/*bin/dockerd",
 		"dovecot-imapd":       "/usr/lib/dovecot/imap",
 		"dovecot-pop3d":       "/usr/lib/dovecot/pop3",
 		"dpkg":                "/usr/bin/dpkg-query",
