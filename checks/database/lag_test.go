@@ -91,3 +91,10 @@ func TestMaxLagNeedsALogin(t *testing.T) {
 		t.Errorf("PostgreSQL without a password: got %+v, want a failure", got)
 	}
 }
+
+func TestTheNameOfACheckShowsItsMaxLag(t *testing.T) {
+	c := newClient("mysql", Settings{MaxLag: 30 * time.Second})
+	if got, want := c.Label(), "mysql max_lag=30s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -15,7 +15,7 @@ var isPublic = setOf(`
 	server_name verify password_file secret_file alpn min_version warn_before fail_before tls
 	version redirects recursion edns count replies interval size ttl timeout dir output_limit convention weight_from weight want
 	status degraded_status response_header body body_match json body_limit degraded_latency max_latency
-	column expect expect_match expect_hex min_length max_length rcode answer answer_match min_answers max_stratum max_offset`)
+	column expect expect_match expect_hex min_length max_length rcode answer answer_match min_answers max_stratum max_offset max_lag`)
 
 func setOf(words string) map[string]bool {
 	set := map[string]bool{}
