@@ -18,8 +18,9 @@ var mysqlDialect = dialect{
 // These queries return a row for each source of a replica.
 const (
 	// MariaDB executes only the first comment, and omits its named connections without ALL. MySQL executes only the
-	// second, and rejects the query before 8.0.22. The greeting cannot choose between them, because it may be a proxy's.
-	mysqlChannelsQuery    = "SHOW /*M! ALL SLAVES */ /*!80022 REPLICA */ STATUS"
+	// second, and rejects the query before 8.0.22. With that version in the comment, it would run SHOW STATUS instead.
+	// The greeting cannot choose the query, because it may be that of a proxy.
+	mysqlChannelsQuery    = "SHOW /*M! ALL SLAVES */ /*!50700 REPLICA */ STATUS"
 	oldMySQLChannelsQuery = "SHOW SLAVE STATUS"
 )
 
