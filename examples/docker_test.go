@@ -142,7 +142,8 @@ func TestTheDockerExampleFollowsEvents(t *testing.T) {
 			got := "no new list"
 			for len(lists) > 0 {
 				latest = <-lists
-				if got = membersOf(latest); got == want {
+				got = membersOf(latest)
+				if got == want {
 					return nil
 				}
 			}

@@ -33,7 +33,8 @@ func (c *client) judgeReply(r *check.Run, text string) error {
 	// One reply serves all checks of a server, so the check of a write VIP must recognize the replica of a read VIP.
 	seeksOnlyPrimary := c.set.Role == Primary && c.set.Query == ""
 	knowsLag := c.set.MaxLag > 0 || seeksOnlyPrimary
-	isAboutLag := knowsLag && (isLag || text == disconnectedReply)
+	describesReplica := isLag || text == disconnectedReply
+	isAboutLag := knowsLag && describesReplica
 	switch {
 	case text == "":
 		return nil
