@@ -9,7 +9,7 @@
 //
 //   - [New], [Engine.Run] and [Engine.Load] run policies.
 //   - [Engine.Status] reports their state, and [Engine.Order] takes an operator's command.
-//   - [Preview] calculates what "luavs plan" prints.
+//   - [Previewer.Preview] calculates what "luavs plan" prints.
 //
 // Each name of the form "Config = model.Config" in the index is an alias that is kept for compatibility with earlier
 // releases. Use the name on the right, which has the documentation.

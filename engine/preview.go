@@ -23,22 +23,14 @@ import (
 // previewConcurrency is how many servers of a service a preview checks concurrently.
 const previewConcurrency = 64
 
-// Preview returns the steps that activating c would take on a kernel with the given table, without taking them. The
-// steps lead to the table that the daemon settles on, so they include removals that a drain or a limit would delay.
+// Preview is [Previewer.Preview] with no other setting than Probe.
 //
-// If probe is false, each server counts as up, and discovery sources are assumed to list the servers in the kernel. If
-// it is true, each source and each check runs once, except that checks through IPVS count as passed.
-//
-// The steps cover only the services that c declares. [Running.Gone] deletes those that it no longer declares, and
-// [PreviewPaths] covers the private services of checks through IPVS.
-//
-// If the policy function of a service fails, the error names the service, and only its steps are left out. If ctx is
-// cancelled during the probes, there are no steps at all.
+// Deprecated: Use [Previewer.Preview], which can also take the kernel's settings and the running daemon into account.
 func Preview(ctx context.Context, c model.Config, table ipvs.Table, probe bool) ([]plan.Step, error) {
 	return Previewer{Probe: probe}.Preview(ctx, c, table)
 }
 
-// A Previewer is [Preview] with more settings.
+// A Previewer calculates what "luavs plan" prints. Its zero value runs no checks, and knows of no running daemon.
 type Previewer struct {
 	// Sysctls holds the kernel's IPVS settings, on which some rules of rotation depend.
 	Sysctls hint.Sysctls
@@ -58,7 +50,17 @@ type Previewer struct {
 	Noted func(string)
 }
 
-// Preview returns the steps that c would take, see [Preview].
+// Preview returns the steps that activating c would take on a kernel with the given table, without taking them. The
+// steps lead to the table that the daemon settles on, so they include removals that a drain or a limit would delay.
+//
+// If Probe is false, each server counts as up, and discovery sources are assumed to list the servers in the kernel. If
+// it is true, each source and each check runs once, except that checks through IPVS count as passed.
+//
+// The steps cover only the services that c declares. [Previewer.Gone] deletes those that it no longer declares, and
+// [PreviewPaths] covers the private services of checks through IPVS.
+//
+// If the policy function of a service fails, the error names the service, and only its steps are left out. If ctx is
+// cancelled during the probes, there are no steps at all.
 func (p Previewer) Preview(ctx context.Context, c model.Config, table ipvs.Table) ([]plan.Step, error) {
 	kernel := plan.ByKey(table)
 	maintenance := window.MaintenanceAt(p.Running.unpausedWindows(c), time.Now())

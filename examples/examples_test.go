@@ -132,7 +132,7 @@ func planOf(t *testing.T, file string) string {
 			config.Services[i].Decider = withoutHint{s.Decider, t}
 		}
 	}
-	steps, err := engine.Preview(t.Context(), config, nil, false)
+	steps, err := engine.Previewer{}.Preview(t.Context(), config, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

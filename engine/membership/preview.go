@@ -11,6 +11,8 @@ import (
 )
 
 // Preview returns the servers of a [PreviewList].
+//
+// Deprecated: Use [PreviewList] and [List.Resolve].
 func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (servers []model.Server, sources []model.SourceView) {
 	l, sources := PreviewList(ctx, service, in, nil, poll)
 	all, _ := l.Resolve()

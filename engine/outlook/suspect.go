@@ -10,6 +10,8 @@ const lastingSuspicion = "suspect for over a minute, but not down"
 
 // SuspectProblem names the servers that stay suspect although their checks do not take them down; "" if
 // there are none.
+//
+// Deprecated: Look for [model.ProblemServerSuspect] among the Problems of [RowOf].
 func SuspectProblem(s *status.ServiceStatus) string {
 	isLasting := map[string]bool{}
 	for _, srv := range s.Servers {

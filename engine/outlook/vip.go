@@ -40,6 +40,8 @@ func whyUnfit(s vrrp.Status) string {
 }
 
 // VIPProblems returns what is wrong with a vrrp or an announce. A yield that has worked is no problem.
+//
+// Deprecated: Use [DirectorProblems], which includes the problems of all VIPs.
 func VIPProblems(s vrrp.Status) (all []string) {
 	for _, p := range vipProblems(s) {
 		all = append(all, p.Evidence)

@@ -10,6 +10,8 @@ import (
 
 // Preview returns the view that a server would have after one run of each of its checks. It is for dry runs such as
 // "luavs plan", which have no loop to schedule the checks.
+//
+// Deprecated: Use [New], [Server.UseResults] and [Server.View].
 func Preview(
 	ctx context.Context, service *model.Service, decl *model.Server, checks []*monitor.Monitor,
 ) *model.ServerView {

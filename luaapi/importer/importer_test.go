@@ -20,6 +20,9 @@ import (
 	"luavs/luaapi/syntax"
 )
 
+// importHAProxy converts the files of a machine of which nothing is known.
+var importHAProxy = haproxy.ImportFrom(&draft.Machine{})
+
 var update = flag.Bool("update", false, "write the policies in testdata again")
 
 func read(t testing.TB, path string) string {
@@ -116,12 +119,12 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{ldirectord.Import, virtual + "\tservice=mysql\n\tlogin=\"a\"\n\trequest=\"SHOW STATUS\"", "any row was enough"},
 		{ldirectord.Import, virtual + "\tchecktype=external-perl", "make it executable"},
 		{ldirectord.Import, virtual + virtual, "is declared in f:1 already"},
-		{haproxy.Import, listen + "bind *:81", "f:4: bind *:81: IPVS needs one address"},
-		{haproxy.Import, listen + "bind 10.0.0.1:443 ssl crt x", "the servers must speak TLS"},
-		{haproxy.Import, listen + "mode http\nhttp-request deny if { path /a }", "IPVS does not inspect requests"},
-		{haproxy.Import, listen + "option httpchk\nhttp-check expect ! string x", "f:5: http-check expect ! string: no field"},
-		{haproxy.Import, listen + "server b 192.168.0.2 send-proxy", "proxy_protocol applies to all servers"},
-		{haproxy.Import, listen + `option httpchk "${PAGE}"`, "variable of HAProxy's environment"},
+		{importHAProxy, listen + "bind *:81", "f:4: bind *:81: IPVS needs one address"},
+		{importHAProxy, listen + "bind 10.0.0.1:443 ssl crt x", "the servers must speak TLS"},
+		{importHAProxy, listen + "mode http\nhttp-request deny if { path /a }", "IPVS does not inspect requests"},
+		{importHAProxy, listen + "option httpchk\nhttp-check expect ! string x", "f:5: http-check expect ! string: no field"},
+		{importHAProxy, listen + "server b 192.168.0.2 send-proxy", "proxy_protocol applies to all servers"},
+		{importHAProxy, listen + `option httpchk "${PAGE}"`, "variable of HAProxy's environment"},
 	} {
 		p, err := withoutNames(tt.read, tt.text)
 		if err != nil || p.Complete() || !strings.Contains(fmt.Sprint(p.Notes), tt.want) {
@@ -131,7 +134,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 }
 
 func TestHeadingsOfHAProxyStayInPlace(t *testing.T) {
-	p, err := withoutNames(haproxy.Import, `# The site
+	p, err := withoutNames(importHAProxy, `# The site
 global
 # Public
 frontend www
@@ -186,7 +189,7 @@ func FuzzImport(f *testing.F) {
 		f.Add(read(f, path))
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, read := range []reader{ipvsadm.Import, ldirectord.Import, haproxy.Import} {
+		for _, read := range []reader{ipvsadm.Import, ldirectord.Import, importHAProxy} {
 			p, err := withoutNames(read, text)
 			if err != nil || len(p.Text()) > 1<<16 { // long lists compile slowly
 				continue

@@ -40,6 +40,8 @@ func (s *Set) Problems() []string {
 }
 
 // CertificateProblems describes the TLS files of the active policies that cannot be used, sorted.
+//
+// Deprecated: Look for [model.ProblemTLSFilesInvalid] in [Set.OpenProblems].
 func (s *Set) CertificateProblems() []string {
 	return model.EvidenceOf(s.OpenProblems(time.Now()), model.ProblemTLSFilesInvalid)
 }

@@ -40,12 +40,15 @@ type backend struct {
 	rules                    []*line // of the method
 }
 
-// Import writes a virtual server for each address that leads to a backend, and a monitor for each other backend.
+// Import converts the files of a machine of which nothing is known.
+//
+// Deprecated: Use [ImportFrom], which also knows the machine's environment and addresses.
 func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 	return ImportFrom(&draft.Machine{})(p, files, resolve)
 }
 
-// ImportFrom returns an [Import] for the files of a certain machine.
+// ImportFrom returns a function that converts the files of a certain machine. It writes a virtual server for each
+// address that leads to a backend, and a monitor for each other backend.
 func ImportFrom(m *draft.Machine) func(*draft.Policy, []draft.File, draft.Resolver) error {
 	return func(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 		env := environment{}
