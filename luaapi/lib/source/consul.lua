@@ -10,6 +10,9 @@
 --
 -- To change these rules, save this text as my_consul.lua, and call require "my_consul" { ... }.
 
+local parts = require "policy.parts"
+local table_of, text_of = parts.table_of, parts.text_of
+
 local DEFAULT_ADDRESS = "http://127.0.0.1:8500"
 local OK = 200
 
@@ -44,31 +47,6 @@ local FILTERED = "ACLs hide instances from the token, so no server is removed; "
 -- The sources whose last request was closed without a response. Older agents do that to every connection beyond their
 -- limit, whereas an agent that stops does it once, so only a repetition gets LIMIT_ADVICE.
 local was_closed = {}
-
-local HTTP_FIELDS = { "bearer", "bearer_file", "roots", "certificate", "key", "server_name", "min_version", "proxy" }
-
----Returns a JSON array or object, or an empty one in place of null.
----@param value any
----@return table
-local function table_of(value)
-  if type(value) == "table" then return value end
-  return {}
-end
-
----@param value any
----@return string? text nil for null and ""
-local function text_of(value)
-  if type(value) == "string" and value ~= "" then return value end
-  return nil
-end
-
----Returns the token for the next request. A function is called each time, so that it can renew the token.
----@param o luavs.RegistryFields
----@return string?
-local function token_of(o)
-  if type(o.token) == "function" then return (try(o.token())) end
-  return text_of(o.token) or text_of(o.bearer)
-end
 
 -- From instances to servers ---------------------------------------------------------------------
 
@@ -204,8 +182,7 @@ local function request_of(o, index)
     verify = o.verify,
     verify_name = o.verify_name,
   }
-  for _, name in ipairs(HTTP_FIELDS) do request[name] = text_of(o[name]) end
-  request.bearer = token_of(o)
+  parts.add_credentials(request, o)
 
   if index > 0 then
     request.query.index = ("%d"):format(index)
@@ -326,12 +303,8 @@ local function validate(o)
   if not o.address:find("^https?://[^/@?#%s][^@?#%s]*$") then
     return 'field "address": want a URL without credentials, such as "' .. DEFAULT_ADDRESS .. '"'
   end
-  if o.token and type(o.token) ~= "string" and type(o.token) ~= "function" then
-    return 'field "token": want a string, or a function that returns one'
-  end
-  if o.token and o.bearer_file ~= "" then return "want one of token and bearer_file, not both" end
-  local has_other_token = o.token or o.bearer_file ~= ""
-  if o.bearer ~= "" and has_other_token then return "want only one of token, bearer and bearer_file" end
+  local mistake = parts.validate_token(o)
+  if mistake then return mistake end
   if o.max_watches % 1 ~= 0 or o.max_watches < 1 or o.max_watches > 65535 then
     return 'field "max_watches": want an integer from 1 to 65535'
   end

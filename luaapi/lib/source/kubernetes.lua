@@ -7,7 +7,8 @@
 --
 -- To change its rules, save this text as my_kubernetes.lua, and call require "my_kubernetes" { ... }.
 
-local without_nils = require("policy.parts").without_nils
+local parts = require "policy.parts"
+local table_of, text_of = parts.table_of, parts.text_of
 
 local PAGE = 25 -- objects in one response; a slice can have 1,000 endpoints
 local MAX_BODY = 16 * 1024 * 1024
@@ -25,30 +26,6 @@ local DOOMED = "ToBeDeletedByClusterAutoscaler" -- a taint
 local NOT_READY = { state = "drain", failing = true } -- a health result, and nobody's decision
 local NODE_NOT_READY = { state = "drain", failing = true, doubt = "agent" } -- a Node forwards without its kubelet
 local ADDRESS_TYPES = { inet = "IPv4", inet6 = "IPv6" }
-local HTTP_FIELDS = { "bearer", "bearer_file", "roots", "certificate", "key", "server_name", "min_version", "proxy" }
-
----Returns a JSON array or object, or an empty one in place of null.
----@param value any
----@return table
-local function table_of(value)
-  if type(value) == "table" then return value end
-  return {}
-end
-
----@param value any
----@return string? text nil for null and ""
-local function text_of(value)
-  if type(value) == "string" and value ~= "" then return value end
-  return nil
-end
-
----Returns the token for the next request. A function is called each time, so that it can renew the token.
----@param o luavs.RegistryFields
----@return string?
-local function token_of(o)
-  if type(o.token) == "function" then return (try(o.token())) end
-  return text_of(o.token) or text_of(o.bearer)
-end
 
 ---@param base table
 ---@param more table
@@ -157,8 +134,7 @@ local function connect(o, attempt)
   if o.kubeconfig ~= "" then return from_kubeconfig(o.kubeconfig, text_of(o.context)) end
   if #o.server == 0 then return from_pod() end
   local request = { verify = o.verify, verify_name = o.verify_name }
-  for _, name in ipairs(HTTP_FIELDS) do request[name] = text_of(o[name]) end
-  request.bearer = token_of(o)
+  parts.add_credentials(request, o)
   return { server = o.server[attempt % #o.server + 1], request = request }
 end
 
@@ -550,16 +526,12 @@ end
 ---@param o luavs.KubernetesSourceFields
 ---@return string? mistake
 local function validate_credentials(o)
-  if o.token and type(o.token) ~= "string" and type(o.token) ~= "function" then
-    return 'field "token": want a string, or a function that returns one'
-  end
-  if o.token and o.bearer_file ~= "" then return "want one of token and bearer_file, not both" end
-  local has_other_token = o.token or o.bearer_file ~= ""
-  if o.bearer ~= "" and has_other_token then return "want only one of token, bearer and bearer_file" end
+  local mistake = parts.validate_token(o)
+  if mistake then return mistake end
   if #o.server > 0 then return nil end
 
   -- A kubeconfig file and a pod have their own credentials.
-  for _, name in ipairs(HTTP_FIELDS) do
+  for _, name in ipairs(parts.HTTP_FIELDS) do
     if o[name] ~= "" then return ("field %q: needs server"):format(name) end
   end
   if o.token or not o.verify then return "token and verify need server" end
@@ -599,7 +571,7 @@ return function(fields, reject)
   local mistake = validate_selection(o) or validate_access(o) or validate_credentials(o)
   if mistake and reject then return reject("source.kubernetes: " .. mistake) end
   if mistake then error("source.kubernetes: " .. mistake, 2) end
-  o.server = without_nils(o.server) -- only now, so that what follows a nil cannot keep a policy from loading
+  o.server = parts.without_nils(o.server) -- only now, so that what follows a nil cannot keep a policy from loading
 
   local attempt = -1
   return source.lua {
