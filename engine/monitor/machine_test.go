@@ -161,3 +161,22 @@ func TestTheReplyForAFirewallMarkComesFromTheAddressOfTheCheck(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+// The start of its outage limits how long isolation can excuse a passive check whose report is overdue.
+func TestAPassiveCheckKeepsItsOutageWhenTheDirectorsAddressesChange(t *testing.T) {
+	server := newServer("192.168.0.1", sharedCheck(checks.TTL{Limit: time.Second}))
+	loop := newLoop()
+	loop.load(model.Config{Isolation: model.Isolation{Hosts: 2, Services: 1, Hold: time.Minute}}, server)
+	m := server.monitors[0]
+	loop.set.failOverdueReport(m, noon)
+	if m.outage == nil {
+		t.Fatal("an overdue report began no outage, want one")
+	}
+
+	loop.set.Machine = fakeMachine{"10.0.0.1"}
+	loop.set.refreshLocalAddrs()
+
+	if m.outage == nil || !m.outage.since.Equal(noon) {
+		t.Errorf("got the outage %+v, want the one since %v", m.outage, noon)
+	}
+}
