@@ -65,7 +65,7 @@ var declaringCode = map[string][]rollbackCase{
 	},
 	"source": {
 		{item: `source.lua { watch = print }`},
-		{item: `source.consul { service = "web" }`},
+		{file: `require "policy.parts"`, item: `source.consul { service = "web" }`},
 		{
 			file: `local shared = source.serf { tags = { role = "web" }, from = "192.168.0.0/24" }`,
 			item: `virtual_server "10.0.0.1:80" { servers_from = shared }`,
