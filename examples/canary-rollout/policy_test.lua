@@ -35,6 +35,9 @@ test("a bad canary stays rolled back until the next release", function(t)
   t:restart()
   t:wait "15m"
   t:expect("shop", { "web1", "web2" })
+  t:reboot "5m"
+  t:wait "15m"
+  t:expect("shop", { "web1", "web2" })
   t:edit('"v2"', '"v3"')
   t:expect("shop", at_5, { within = "5s" })
 end)

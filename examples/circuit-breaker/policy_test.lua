@@ -2,7 +2,7 @@ local function error_rate(t, server, rate)
   t:answer("http.get", { url = server }, { json = { error_rate = rate } })
 end
 
-test("the circuit closes after a minute, despite a reload and a restart", function(t)
+test("the circuit closes after a minute, despite a reload, a restart and a reboot", function(t)
   error_rate(t, "/stats", 0)
   t:load "policy.lua"
   t:wait "5s"
@@ -13,7 +13,8 @@ test("the circuit closes after a minute, despite a reload and a restart", functi
 
   error_rate(t, "192.168.0.1", 0)
   t:reload()
-  t:restart "10s"
+  t:restart "5s"
+  t:reboot "5s"
   t:wait "45s"
   t:expect("web", { "web2", "web3" })
   t:expect("web", { "web1", "web2", "web3" }, { within = "15s" })

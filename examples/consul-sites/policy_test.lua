@@ -9,13 +9,16 @@ test("each service gets a virtual server, and a wrong tag blocks no other", func
   t:expect_logged "outside the networks"
 end)
 
-test("the sites survive a restart without Consul", function(t)
+test("the sites survive a restart and a reboot without Consul", function(t)
   t:source("consul shop", { "192.168.0.1:80" })
   t:load "policy.lua"
   t:follow("sites", { shop = { "203.0.113.10:80" } })
   t:wait "5s"
   t:source("consul shop", nil, "connection refused")
   t:restart "1m"
+  t:wait "1m"
+  t:expect("shop", { "192.168.0.1:80" })
+  t:reboot "1m"
   t:wait "1m"
   t:expect("shop", { "192.168.0.1:80" })
 end)

@@ -21,4 +21,7 @@ test("writes follow a failover, and stay when the old primary returns", function
   t:restart "1m"
   t:wait "5s"
   t:expect("pg-write", { "pg2" })
+  t:reboot "1m"
+  t:wait "5s"
+  t:expect("pg-write", { "pg2" })
 end)

@@ -9,11 +9,14 @@ local function start(t)
   t:never_empty "web"
 end
 
-test("weights survive a restart without Prometheus, and then return to their defaults", function(t)
+test("weights survive a restart and a reboot without Prometheus, and then return to their defaults", function(t)
   start(t)
   t:answer("http.get", {}, "refuses")
   t:restart()
-  t:wait "1m"
+  t:wait "30s"
+  t:expect("web", { web1 = 80, web2 = 10, web3 = 50 })
+  t:reboot()
+  t:wait "30s"
   t:expect("web", { web1 = 80, web2 = 10, web3 = 50 })
   t:wait "5m"
   t:expect("web", { web1 = 50, web2 = 50, web3 = 50 })

@@ -16,6 +16,8 @@ test("web2 is out during its window, even if LuaVS misses the start and the end"
   t:restart "5m"
   t:reload()
   t:expect("www", { "web1", "web3" }, { within = "15s" })
+  t:reboot "5m"
+  t:expect("www", { "web1", "web3" }, { within = "15s" })
   t:restart "2h"
   t:expect("www", { "web1", "web2", "web3" }, { within = "15s" })
 end)

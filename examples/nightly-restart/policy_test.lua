@@ -24,7 +24,7 @@ test("a server that does not recover stops the rolling restart", function(t)
   t:expect_error "roll: stopped at web1"
 end)
 
-for _, interruption in ipairs { "restart", "reload" } do
+for _, interruption in ipairs { "restart", "reboot", "reload" } do
   for _, moment in ipairs { "60s", "61s", "70s", "71s", "75s", "5m" } do
     test("nothing stays drained after a " .. interruption .. " at " .. moment, function(t)
       t:clock "2026-06-07 02:58:55"

@@ -61,6 +61,8 @@ test("a farm that stays mostly down pages once, and is not restarted", function(
   t:expect_called("http.post", page, 1)
   t:restart()
   t:wait "2m"
+  t:reboot()
+  t:wait "2m"
   t:expect_called("http.post", { url = "pagerduty" }, 1)
   t:expect_called("exec.run", {}, 0)
 

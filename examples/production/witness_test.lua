@@ -36,6 +36,8 @@ for name, responses in pairs {
     t:wait "1m"
     t:restart()
     t:wait "2m"
+    t:reboot()
+    t:wait "2m"
     t:expect_called("http.post", resolve, 0)
 
     respond(t, { page })

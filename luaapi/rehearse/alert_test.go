@@ -20,6 +20,42 @@ local declaration = 'alert "queue" { critical = true, after = "2m", queue }'
 result "return false" t:load "p.lua" t:wait "1m"
 `
 
+func TestADailyAlertRunsAgain(t *testing.T) {
+	const site = `
+		virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+		alert "backup" { every = "24h", after = 0, function()
+		  store.set("runs", store.get("runs", 0) + 1)
+		  return file.read "/backup" == "failed"
+		end }`
+	const start = `
+		local function runs(want) assert(t:stored "runs" == want, t:stored "runs" .. " runs") end
+		t:clock "2026-01-05 10:00" t:file("/backup", "failed") t:load "p.lua" t:wait "1m" t:expect_problem "alert-firing" `
+	for name, story := range map[string]string{
+		"once, when the false of a start counts": `
+			t:file("/backup", "ok") t:restart() t:wait "25s" t:expect_problem "alert-firing"
+			t:wait "10s" t:expect_no_problem() t:wait "10m" runs(3)`,
+		"and stays open if that false was premature": `
+			t:file("/backup", "ok") t:reboot() t:wait "10s" t:file("/backup", "failed")
+			t:wait "10m" t:expect_problem "alert-firing" runs(3)`,
+		"not after a start that confirms it": `
+			t:restart() t:wait "10m" runs(2)`,
+		"after an edit while it is firing": `
+			t:edit('== "failed"', '== "lost"') t:wait "3s" t:expect_no_problem() t:wait "10m" runs(2)`,
+		"after an edit just after a start": `
+			t:restart() t:wait "5s" t:edit('== "failed"', '== "lost"') t:wait "30s" t:expect_no_problem()`,
+		"after an edit while it is pending": `
+			t:file("/backup", "ok") t:edit("after = 0", 'after = "48h"') t:wait "3s"
+			t:file("/backup", "failed") t:restart() t:wait "1m" runs(3)
+			t:edit('== "failed"', '== "lost"') t:wait "3s" runs(4)`,
+		"neither after an edit nor after 30 seconds while it is inactive": `
+			t:file("/backup", "ok") t:restart() t:wait "1m" runs(3)
+			t:edit("after = 0", "after = 1") t:wait "1m" runs(3)
+			t:restart() t:wait "1m" runs(4)`,
+	} {
+		t.Run(name, func(t *testing.T) { runStory(t, site, start+story) })
+	}
+}
+
 func TestAnAlert(t *testing.T) {
 	for name, story := range map[string]string{
 		"pages with its name and text, and is resolved": `

@@ -42,7 +42,7 @@ type test struct {
 // testMethods returns the methods of t.
 func testMethods() map[string]func(*lua.LState, *test) int {
 	return map[string]func(*lua.LState, *test) int{
-		"clock": setClock, "load": loadPolicy, "reload": reloadPolicy, "edit": editPolicy, "restart": restart, "wait": wait,
+		"clock": setClock, "load": loadPolicy, "reload": reloadPolicy, "edit": editPolicy, "restart": restart, "reboot": reboot, "wait": wait,
 		"add": addServer, "server": findServer, "track": findTrack, "answer": addRule, "source": setList, "file": setFile, "env": setVariable, "store": setStored,
 		"follow": setFollowed, "ipvsadm": runIpvsadm, "kernel_rejects": setRejects, "stored": readStored, "run": runJob,
 		"expect_problem": expectProblem, "expect_no_problem": expectNoProblem, "expect_metric": expectMetric,
@@ -159,13 +159,28 @@ func (t *test) apply(L *lua.LState, what string, text []byte) int {
 }
 
 func restart(L *lua.LState, t *test) int {
-	var pause time.Duration
-	if L.Get(2) != lua.LNil {
-		pause = argDuration(L, "t:restart")
-	}
-	return t.do(L, "t:restart", func() error {
+	return t.startAgain(L, "t:restart", func() {
 		t.add("test: LuaVS restarts")
 		t.shutDown()
+	})
+}
+
+func reboot(L *lua.LState, t *test) int {
+	return t.startAgain(L, "t:reboot", func() {
+		t.add("test: LuaVS restarts with an empty table")
+		t.shutDown()
+		t.kernel.Flush() // Memory does not fail.
+	})
+}
+
+// startAgain stops the daemon in the given way, and starts it after the pause that the call may have as its argument.
+func (t *test) startAgain(L *lua.LState, what string, stop func()) int {
+	var pause time.Duration
+	if L.Get(2) != lua.LNil {
+		pause = argDuration(L, what)
+	}
+	return t.do(L, what, func() error {
+		stop()
 		pass(pause)
 		return t.load(t.paths()...)
 	})

@@ -46,6 +46,10 @@ function Test:edit(old, new) end
 ---@param pause? luavs.duration
 function Test:restart(pause) end
 
+---Like restart, but LuaVS finds an empty table, as after a reboot or any restart of the proxy.
+---@param pause? luavs.duration
+function Test:reboot(pause) end
+
 ---Lets time pass.
 ---@param time luavs.duration
 function Test:wait(time) end

@@ -93,6 +93,7 @@ func (a *alert) tick(ctx context.Context) {
 	a.update(ctx, func(p *progress) {
 		if p.role == before.role {
 			p.lastRun = began
+			p.hasIgnoredFalse = false
 			a.apply(p, found, began)
 		}
 	})

@@ -41,8 +41,12 @@ type progress struct {
 	role      role
 	roleSince time.Time
 
-	// lastRun is when the last completed run of the function began. It is zero if there was none in this role.
+	// lastRun is when the last completed run of the function began. It is zero if there was none in this role, or
+	// if an edit has outdated it.
 	lastRun time.Time
+
+	// hasIgnoredFalse is true if that run returned false, and [progress.refute] did not believe it.
+	hasIgnoredFalse bool
 }
 
 func (p *progress) assume(r role, now time.Time) {
@@ -72,9 +76,19 @@ func (p *progress) decides(now time.Time) bool {
 func (p *progress) isAuthority(now time.Time) bool { return p.role == leader && p.isWarm(now) }
 
 // isDue reports whether the clock has reached another multiple of the interval since the last run. Counting from the run
-// itself would let each late tick delay all further runs.
+// itself would let each late tick delay all further runs. A run whose false was ignored is repeated as soon as it would count,
+// because the next regular one may be a day away.
 func (p *progress) isDue(interval time.Duration, now time.Time) bool {
-	return p.decides(now) && !now.Truncate(interval).Equal(p.lastRun.Truncate(interval))
+	isNextInterval := !now.Truncate(interval).Equal(p.lastRun.Truncate(interval))
+	mustRepeat := p.hasIgnoredFalse && p.status.isActive() && p.isAuthority(now)
+	return p.decides(now) && (isNextInterval || mustRepeat)
+}
+
+// noteEdit makes a pending or firing alert due, because the edit may have corrected its function.
+func (p *progress) noteEdit() {
+	if p.status.isActive() {
+		p.lastRun = time.Time{}
+	}
 }
 
 // confirm applies the result true. The id is used only if that begins the wait.
@@ -93,7 +107,9 @@ func (p *progress) confirm(id, text string, wait time.Duration, now time.Time) {
 
 // refute applies the result false, unless that may come from figures that this director does not have yet.
 func (p *progress) refute(now time.Time) {
-	if !p.isInherited || p.isAuthority(now) {
-		p.status = status{}
+	if p.isInherited && !p.isAuthority(now) {
+		p.hasIgnoredFalse = true
+		return
 	}
+	p.status = status{}
 }

@@ -105,10 +105,14 @@ func (s *Set) Restore() {
 	s.forgetDeleted()
 }
 
-// TakeOver continues the alerts of the version that this one replaces. Those change nothing afterwards.
-func (s *Set) TakeOver(previous *Set) {
+// TakeOver continues the alerts of the version that this one replaces. Those change nothing afterwards. A reload
+// without an edit causes no extra run, because changing data can reload a policy all the time.
+func (s *Set) TakeOver(previous *Set, isEdited bool) {
 	for _, old := range previous.declared {
 		last := old.retire()
+		if isEdited {
+			last.noteEdit()
+		}
 		if a := s.find(old.name); a != nil {
 			a.resume(last)
 		}

@@ -149,11 +149,12 @@ func failCall(base scenario, c Call, strands []string) (all []scenario) {
 	return all
 }
 
-// interrupt returns the scenario with a reload, and with a restart.
+// interrupt returns the scenario with a reload, with a restart, and with a reboot.
 func interrupt(base scenario, at time.Duration, when string, strands []string) []scenario {
 	return []scenario{
 		base.with(step{kind: interruption, title: "the policy is reloaded " + when, at: at, do: "t:reload()", strands: strands}),
 		base.with(step{kind: interruption, title: "LuaVS restarts " + when, at: at, do: "t:restart()", strands: strands}),
+		base.with(step{kind: interruption, title: "the director reboots " + when, at: at, do: "t:reboot()", strands: strands}),
 	}
 }
 
