@@ -52,12 +52,20 @@ func (s *service) isDecisionDue() bool { return s.pending.has(stepDecide) && !s.
 // decide calls the policy function of a service or, if it has none, puts the servers that are up in rotation.
 func (l *loop) decide(s *service) {
 	if s.decl.Decider != nil {
-		l.callPolicy(s, func(v *model.ServiceView, d model.Decision, err error) { l.policyReturned(s, v, d, err) })
+		l.callPolicy(s, func(v *model.ServiceView, d model.Decision, err error) {
+			l.policyReturned(s, v, d, err)
+			if s.isSettled() {
+				s.beforeStart = s.beforeStart.After(v, s.quorum)
+			}
+		})
 		return
 	}
 	s.pending.clear(stepDecide)
 	s.lastGood = nil
 	l.applyDecision(s, s.decideWithoutFunction())
+	if s.isSettled() {
+		s.beforeStart = nil
+	}
 }
 
 // callPolicy calls the policy function in the background, and passes its view and its result to done in the loop. The

@@ -169,5 +169,6 @@ func (s *service) newView() *model.ServiceView {
 	if len(v.Servers) >= model.IndexFrom {
 		v.Index = &model.Index{}
 	}
+	v.InheritsQuorum = s.beforeStart.ConfirmsQuorum(v)
 	return v
 }

@@ -196,6 +196,9 @@ func virtualServerFields() map[string]func(*lua.LState, *virtualServer) lua.LVal
 			}
 			return lua.LBool(quorum == model.QuorumGained)
 		},
+		"inherits_quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
+			return lua.LBool(vs.current(L).InheritsQuorum)
+		},
 		"failing_open": func(L *lua.LState, vs *virtualServer) lua.LValue {
 			return lua.LBool(vs.current(L).FailingOpen)
 		},

@@ -41,6 +41,11 @@ type Kept struct {
 	// Quorum is what the last decision reported.
 	Quorum Quorum `json:"quorum,omitempty"`
 
+	// These are set only while the first results are awaited after a start with an empty table, so that a second restart
+	// forgets nothing. HadClients is true if a server was in rotation before, and FormerQuorum has those that made the quorum.
+	HadClients   bool             `json:"had_clients,omitempty"`
+	FormerQuorum []netip.AddrPort `json:"former_quorum,omitempty"`
+
 	// Step is the current step of [Service.MaxChange], or nil if there is none.
 	Step *KeptStep `json:"step,omitempty"`
 

@@ -16,10 +16,12 @@ func (k *Kept) Same(other *Kept) bool {
 		k.Name == other.Name &&
 		k.Drain == other.Drain &&
 		k.Quorum == other.Quorum &&
+		k.HadClients == other.HadClients &&
 		k.OrderManaged == other.OrderManaged &&
 		sameOptional(k.Step, other.Step, KeptStep.same) &&
 		sameOptional(k.Decision, other.Decision, DecisionRecord.same) &&
 		sameOptional(k.Commands, other.Commands, KeptCommands.same) &&
+		slices.Equal(k.FormerQuorum, other.FormerQuorum) &&
 		slices.Equal(k.Added, other.Added) &&
 		slices.EqualFunc(k.Absent, other.Absent, Absent.same) &&
 		slices.EqualFunc(k.Drains, other.Drains, KeptDrain.same) &&

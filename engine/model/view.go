@@ -82,6 +82,15 @@ type ServiceView struct {
 	Standby   []netip.AddrPort
 	Primaries []netip.AddrPort
 
+	// InheritsQuorum is true after a start with an empty table, once the first results have confirmed all servers that
+	// made the quorum, and until a decision has seen that. Quorum is not restored, because a function may act on its
+	// change.
+	InheritsQuorum bool
+
+	// StartOverdue is true if the service had clients before such a start, and has now been without a server and a
+	// decision for too long. Only views that are made for the status have it.
+	StartOverdue bool
+
 	// Basis says whether Members comes from a policy function, and whether that function currently fails.
 	Basis DecisionBasis
 

@@ -6,8 +6,10 @@ import (
 	"testing"
 
 	"luavs/checks/check"
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/ipvs"
 )
 
 func TestALateRoleCheckGetsAdviceBesideADeadPrimary(t *testing.T) {
@@ -67,6 +69,22 @@ func TestAnOutageHasItsCause(t *testing.T) {
 		outage, _ := firstNamed(RowOf("p.lua", &s).Open, model.ProblemServiceAffected)
 		if outage.Evidence != c.want {
 			t.Errorf("got  %s\nwant %s", outage.Evidence, c.want)
+		}
+	}
+}
+
+func TestTheVerdictNamesTheReportsThatAStartLacks(t *testing.T) {
+	unreported := &model.ServerView{Name: "web1", State: health.StateUnknown, Checks: []model.CheckView{{AwaitsReport: true}}}
+	for isOverdue, want := range map[bool]string{
+		false: "Waiting for the first check results of 1 virtual server",
+		true:  "0 of 1 server up; 1 server waiting for a first report to check.ttl (web1)",
+	} {
+		view := &model.ServiceView{Name: "web", Servers: []*model.ServerView{unreported}, StartOverdue: isOverdue}
+		view.Spec.ServiceKey, _ = ipvs.ParseServiceKey("tcp 10.0.0.1:80")
+		var tally Tally
+		tally.Add(RowOf("web.lua", new(status.OfService(view))))
+		if got := tally.Outlook(status.Status{Policies: []status.PolicyStatus{{Name: "web.lua"}}}).Text; got != want {
+			t.Errorf("overdue: %v: got %q, want %q", isOverdue, got, want)
 		}
 	}
 }

@@ -171,7 +171,7 @@ func sourceProblem(src status.SourceStatus) model.Problem {
 }
 
 func (r *Row) outageProblems(s *status.ServiceStatus, missing gap) []model.Problem {
-	if !s.Settled || s.Leaving || s.Foreign {
+	if !hasHadTimeToStart(s) || s.Leaving || s.Foreign {
 		return nil
 	}
 	if s.Monitor {

@@ -45,7 +45,7 @@ const (
 
 // gapOf answers whether the clients of a virtual server are served. The row has its totals and troubles.
 func (r *Row) gapOf(s *status.ServiceStatus) gap {
-	if s.Settled && !s.Leaving && !s.Foreign && !s.Monitor {
+	if hasHadTimeToStart(s) && !s.Leaving && !s.Foreign && !s.Monitor {
 		if isFailingOpen(s) && !r.hasHealthyMajority(s) {
 			return gap{weightLink, Bad, failingOpenEffect(s)}
 		}
@@ -68,6 +68,11 @@ func (r *Row) gapOf(s *status.ServiceStatus) gap {
 		return gap{networkLink, Warn, "may lack its VIP"}
 	}
 	return gap{}
+}
+
+// hasHadTimeToStart reports whether a lack of servers is an outage, rather than the normal wait for the first results.
+func hasHadTimeToStart(s *status.ServiceStatus) bool {
+	return s.Settled || s.View != nil && s.View.StartOverdue
 }
 
 func hasProxyOutage(s *status.ServiceStatus) bool { return s.Proxy != nil && s.Proxy.Outage != "" }

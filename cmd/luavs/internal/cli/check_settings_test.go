@@ -126,3 +126,21 @@ func TestSettingsWithoutEffectOnThisDirector(t *testing.T) {
 		expectOneHint(t, c.fields, settingHintsOf(t, c.fields, c.sysctls, c.syncs), c.want)
 	}
 }
+
+func TestTheHintAboutReportsThatAProxyLoses(t *testing.T) {
+	const advice = `initial = "up"`
+	const reported = `check = check.ttl { ttl = "10m" }, `
+	for fields, want := range map[string]string{
+		reported + `one(), two()`: advice,
+		reported + `servers_from = source.dns { name = "web.example.org", port = 80 }`: advice,
+		`check = { check.tcp {}, check.ttl { ttl = "10m" } }, one()`:                   advice,
+
+		`check = { check.tcp {}, check.ttl { ttl = "10m", initial = "up" } }, one()`:             "",
+		`check = check.combine { check.ttl { ttl = "10m" }, function() return true end }, one()`: "",
+		`one { check = check.ttl { ttl = "10m" } }, two { check = check.tcp {} }`:                "",
+		reported + `policy = policy.primary { roles = false }, one(), two()`:                     "",
+	} {
+		expectOneHint(t, fields, settingHintsOf(t, fields, hint.Sysctls{Proxy: true}, false), want)
+		expectOneHint(t, fields+" with IPVS", settingHintsOf(t, fields, hint.Sysctls{}, false), "")
+	}
+}

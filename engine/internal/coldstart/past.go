@@ -1,0 +1,108 @@
+// Package coldstart remembers what a virtual server was before a start with an empty table, as after a reboot or a
+// restart of the proxy.
+//
+// Anything may have happened during the stop, so none of this gives a server clients. It only lets a quorum continue
+// that the first results confirm, and tells an outage from a new virtual server that nobody uses yet.
+package coldstart
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"luavs/engine/health"
+	"luavs/engine/internal/decision"
+	"luavs/engine/model"
+)
+
+// patience is how long a virtual server may be without a server after the start, before that counts as an outage.
+const patience = time.Minute
+
+// A Past is what still matters of the time before the start. It never changes. Its methods accept nil, which means that
+// nothing matters any more.
+type Past struct {
+	startedAt time.Time
+
+	// hadClients is true until the first decision, if a server was in rotation before the start.
+	hadClients bool
+
+	// quorum has the servers that made the quorum, until the first results have confirmed or refuted it.
+	quorum []netip.AddrPort
+}
+
+// Recall returns the past of a virtual server that the table lacks.
+func Recall(saved *model.Kept, now time.Time) *Past {
+	serves := func(srv model.KeptServer) bool { return srv.Serves }
+	hadClients := saved.HadClients || slices.ContainsFunc(saved.Servers, serves)
+	return &Past{startedAt: now, hadClients: hadClients, quorum: quorumOf(saved)}
+}
+
+// quorumOf returns the healthy servers that had clients under a quorum. Idle backups did not count towards it.
+func quorumOf(saved *model.Kept) (servers []netip.AddrPort) {
+	if len(saved.FormerQuorum) > 0 {
+		return saved.FormerQuorum
+	}
+	// The quorum may have been lost since the last good decision, while the policy function was failing.
+	if saved.Decision == nil || saved.Decision.Quorum != model.QuorumGained || saved.Quorum == model.QuorumLost {
+		return nil
+	}
+	for _, c := range saved.Decision.Choices {
+		if !c.Guest && c.State == health.StateUp && c.ReturnedWeight() > 0 {
+			servers = append(servers, c.Addr)
+		}
+	}
+	return servers
+}
+
+// SaveIn adds the past to a saved state, whose other fields no longer show it.
+func (p *Past) SaveIn(k *model.Kept) {
+	if p != nil {
+		k.HadClients = p.hadClients
+		k.FormerQuorum = p.quorum
+	}
+}
+
+// IsOverdue reports whether the former clients have waited too long for a server. Checks that wait for reports can delay
+// the first decision for hours.
+func (p *Past) IsOverdue(v *model.ServiceView, now time.Time) bool {
+	hadClients := p != nil && p.hadClients
+	return hadClients && !decision.Serves(v.Members) && now.Sub(p.startedAt) >= patience
+}
+
+// ConfirmsQuorum reports whether all servers that made the quorum are up again.
+func (p *Past) ConfirmsQuorum(v *model.ServiceView) bool {
+	if p == nil || len(p.quorum) == 0 {
+		return false
+	}
+	isMissing := func(addr netip.AddrPort) bool {
+		srv := v.Server(addr)
+		return srv == nil || srv.State != health.StateUp
+	}
+	return !slices.ContainsFunc(p.quorum, isMissing)
+}
+
+// After returns what remains once a decision for a view has been applied, and has left the given quorum. The first
+// decision does not wait for all reports, nor for checks that start as down, so a quorum may still be confirmed later.
+func (p *Past) After(v *model.ServiceView, quorum model.Quorum) *Past {
+	if p == nil || quorum != model.QuorumLost || !p.awaitsResults(v) {
+		return nil
+	}
+	return &Past{quorum: p.quorum}
+}
+
+// awaitsResults reports whether some servers of the quorum are still starting, and all others are up.
+func (p *Past) awaitsResults(v *model.ServiceView) bool {
+	someAreStarting := false
+	for _, addr := range p.quorum {
+		srv := v.Server(addr)
+		switch {
+		case srv == nil:
+			return false
+		case v.Assess(addr).Starting:
+			someAreStarting = true
+		case srv.State != health.StateUp:
+			return false
+		}
+	}
+	return someAreStarting
+}
