@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 
 	"luavs/engine/internal/commands"
@@ -27,23 +28,36 @@ type jobController interface {
 	ExpireRolls(ctx context.Context, service ipvs.ServiceKey, job model.Owner) error
 }
 
-// controllerOf returns nil unless there is an active policy.
-func controllerOf(policy *model.Handle) (c jobController) {
+// controllerOf returns the loop of a policy, which may be nil, or says why no job can roll through it.
+func controllerOf(policy *model.Handle) (jobController, error) {
 	if policy == nil {
-		return nil
+		return nil, model.ErrNotInForce
 	}
-	if active := policy.To.Load(); active != nil {
-		c, _ = (*active).(jobController)
+	active := policy.To.Load()
+	if active == nil {
+		return nil, model.ErrNotInForce
 	}
-	return c
+	loop, supportsJobs := (*active).(jobController)
+	if !supportsJobs {
+		return nil, fmt.Errorf("%w: its controller %T does not support roll jobs", model.ErrNotInForce, *active)
+	}
+	return loop, nil
 }
 
-// BeginJob is [Roll.Claim] for a job, whose lease also ends with ctx. If it succeeds, call end instead of [Roll.Close],
-// with the cause if the job was interrupted. A machine in the middle of its update then stays out of rotation: until
-// its timeout if the cause is [model.ErrNotInForce], and otherwise until it is resumed.
+// noLoop says why the roll has no controller.
+func (r *Roll) noLoop() error { return cmp.Or(r.loopErr, model.ErrNotInForce) }
+
+// BeginJob is [Roll.Claim] for a job, whose lease also ends with ctx. The argument hasWaited is true if an earlier
+// attempt of this run was refused because of another roll.
+//
+// If it succeeds, call end instead of [Roll.Close]. Its argument decides on a machine in the middle of its update:
+//
+//   - nil means that the job has finished, and has resumed its servers itself.
+//   - [model.ErrNotInForce] means a reload or a stop. The machine stays out of rotation until the roll's timeout.
+//   - Any other error, such as a cancellation, leaves the machine out until somebody resumes it.
 func (r *Roll) BeginJob(ctx context.Context, hasWaited bool) (end func(interruption error), err error) {
 	if r.loop == nil {
-		return nil, model.ErrNotInForce
+		return nil, r.noLoop()
 	}
 	running, endRun := context.WithCancel(ctx)
 	run := commands.Run{Owner: r.Owner, HasWaited: hasWaited, Machines: map[netip.Addr]bool{}, Done: running.Done()}
@@ -81,7 +95,7 @@ func (r *Roll) describeEnd(interruption error) model.RunEnd {
 // ExpireLeftovers ends the drains of interrupted jobs, or lets them expire. Call it when a policy becomes active.
 func (r *Roll) ExpireLeftovers(ctx context.Context) error {
 	if r.loop == nil {
-		return model.ErrNotInForce
+		return r.noLoop()
 	}
 	return r.inEachService(func(service ipvs.ServiceKey) error { return r.loop.ExpireRolls(ctx, service, r.Owner) })
 }

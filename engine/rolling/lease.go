@@ -77,7 +77,7 @@ func (r *Roll) send(ctx context.Context, do commands.LeaseVerb, service string) 
 	case r.Order != nil:
 		return r.Order(ctx, string(do), service)
 	case r.loop == nil:
-		return model.ErrNotInForce
+		return r.noLoop()
 	}
 	return r.loop.Lease(ctx, r.snapshot.services[service].View.Spec.ServiceKey, do, r.Owner)
 }

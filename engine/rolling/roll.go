@@ -47,7 +47,8 @@ type Roll struct {
 	baselines map[key]baseline
 	lease     lease
 	// loop is the controller of Policy. It is kept because a reload disconnects that before the job has ended.
-	loop jobController
+	loop    jobController
+	loopErr error
 }
 
 // Observe gives the roll the present state of the rolled virtual server, followed by the others in which its machines
@@ -63,7 +64,7 @@ func (r *Roll) Observe(ctx context.Context, services []*status.ServiceStatus) {
 }
 
 func (r *Roll) begin() {
-	r.loop = controllerOf(r.Policy)
+	r.loop, r.loopErr = controllerOf(r.Policy)
 	r.baselines = map[key]baseline{}
 	r.initialSizes = map[string]int{}
 	for _, service := range r.snapshot.services {
