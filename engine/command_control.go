@@ -92,32 +92,43 @@ func (c *control) MarkKeeping(
 	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark, keep model.Reserve,
 ) error {
 	return c.markCommand(ctx, key, addr, func(l *loop, s *service) error {
-		m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
-		m.By = cmp.Or(m.By, l.policyAuthor().By)
+		m = c.signed(m)
 		if m.Kind == "" {
 			l.resume(s, addr, s.marks[addr].With(m), l.policyAuthor())
 			return nil
 		}
-		if err := s.commands.Admit(addr, m, l.groupStatus); err != nil {
+		return c.setMark(s, addr, m, keep, model.RunOf(ctx))
+	})
+}
+
+// signed returns a mark of the policy with its owner and its author. Only the loop may call it.
+func (c *control) signed(m model.Mark) model.Mark {
+	m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
+	m.By = cmp.Or(m.By, c.l.policyAuthor().By)
+	return m
+}
+
+// setMark sets a signed mark on behalf of a run, which may be nil. Only the loop may call it.
+func (c *control) setMark(s *service, addr netip.AddrPort, m model.Mark, keep model.Reserve, run *model.Run) error {
+	if err := s.commands.Admit(addr, m, c.l.groupStatus); err != nil {
+		return err
+	}
+	if keep.Amount > 0 {
+		left := s.capacityWithout(map[netip.AddrPort]bool{addr: true})
+		if err := s.checkReserve(keep, left); err != nil {
 			return err
 		}
-		if keep.Amount > 0 {
-			left := s.capacityWithout(map[netip.AddrPort]bool{addr: true})
-			if err := s.checkReserve(keep, left); err != nil {
-				return err
-			}
-		}
+	}
 
-		l.settleRuns(s)
-		k := commands.Key{Server: addr, Setting: commands.Marks, Owner: m.Owner}
-		before := s.commands.Get(k)
-		renewed, isChange := s.marks[addr].Renewed(m, time.Now())
-		if isChange {
-			l.mark(s, addr, renewed)
-		}
-		s.commands.Attribute(k, before, model.RunOf(ctx))
-		return nil
-	})
+	c.l.settleRuns(s)
+	k := commands.Key{Server: addr, Setting: commands.Marks, Owner: m.Owner}
+	before := s.commands.Get(k)
+	renewed, isChange := s.marks[addr].Renewed(m, time.Now())
+	if isChange {
+		c.l.mark(s, addr, renewed)
+	}
+	s.commands.Attribute(k, before, run)
+	return nil
 }
 
 // policyAuthor returns the policy as the author of a command. Where commands are shared, it is called "the policy on

@@ -5,7 +5,7 @@ import (
 	"luavs/engine/model"
 )
 
-// settleRuns acts on the marks of the jobs, handlers, remedies and rolls that have ended; see [model.RunKind].
+// settleRuns acts on the marks of the jobs, handlers, remedies, rolls and waits that have ended; see [model.RunKind].
 func (l *loop) settleRuns(s *service) {
 	unfinished, hasChanged := s.commands.SettleRuns()
 	if hasChanged {
@@ -15,6 +15,9 @@ func (l *loop) settleRuns(s *service) {
 		switch {
 		case mark.Run.Kind == model.RunRepair:
 			l.log.Info("remedy: released a server after an interrupted run", "service", s.key(), "server", mark.Server)
+			l.endCommand(s, commands.KeyOf(mark.Record), l.policyAuthor())
+		case mark.Run.Kind == model.RunWait:
+			l.log.Info("released a server after an unfinished wait for its drain", "service", s.key(), "server", mark.Server)
 			l.endCommand(s, commands.KeyOf(mark.Record), l.policyAuthor())
 		case s.isManaged():
 			// Only the kernel's table tells whether the server of a lost roll was still draining.

@@ -11,6 +11,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/simhooks"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
@@ -20,7 +21,7 @@ import (
 // ([model.Mark]). Each mark has an owner, so that one party cannot resume a server that another still keeps out.
 
 // drainServer implements rs:drain(why [, options]) and rs:drain { why = ..., deadline = ... }. The Lua method returns
-// true, or nil and an error message.
+// true, or nil and an error message. For the option wait, see real_server_wait.go.
 func drainServer(L *lua.LState, rs *realServer) int {
 	return rs.mark(L, "drain", model.MarkDrain)
 }
@@ -34,24 +35,32 @@ func maintainServer(L *lua.LState, rs *realServer) int {
 func (rs *realServer) mark(L *lua.LState, method string, kind model.MarkKind) int {
 	rs.rt.RequireActive(L, method)
 	request := readMarkRequest(L, method)
-	mark := request.mark
-	mark.Kind = kind
+	request.mark.Kind = kind
+	if request.waits {
+		return rs.markAndWait(L, method, request)
+	}
 
+	simhooks.ReportDrain(L, rs.service, rs.dest.Addr)
 	return rs.change(L, method, func(ctx context.Context) error {
-		run := model.RunOf(ctx)
-		isRepair := run != nil && run.Kind == model.RunRepair
-		if isRepair {
-			mark.Owner = cmp.Or(mark.Owner, model.OwnerRemedy)
-		}
-
-		if err := rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, mark, request.keep); err != nil {
+		if err := rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, request.markFor(ctx), request.keep); err != nil {
 			return err
 		}
-		// The marks of a remedy are released automatically if its run is cancelled.
-		needsResume := mark.Expires.IsZero() && !isRepair
-		work.NoteServer(ctx, rs.describeInService(), needsResume)
+		rs.noteMark(ctx, request.mark)
 		return nil
 	})
+}
+
+// noteMark records that the work of a context has taken the server out.
+func (rs *realServer) noteMark(ctx context.Context, mark model.Mark) {
+	// The marks of a remedy are released automatically if its run is cancelled.
+	needsResume := mark.Expires.IsZero() && !isRepair(ctx)
+	work.NoteServer(ctx, rs.describeInService(), needsResume)
+}
+
+// isRepair reports whether a context belongs to the function of a remedy.
+func isRepair(ctx context.Context) bool {
+	run := model.RunOf(ctx)
+	return run != nil && run.Kind == model.RunRepair
 }
 
 // describeInService names the server and its virtual server. It identifies the server in the list of those that a job
@@ -66,6 +75,18 @@ type markRequest struct {
 
 	// keep is how many servers must stay in rotation. The request fails if it would leave fewer.
 	keep model.Reserve
+
+	// waits is true if the call returns only when the server has drained.
+	waits bool
+}
+
+// markFor returns the mark that the work of a context requests.
+func (r markRequest) markFor(ctx context.Context) model.Mark {
+	mark := r.mark
+	if isRepair(ctx) {
+		mark.Owner = cmp.Or(mark.Owner, model.OwnerRemedy)
+	}
+	return mark
 }
 
 // readMarkRequest reads the arguments of rs:drain or rs:maintenance, which are a reason, a table, or both.
@@ -98,7 +119,11 @@ func readMarkFields(f *args.Fields) markRequest {
 	if f.Has("duration") {
 		mark.Expires = time.Now().Add(f.Duration("duration", 0, time.Millisecond))
 	}
-	return markRequest{mark: mark, keep: readKeep(f)}
+	request := markRequest{mark: mark, keep: readKeep(f), waits: f.Bool("wait", false)}
+	if request.waits && !f.Has("keep") {
+		request.keep = defaultWaitKeep
+	}
+	return request
 }
 
 // readKeep reads how many servers a drain must leave in rotation, as in keep = 2 or keep = "50%".

@@ -16,6 +16,8 @@ const (
 	RunRepair RunKind = "repair"
 	// RunRoll is a roll job. After an interruption, its servers stay out for the roll's timeout.
 	RunRoll RunKind = "roll"
+	// RunWait is the wait of [Handle.MarkAndWait]. No work has begun, so any failure releases its server.
+	RunWait RunKind = "wait"
 )
 
 // A Run is code of a policy that is responsible for the marks that it sets, until it ends. Any goroutine may use it.

@@ -42,6 +42,9 @@ type Advice struct {
 	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty.
 	ReloadHint string
 
+	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain or after a long failure, or is empty.
+	ScenarioHints string
+
 	// Mocks is a Lua test with the mocks that would let the search go further, or empty.
 	Mocks string
 }
@@ -66,6 +69,7 @@ func (s FaultSearch) Run(report func(r Result, test string)) {
 	}
 
 	advice := Advice{Hint: found.Hint, ReloadHint: found.ReloadHint, Mocks: found.MissingMocks.Test(search.Policy)}
+	advice.ScenarioHints = strings.Join(found.ScenarioHints, "\n")
 	last := Result{File: s.Policy, Err: err, Gaps: append(gaps, found.Notes...), Played: found.Played, Took: time.Since(began)}
 	switch {
 	case err != nil:

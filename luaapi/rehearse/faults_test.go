@@ -60,7 +60,7 @@ func wantNoFault(t *testing.T, policy string, allowedOut ...string) []string {
 func wantExemplary(t *testing.T, policy string) []string {
 	t.Helper()
 	report := passingSearch(t, policy)
-	if hints := report.advice.Hint + report.advice.ReloadHint; hints != "" {
+	if hints := report.advice.Hint + report.advice.ReloadHint + report.advice.ScenarioHints; hints != "" {
 		t.Error(hints)
 	}
 	return report.Gaps

@@ -29,6 +29,7 @@ type observer struct {
 	callCount map[string]int  // by call and destination
 	visits    map[string]int  // the same, since the latest step of the story
 	assumed   map[string]call // the calls that got an empty response, by destination
+	draining  []*model.Run    // the runs that have drained a server
 
 	// Only the goroutine of the story uses these.
 	firstWaits map[string]model.Work // the first wait at each position
@@ -83,7 +84,7 @@ func (o *observer) noteCall(ctx context.Context, c call) {
 		}
 		out.Calls = append(out.Calls, faultsearch.Call{
 			Name: c.name, Destination: c.target(), Fields: c.patternFor(destination).luaFields(), InCheck: isCheck(ctx),
-			Moment: faultsearch.Moment{At: o.offset(time.Now()), IsRepeat: o.callCount[key] > 1},
+			Run: o.drainingRun(ctx), Moment: faultsearch.Moment{At: o.offset(time.Now()), IsRepeat: o.callCount[key] > 1},
 		})
 		select {
 		case o.called <- struct{}{}:
@@ -201,7 +202,7 @@ func (o *observer) noteServers(t *test) {
 	var services []faultsearch.Service
 	hasFailure, isMidway := false, len(t.work()) > 0
 	for _, s := range t.services() {
-		service := faultsearch.Service{Name: s.Name, HasFunction: s.View.Basis.Function}
+		service := faultsearch.Service{Name: s.Name, Key: s.Service, HasFunction: s.View.Basis.Function}
 		for _, srv := range s.Servers {
 			service.Servers = append(service.Servers, srv.Addr)
 			hasFailure = hasFailure || srv.Failed

@@ -68,6 +68,7 @@ func (o *observer) look(t *test) {
 	for _, a := range t.absences() {
 		absent = append(absent, a.place.String())
 	}
+	drained := t.drainedByPolicy()
 	o.record(func(out *faultsearch.Outcome) {
 		for _, w := range waits {
 			w.Absent = absent
@@ -75,6 +76,7 @@ func (o *observer) look(t *test) {
 		}
 		for ; o.seenCalls < len(out.Calls); o.seenCalls++ {
 			out.Calls[o.seenCalls].Absent = absent
+			out.Calls[o.seenCalls].Drained = drained
 		}
 	})
 }

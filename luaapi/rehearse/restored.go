@@ -122,11 +122,15 @@ func (t *test) absences() (all []absence) {
 
 const atWeightZero = "at weight 0"
 
+// isOfPolicy reports whether Lua sets the marks of an owner.
+func isOfPolicy(o model.Owner) bool {
+	return o.Kind() == model.OwnerPolicy || o.Kind() == model.OwnerRemedy
+}
+
 // whyAbsent returns how the policy keeps a server out, or "" if it does not.
 func (t *test) whyAbsent(view *model.ServiceView, srv *model.ServerView) (condition, reason string) {
 	for _, mark := range append([]model.Mark{srv.Mark}, srv.OtherMarks...) {
-		isOfPolicy := mark.Owner.Kind() == model.OwnerPolicy || mark.Owner.Kind() == model.OwnerRemedy
-		if !isOfPolicy || !mark.Expires.IsZero() {
+		if !isOfPolicy(mark.Owner) || !mark.Expires.IsZero() {
 			continue
 		}
 		if mark.Kind == model.MarkMaintenance {

@@ -27,6 +27,7 @@ func allowRaisedErrors(L *lua.LState, t *test) int {
 		Read:       t.observer.noteRead,
 		ReadStatus: t.observer.noteReadStatus,
 		Touch:      t.observer.noteTouch,
+		Drain:      t.observer.noteDrain,
 	}
 	return 0
 }

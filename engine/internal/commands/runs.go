@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"luavs/checks"
 	"luavs/engine/model"
@@ -36,6 +37,21 @@ func (sc *ServiceCommands) Attribute(k Key, before *Record, caller *model.Run) {
 	sc.setRun(*r, run, before.Run.Warning)
 }
 
+// OtherHolder names who has set an existing mark and may still be at work under it, unless that is the caller: another
+// job or handler that is running, or the policy on another director. The caller may be nil, and signs its marks with by.
+func (sc *ServiceCommands) OtherHolder(k Key, caller *model.Run, by string) string {
+	r, holder := sc.Get(k), outermost(sc.runs[k])
+	switch {
+	case r == nil:
+		return ""
+	case r.By != by && r.By != "":
+		return r.By
+	case hasRun(r) && holder != nil && holder != outermost(caller):
+		return holder.Title
+	}
+	return ""
+}
+
 // setRun stores a record with the run that is responsible for it, which may be nil.
 func (sc *ServiceCommands) setRun(r Record, run *model.Run, warning string) {
 	k := KeyOf(&r)
@@ -58,7 +74,7 @@ func (sc *ServiceCommands) watchRun(k Key, run *model.Run) {
 	run.AfterEnd(func() { sc.store.OnRunEnd(sc.service) })
 }
 
-// An Unfinished is the mark of a repair or a roll that the loop has to end or amend.
+// An Unfinished is the mark of a repair, a roll or a wait that the loop has to end or amend.
 type Unfinished struct {
 	*Record
 	// End is nil if the run was lost with an earlier process.
@@ -87,7 +103,7 @@ func hasRun(r *Record) bool { return isActive(r) && r.Run.Title != "" }
 func (sc *ServiceCommands) settleRun(k Key) *Unfinished {
 	r, run := sc.Get(k), sc.runs[k]
 	if run == nil {
-		if r.Run.Kind == model.RunRepair || r.Run.Kind == model.RunRoll {
+		if slices.Contains([]model.RunKind{model.RunRepair, model.RunRoll, model.RunWait}, r.Run.Kind) {
 			return &Unfinished{Record: r}
 		}
 		sc.warn(*r, "LuaVS exited unexpectedly")
@@ -100,7 +116,7 @@ func (sc *ServiceCommands) settleRun(k Key) *Unfinished {
 		return sc.settleRun(k)
 	case end.Failure == "":
 		sc.setRun(*r, nil, "")
-	case run.Kind == model.RunRoll, run.Kind == model.RunRepair && end.IsInterrupted:
+	case run.Kind == model.RunRoll, run.Kind == model.RunWait, run.Kind == model.RunRepair && end.IsInterrupted:
 		return &Unfinished{Record: r, End: end}
 	default:
 		sc.warn(*r, end.Failure)

@@ -13,6 +13,7 @@ type Outcome struct {
 	Calls []Call
 	Waits []Wait
 
+	Drains   []Drain
 	Pauses   []Pause
 	Effects  []Effect
 	Requests []Request
@@ -115,6 +116,23 @@ type Call struct {
 	Destination string
 	Fields      string // the Lua table with which t:answer matches it
 	InCheck     bool
+	Run         RunID
+
+	// Drained has the addresses of the servers that the policy had drained at the time, with a duration or without.
+	Drained []string
+}
+
+// A RunID identifies, within one outcome, a run of a job or handler that has drained a server. It is zero for all others.
+type RunID int
+
+// A Drain is the first time that a line of the policy drains a server, or puts it in maintenance, without wait = true.
+type Drain struct {
+	At       time.Duration
+	Position string
+	Run      RunID
+
+	// Service is the key of the virtual server, and Server the address of the server.
+	Service, Server string
 }
 
 // A Wait is a place at which a job, handler or task was blocked.
@@ -134,6 +152,7 @@ type Pause struct {
 // A Service is a virtual server or a monitor.
 type Service struct {
 	Name        string
+	Key         string   // such as "tcp 10.0.0.1:80"
 	Servers     []string // their addresses
 	HasChecks   bool
 	HasFunction bool // a policy function selects its servers

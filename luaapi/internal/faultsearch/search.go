@@ -31,6 +31,7 @@ type Search struct {
 	destinations map[string]int  // how many each kind of call has had
 	isIgnored    map[string]bool // by virtual server; see findIgnored
 	exposed      []string        // see [Outcome.Exposed]
+	drains       []drainTrial    // see examineDrains
 	reported     []Fault
 	doubted      []Fault // faults that may be due to a response that the simulation has made up
 	report       Report
@@ -54,6 +55,10 @@ type Report struct {
 	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty. It is no fault either,
 	// because a policy that has passed with an earlier release must still pass.
 	ReloadHint string
+
+	// ScenarioHints describe what goes wrong in disturbed drains and after long failures. They are no faults, for the
+	// same reason.
+	ScenarioHints []string
 
 	Scenarios int
 	Played    time.Duration
@@ -95,6 +100,16 @@ func (s *Search) Run() (Report, error) {
 		s.findFailoverAtResume(service)
 	}
 	s.queue = s.starts()
+	s.examineQueue()
+	s.report.Hint = graceHint(s.exposed, s.declared.ReloadGrace)
+	s.report.ReloadHint = s.reloadHint()
+	s.examineLongFailures()
+	s.examineDrains()
+	return s.report, s.err
+}
+
+// examineQueue examines the queued scenarios and all that follow from them, within the limits of a search.
+func (s *Search) examineQueue() {
 	for len(s.queue) > 0 && s.err == nil {
 		if s.report.Scenarios >= maxScenarios || len(s.report.Findings) >= maxFindings {
 			s.note("the search stopped after %d scenarios, with %d or more left", s.report.Scenarios, len(s.queue))
@@ -105,9 +120,6 @@ func (s *Search) Run() (Report, error) {
 		s.queue = s.queue[1:]
 		s.examine(next)
 	}
-	s.report.Hint = graceHint(s.exposed, s.declared.ReloadGrace)
-	s.report.ReloadHint = s.reloadHint()
-	return s.report, s.err
 }
 
 // tryNegativeAnswers adopts all mocks if the policy has fewer faults with the negative answers than with an invented
@@ -140,6 +152,7 @@ func (s *Search) examine(sc scenario) {
 	sc, out := s.playToEnd(sc)
 	if !sc.isVariation() {
 		s.noteGaps(out)
+		s.drains = append(s.drains, s.newDrains(sc, out)...)
 	}
 	if sc.hasStep(interruption) && out.LoadErr != nil {
 		s.note("a reload or restart can fail, and what follows was not tested: %v", out.LoadErr)
@@ -231,6 +244,12 @@ func (s *Search) noteMissing(mocks ...Mock) {
 		if len(s.report.MissingMocks) < maxNotes {
 			s.report.MissingMocks.Add(m)
 		}
+	}
+}
+
+func (s *Search) hint(format string, values ...any) {
+	if len(s.report.ScenarioHints) < maxFindings {
+		s.report.ScenarioHints = append(s.report.ScenarioHints, fmt.Sprintf(format, values...))
 	}
 }
 

@@ -5,10 +5,12 @@
 package simhooks
 
 import (
+	"net/netip"
 	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/ipvs"
 	"luavs/luaapi/internal/vmslot"
 )
 
@@ -25,6 +27,9 @@ type Hooks struct {
 
 	// Touch receives the name of a virtual server whenever the policy reads its current state, or that of its servers.
 	Touch func(service string)
+
+	// Drain is called before the policy drains a server, or puts it in maintenance, without wait = true.
+	Drain func(L *lua.LState, service ipvs.ServiceKey, server netip.AddrPort)
 }
 
 const registryKey vmslot.Key[Hooks] = "luavs.simhooks"
@@ -46,6 +51,13 @@ func ReportBug(L *lua.LState, err error) {
 func ReportTouch(L *lua.LState, service string) {
 	if h := Of(L); h != nil {
 		h.Touch(service)
+	}
+}
+
+// ReportDrain calls [Hooks.Drain] of a VM.
+func ReportDrain(L *lua.LState, service ipvs.ServiceKey, server netip.AddrPort) {
+	if h := Of(L); h != nil {
+		h.Drain(L, service, server)
 	}
 }
 

@@ -18,6 +18,10 @@ func NoteProgram(ctx context.Context, program string) {
 	note(ctx, func(w *model.Work) { w.Program = program })
 }
 
+// IsListed reports whether a context belongs to work that operators can see and cancel, and that may therefore wait
+// without a limit. Checks, sources and policy functions are no such work.
+func IsListed(ctx context.Context) bool { return ctx.Value(itemKey{}) != nil }
+
 // NoteServer notes whether the work of a context keeps a server out of rotation until somebody resumes it.
 func NoteServer(ctx context.Context, server string, isOut bool) {
 	note(ctx, func(w *model.Work) {

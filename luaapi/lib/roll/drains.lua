@@ -24,6 +24,17 @@ local function owners_of(rs)
   return names
 end
 
+---Reports whether a server has the drain of this director's job.
+---@param rs luavs.RealServer
+---@return boolean
+function Drains.is_on(rs)
+  local own = Drains.owner()
+  for _, owner in ipairs(owners_of(rs)) do
+    if owner == own then return true end
+  end
+  return false
+end
+
 ---Repeats the drains of a machine. Of two rolls that have drained at the same moment, only one may do that.
 ---@param machine luavs.RealServer[]
 ---@param grace number

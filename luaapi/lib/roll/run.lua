@@ -23,6 +23,7 @@ local LOST_TTL = "1h" -- how long a server that vanished during its update stops
 ---@field delay number
 ---@field machine luavs.RealServer[] the one that it has taken last
 ---@field private upcoming luavs.RealServer? the server whose turn has come, until its update begins
+---@field private draining table<luavs.RealServer, boolean>? the servers of the machine that had its drain when it began to wait
 ---@field private job luavs.roll.Job
 ---@field private rules luavs.roll.Rules
 local Run = {}
@@ -77,6 +78,7 @@ function Run:machines()
       error("no health check would detect a broken release on " .. machine[1].name .. advice, 0)
     end
     self.machine = machine
+    self.draining = nil
     return machine
   end
 end
@@ -96,10 +98,27 @@ function Run:check()
   if vip then error("this director is now a backup of " .. vip .. ", so another one has the clients", 0) end
 end
 
----Reports whether a server has drained on all directors that can be reached.
+---Raises an error if a server has lost the drain of the run, because anybody's next drain would then start its update.
+---A server that its source has dropped has lost it too, but gets no clients until it is listed again.
+---@param run luavs.roll.Run
+---@param rs luavs.RealServer
+local function require_drain(run, rs)
+  if not run.draining then
+    run.draining = {}
+    for _, server in ipairs(run.machine) do run.draining[server] = Drains.is_on(server) end
+  end
+  if run.draining[rs] and rs.origin and not Drains.is_on(rs) then
+    error("its drain was ended before its update; luavs why " .. rs.addr .. " says by whom", 0)
+  end
+end
+
+---Reports whether a server has drained on all directors that can be reached. It raises an error after a resume.
 ---@param rs luavs.RealServer
 ---@return boolean
-function Run:is_drained(rs) return rs.drained and not loader.drains_elsewhere(rs) end
+function Run:is_drained(rs)
+  require_drain(self, rs)
+  return rs.drained and not loader.drains_elsewhere(rs)
+end
 
 ---Calls the function of the roll for the drained machine. It raises an error instead if too few servers are left by
 ---now, or if a roll on another director has drained a server at the same moment and goes first.
@@ -110,6 +129,7 @@ function Run:update()
   local rs = machine[1]
   refuse_during_stop(self)
   self.upcoming = nil
+  for _, server in ipairs(machine) do require_drain(self, server) end
   local refusal = Drains.confirm(machine, self.timeout) or self.rules.begin_update()
   if refusal then error("its update did not begin: " .. refusal, 0) end
 

@@ -62,7 +62,8 @@ func printAdvice(w io.Writer, policy string, a rehearse.Advice) {
 	for _, note := range a.Notes {
 		fmt.Fprintln(w, "    NOTE elsewhere in the search:", terminal.Line(note))
 	}
-	for _, hint := range []string{a.ReloadHint, a.Hint} {
+	hints := append(strings.Split(a.ScenarioHints, "\n"), a.ReloadHint, a.Hint)
+	for _, hint := range hints {
 		if hint != "" {
 			fmt.Fprintln(w, "    HINT", terminal.Line(hint))
 		}

@@ -1,0 +1,293 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"luavs/checks/check"
+	"luavs/engine/health"
+	"luavs/engine/internal/commands"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/ipvs"
+)
+
+// A policy that drains a server in order to work on it must not begin while the server has clients, because of somebody
+// else's drain, or with too few servers left. A waiting drain tests all of that until the server is out.
+//
+// While it waits, a run of the kind [model.RunWait] is responsible for the mark. No work has begun, so whatever ends that
+// run early may return the server; see marks_unfinished.go. A wait that succeeds passes the mark on to its caller.
+
+const (
+	// drainWaitInterval is how often a waiting drain looks at its server.
+	drainWaitInterval = time.Second
+
+	// firstResultsTime is how long a waiting drain lets the other servers take for their first results.
+	firstResultsTime = time.Minute
+)
+
+// errLastServer names the way to drain a lone server, because a caller need not know that its keep has a default.
+var errLastServer = errors.New("that would leave no server in rotation; to allow it, pass keep = 0")
+
+// A drainWait is one call of [model.Handle.MarkAndWait]. It runs in the goroutine of the caller.
+type drainWait struct {
+	model.DrainWait
+	control *control
+	service ipvs.ServiceKey
+	server  netip.AddrPort
+	began   time.Time
+	group   *share.Group // nil without share
+
+	// mark is the requested one at first, and then the one that the server has got. Its Since identifies it, because a
+	// repeated command keeps that, whereas a drain after a resume does not.
+	mark model.Mark
+
+	// needed is how many other servers must be in rotation, and hadClients is true if this one was at the call.
+	needed     int
+	hadClients bool
+}
+
+func (c *control) MarkAndWait(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark, conditions model.DrainWait,
+) error {
+	w := drainWait{DrainWait: conditions, control: c, service: key, server: addr, began: time.Now(), mark: m}
+	run := model.NewRun("a waiting drain", model.RunWait, model.RunOf(ctx))
+
+	err := w.begin(ctx, run)
+	if err == nil {
+		err = w.await(ctx)
+	}
+	if err != nil {
+		run.End(model.RunEnd{Failure: err.Error()})
+		// This only returns the server before the caller continues. The loop would do so anyway.
+		_ = w.settle(ctx)
+		return err
+	}
+
+	// Before the work begins, the saved state must say that a crash no longer returns the server.
+	run.End(model.RunEnd{})
+	if err := w.settle(ctx); err != nil {
+		return err
+	}
+	// A slow disk leaves time for a resume.
+	_, _, err = w.findMarked()
+	return err
+}
+
+// begin sets the mark, unless a condition is already broken. The run becomes responsible only for a new mark, because an
+// existing one may keep out a server that failed work has left half changed.
+func (w *drainWait) begin(ctx context.Context, run *model.Run) error {
+	view, srv, err := w.find()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(w.Permit(), w.checkOperators(srv)); err != nil {
+		return err
+	}
+	w.hadClients = view.Assess(w.server).Serving
+	w.needed = w.neededIn(view, srv)
+
+	// The loop may still run this function after ctx has ended, so it writes nothing that is read after an error.
+	var granted model.Mark
+	var group *share.Group
+	err = w.control.markCommand(ctx, w.service, w.server, func(l *loop, s *service) error {
+		l.settleRuns(s)
+		requested := w.control.signed(w.mark)
+		k := commands.Key{Server: w.server, Setting: commands.Marks, Owner: requested.Owner}
+		if holder := s.commands.OtherHolder(k, run.Parent, requested.By); holder != "" {
+			return fmt.Errorf("%s keeps it out, and may resume it at any time; give each drain its own owner", holder)
+		}
+		responsible := run
+		if s.commands.Get(k) != nil {
+			responsible = run.Parent
+		}
+		err := w.control.setMark(s, w.server, requested, w.Keep, responsible)
+		granted, group = s.marks[w.server].Of(requested.Owner), l.group
+		return err
+	})
+	if errors.Is(err, model.ErrKeep) && w.needed == 1 {
+		return errLastServer
+	}
+	if err != nil {
+		return err
+	}
+	w.mark, w.group = granted, group
+	return nil
+}
+
+// neededIn returns how many other servers must be in rotation during the wait. A server that is down needs none, so that
+// it can be repaired. A standby needs no more than are in rotation beside it, because its drain takes no capacity.
+func (w *drainWait) neededIn(view *model.ServiceView, srv *model.ServerView) int {
+	needed := w.Keep.Of(len(view.Servers))
+	isDown := srv.Health == health.StateDown && srv.WhyDown != model.NotYetUp && srv.Force == nil
+	switch {
+	case isDown:
+		return 0
+	case view.Assess(w.server).Standby:
+		return min(needed, w.countOthers(view))
+	}
+	return needed
+}
+
+func (w *drainWait) await(ctx context.Context) error {
+	ticker := time.NewTicker(drainWaitInterval)
+	defer ticker.Stop()
+	for {
+		hasDrained, err := w.look()
+		if hasDrained || err != nil {
+			return err
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// look reports whether the work may begin, or returns why it never may.
+func (w *drainWait) look() (hasDrained bool, err error) {
+	view, srv, err := w.findMarked()
+	if err != nil {
+		return false, err
+	}
+	if err := cmp.Or(w.Permit(), w.checkOperators(srv)); err != nil {
+		return false, err
+	}
+
+	others := w.countOthers(view)
+	switch {
+	case others >= w.needed:
+		return !srv.Mark.Out.IsZero() && !w.drainsElsewhere(), nil
+	case w.mayGainServers(view):
+		return false, nil
+	}
+	return false, w.shortage(view, others)
+}
+
+// find returns the present state of the server.
+func (w *drainWait) find() (*model.ServiceView, *model.ServerView, error) {
+	view, err := w.control.View(w.service)
+	if err != nil {
+		return nil, nil, errors.New("its virtual server has been removed")
+	}
+	srv := view.Server(w.server)
+	if srv == nil {
+		return nil, nil, errors.New("it has been removed" + w.describeLast(journal.Remove))
+	}
+	return view, srv, nil
+}
+
+// findMarked is find, but also fails if the server has lost the mark of this wait.
+func (w *drainWait) findMarked() (*model.ServiceView, *model.ServerView, error) {
+	view, srv, err := w.find()
+	if err != nil {
+		return nil, nil, err
+	}
+	isOwn := func(m model.Mark) bool { return m.Owner == w.mark.Owner && m.Since.Equal(w.mark.Since) }
+	hasExpired := !w.mark.Expires.IsZero() && !w.mark.Expires.After(time.Now())
+	switch {
+	case slices.ContainsFunc(marksInView(srv), isOwn):
+		return view, srv, nil
+	case hasExpired:
+		return nil, nil, errors.New("its duration ran out first; set a deadline that is shorter than the duration")
+	}
+	return nil, nil, errors.New("it has been resumed" + w.describeLast(journal.Resume))
+}
+
+func marksInView(srv *model.ServerView) []model.Mark {
+	return append([]model.Mark{srv.Mark}, srv.OtherMarks...)
+}
+
+// describeLast says who has last given a kind of command for the server during the wait, and why, as in " by alice (still
+// needed)". It is empty if the event history has no such command.
+func (w *drainWait) describeLast(kind journal.Kind) (text string) {
+	query := journal.Query{Service: w.service.String(), Server: w.server.String(), Since: w.began}
+	for _, e := range slices.Backward(w.control.l.events.journal.Find(query).Entries) {
+		if e.Kind != kind {
+			continue
+		}
+		if e.By != "" {
+			text += " by " + e.By
+		}
+		if e.Reason != "" {
+			text += " (" + e.Reason + ")"
+		}
+		break
+	}
+	return text
+}
+
+// checkOperators returns an error if an operator keeps the server out, and so may be working on it.
+func (w *drainWait) checkOperators(srv *model.ServerView) error {
+	ofOperators := filter(marksInView(srv), func(m model.Mark) bool { return m.Owner.Kind() == model.OwnerOperator })
+	if w.IgnoresOperators || len(ofOperators) == 0 {
+		return nil
+	}
+	return errors.New("an operator keeps it out with " + commands.Describe(ofOperators))
+}
+
+// countOthers counts the other servers that are in rotation and work. Those that only fail_open keeps do not count.
+func (w *drainWait) countOthers(view *model.ServiceView) (count int) {
+	for _, srv := range view.Servers {
+		addr := srv.Destination.Addr
+		if addr != w.server && view.Assess(addr).Dependable {
+			count++
+		}
+	}
+	return count
+}
+
+// mayGainServers reports whether it is too early to call the servers in rotation too few. The policy function may be about
+// to select a backup. If the drain costs no clients, as just after a start, the others also get time for their first results.
+func (w *drainWait) mayGainServers(view *model.ServiceView) bool {
+	awaitsResults := !w.hadClients && time.Since(w.began) < firstResultsTime
+	return slices.ContainsFunc(view.Servers, func(srv *model.ServerView) bool {
+		a := view.Assess(srv.Destination.Addr)
+		return a.Undecided || awaitsResults && a.Starting
+	})
+}
+
+// shortage returns the error for a virtual server that has too few other servers in rotation, and names those that it lacks.
+func (w *drainWait) shortage(view *model.ServiceView, others int) error {
+	var missing []string
+	for _, srv := range view.Servers {
+		addr := srv.Destination.Addr
+		if addr != w.server && !view.Assess(addr).Dependable {
+			missing = append(missing, srv.Name+" is "+srv.State.String())
+		}
+	}
+	if len(missing) == 0 && w.needed == 1 {
+		return errLastServer
+	}
+	const maxNamed = 3
+	return fmt.Errorf("only %d of the other servers are in rotation, but keep is %d: %s",
+		others, w.needed, cmp.Or(check.ShortList(missing, maxNamed, ", "), "there are no more"))
+}
+
+// drainsElsewhere reports whether another director is known to have the server in its table.
+func (w *drainWait) drainsElsewhere() bool {
+	if w.group == nil {
+		return false
+	}
+	progressOf := w.group.DrainProgress(w.service.String())
+	return len(progressOf(w.server.String()).Pending) > 0
+}
+
+// settle returns once the loop has acted on the end of the wait's run, and has saved the result.
+func (w *drainWait) settle(ctx context.Context) error {
+	err := w.control.command(ctx, w.service, func(l *loop, s *service) error {
+		l.settleRuns(s)
+		return nil
+	})
+	if err == nil {
+		w.control.l.registry.sync(ctx)
+	}
+	return err
+}

@@ -1,0 +1,75 @@
+//go:build !race
+
+package rehearse
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+const twoServers = `limits { reload_grace = "1h" }
+local web = virtual_server "10.0.0.1:80" { check = check.tcp {}, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
+`
+
+func TestFaultSearchDisturbsDrains(t *testing.T) {
+	const (
+		job = `cron("0 3 * * *", function()
+			local rs = web.servers[1]
+			%s
+		end)`
+		drain = `try(rs:drain { keep = 1, duration = "1h" }) `
+		work  = ` must(exec.run { "backup" }) rs:resume()`
+	)
+	for name, tt := range map[string]struct {
+		code                     string
+		hintsResume, hintsOthers bool
+	}{
+		"a loop":        {drain + `while not rs.drained do sleep "1s" end` + work, true, true},
+		"a fixed delay": {drain + `sleep "1m"` + work, true, true},
+		"a loop that gives up at a resume": {
+			drain + `repeat sleep "1s" assert(rs.state == "draining") until rs.drained` + work, false, true,
+		},
+		"a deadline that no check can beat": {
+			`rs:drain { deadline = "4s", duration = "1h" } repeat sleep "1s" assert(rs.state == "draining") until rs.drained` + work, false, false,
+		},
+		"a wait":                       {`rs:drain { wait = true, duration = "1h" }` + work, false, false},
+		"a wait for the last server":   {`rs:drain { wait = true, keep = 0, duration = "1h" }` + work, false, false},
+		"a report after a rest":        {drain + `sleep "30s" rs:resume() http.post "http://chat.invalid"`, false, false},
+		"a rest beside unrelated work": {drain + `end) cron("1 3 * * *", function() http.post "http://chat.invalid"`, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, advice := adviceFor(t, twoServers+fmt.Sprintf(job, tt.code), "")
+
+			hintsResume := strings.Contains(advice.ScenarioHints, "exec.run backup if an operator resumes the server")
+			hintsOthers := strings.Contains(advice.ScenarioHints, "exec.run backup if all other servers fail")
+			namesWait := strings.Contains(advice.ScenarioHints, "wait = true")
+			if hintsResume != tt.hintsResume || hintsOthers != tt.hintsOthers || namesWait != (hintsResume || hintsOthers) {
+				t.Errorf("got the hints %q, want one for a resume: %v, and for failures: %v", advice.ScenarioHints, tt.hintsResume, tt.hintsOthers)
+			}
+		})
+	}
+}
+
+// A policy with such a bug has passed the search of earlier releases, so the bug is only a hint.
+func TestFaultSearchReachesABugAfterMinutesOfFailure(t *testing.T) {
+	const job = `every("10s", function()
+		local wanted = web.servers[1].failed and "on" or "off"
+		if store.get("wanted", {}).state ~= wanted then store.set("wanted", { state = wanted, since = time.now() }) end
+		if time.now() - store.get("wanted").since < 120 or store.get("power", "off") == wanted then return end
+		store.set("power", "unknown")
+		%s
+		store.set("power", wanted)
+	end)`
+	for call, want := range map[string]string{
+		`must(http.post("http://power.invalid/" .. wanted))`:               "",
+		`must(http.post("http://power.invalid/" .. web:find("spare").ip))`: "web.lua:8",
+		`assert(http.post("http://power.invalid/" .. wanted).ok)`:          "web.lua:8",
+	} {
+		_, advice := adviceFor(t, twoServers+fmt.Sprintf(job, call), "")
+
+		if !strings.Contains(advice.ScenarioHints, want) || want == "" && advice.ScenarioHints != "" {
+			t.Errorf("%s: got the hints %q, want %q", call, advice.ScenarioHints, want)
+		}
+	}
+}
