@@ -167,8 +167,9 @@ func TestAJobIsCombinedOnlyWithWhatItTouches(t *testing.T) {
 		return count
 	}
 
-	// The job runs with one server and with all servers down, and at the end of a drain and of a maintenance.
-	const perPool = 4
+	// The job runs with one server and with all servers down, and at the end of a drain and of a maintenance. It also
+	// runs throughout a long failure.
+	const perPool = 5
 	if one, all := scenariosWith(1), scenariosWith(3); all-one != 2*perPool {
 		t.Errorf("got %d scenarios for a job that reads one pool, and %d for one that reads three", one, all)
 	}

@@ -38,7 +38,10 @@ func (s *Search) longFailures() (all []scenario) {
 			continue
 		}
 		long.service = service.Name
-		all = append(all, long.with(s.fail(service.Servers[0], failsChecks)).forgetting())
+		one := long.with(s.fail(service.Servers[0], failsChecks))
+		// Long scenarios are costly, so only a policy that makes requests also loses its replies and its variables.
+		one.forgets = len(s.play(one).Requests) > 0
+		all = append(all, one)
 		if len(service.Servers) > 1 {
 			all = append(all, s.outage(long, service))
 		}
