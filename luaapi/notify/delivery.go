@@ -54,7 +54,8 @@ type delivery struct {
 // deliverReport sends the changes of a report, the most urgent first. During a backoff it withholds all of them.
 func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	d := &delivery{notifier: n, report: r, stoppedEarly: n.retries.isWaiting(), withheldKeys: map[string]bool{}}
-	d.changes = sortedChanges(r.changes)
+	n.refreshed = n.refreshed.only(r.changes)
+	d.changes = d.inSendingOrder(n.refreshed.remaining(r.changes, n.refreshInterval))
 	d.settled = map[changeID]bool{}
 	d.skipped = map[changeID]bool{}
 	for _, c := range d.changes {
@@ -66,7 +67,7 @@ func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	batchSize := cmp.Or(n.batchSize, max(1, len(changes)))
 	// Probes will probably be rejected again, so they go last, and in messages of their own.
 	probes, others := n.rejections.splitProbes(changes)
-	for batch := range slices.Chunk(criticalFirst(others), batchSize) {
+	for batch := range slices.Chunk(others, batchSize) {
 		d.sendOrSplit(ctx, sortedChanges(batch))
 	}
 	d.isProbing = true
@@ -76,6 +77,21 @@ func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	n.rejections.scheduleProbe(d.unsettled())
 	r.markUnconfirmed(d.unconfirmed)
 	return d
+}
+
+// inSendingOrder puts what the receiver lacks before what it has, or has rejected too often. Only a refresh sends those.
+func (d *delivery) inSendingOrder(changes []change) []change {
+	n := d.notifier
+	var news, repeats []change
+	for _, c := range criticalFirst(sortedChanges(changes)) {
+		isRejectedWarning := n.rejections.isDropped(c) && !n.rejections.isProbe(c)
+		if c.isRepeat || isRejectedWarning {
+			repeats = append(repeats, c)
+		} else {
+			news = append(news, c)
+		}
+	}
+	return append(news, n.refreshed.inTurn(repeats)...)
 }
 
 // criticalFirst keeps the end of a critical problem from waiting for the messages about warnings.
@@ -112,17 +128,17 @@ func (d *delivery) unsettledAmong(changes []change) []change {
 
 // sendOrRequestRelay sends a message. If the receiver does not respond soon, it asks the peers to relay all remaining
 // changes, so that they need not wait for the timeout.
-func (d *delivery) sendOrRequestRelay(ctx context.Context, m notification) error {
+func (d *delivery) sendOrRequestRelay(ctx context.Context, changes []change) error {
 	n := d.notifier
 	if n.peers == nil {
-		return d.sendWatched(ctx, m)
+		return d.sendWatched(ctx, changes)
 	}
 	requested := make(chan struct{})
 	timer := time.AfterFunc(minResponseWait, func() {
 		n.peers.requestRelay(d.unsettled(), 0)
 		close(requested)
 	})
-	err := d.sendWatched(ctx, m)
+	err := d.sendWatched(ctx, changes)
 	hasFired := !timer.Stop()
 	if hasFired {
 		<-requested
@@ -163,7 +179,7 @@ func (d *delivery) withholdBlocked(changes []change) (admitted []change) {
 	hasSent := d.delivered || d.rejectedInARow > 0
 	if hasSent && !d.stoppedEarly {
 		hasRecovery := d.notifier.pollRecoveries()
-		yieldsToRecovery := hasRecovery && changes[0].Severity != critical
+		yieldsToRecovery := hasRecovery && !slices.ContainsFunc(changes, change.isCriticalNews)
 		d.stoppedEarly = yieldsToRecovery || d.notifier.isPreempted(d.report)
 		if d.stoppedEarly {
 			// The remaining changes need another report, even if nothing is urgent any more at the next run.
@@ -200,12 +216,16 @@ func (d *delivery) staysDropped(c change) bool {
 // sendOnce sends one message. Any error other than a rejection of its content stops the delivery.
 func (d *delivery) sendOnce(ctx context.Context, changes []change) error {
 	n := d.notifier
-	err := d.sendOrRequestRelay(ctx, d.notificationFor(changes))
+	err := d.sendOrRequestRelay(ctx, changes)
 	if err == nil {
 		d.delivered = true
 		d.rejectedInARow = 0
 	}
 	isSkipped := errors.Is(err, ErrSkipped)
+	// A rate limit says nothing about these changes, so they keep their turn.
+	if d.report.isRefresh && !isRateLimit(err) {
+		n.refreshed.record(changes, err == nil || isSkipped)
+	}
 	if err == nil || isSkipped {
 		for _, c := range changes {
 			d.skipped[c.id()] = isSkipped

@@ -105,16 +105,20 @@ type unsentError struct{ error }
 
 func (e unsentError) Unwrap() error { return e.error }
 
+func isUnsent(err error) bool {
+	_, ok := errors.AsType[unsentError](err)
+	return ok
+}
+
 // mayHaveArrived reports whether a receiver may have acted on a message whose delivery has failed. It has not if the
 // message has never left, or was refused. A status from 500 on may come from a gateway that has given up.
 func mayHaveArrived(err error) bool {
 	if response, ok := errors.AsType[*statusError](err); ok {
 		return response.status >= http.StatusInternalServerError
 	}
-	_, isUnsent := errors.AsType[unsentError](err)
 	_, isMailReply := errors.AsType[*textproto.Error](err)
 	_, isRefusal := errors.AsType[*refusedError](err)
-	return !isUnsent && !isMailReply && !isRefusal
+	return !isUnsent(err) && !isMailReply && !isRefusal
 }
 
 // A functionError is the failure of the function of notify.call, or of the body function of a webhook.
@@ -142,6 +146,11 @@ func isTransient(err error) bool {
 		return false
 	}
 	return response.status == http.StatusTooManyRequests || response.status >= http.StatusInternalServerError
+}
+
+func isRateLimit(err error) bool {
+	response, ok := errors.AsType[*statusError](err)
+	return ok && response.status == http.StatusTooManyRequests
 }
 
 // parseRetryAfter returns the delay that a Retry-After header asks for (RFC 9110, 10.2.3), or zero.

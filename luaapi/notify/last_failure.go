@@ -31,7 +31,9 @@ func (n *Notifier) clearFailureIfTested() error {
 // updateLastFailure records why a delivery has failed, or clears the last failure if a message has arrived and none has
 // failed. It returns an error if the reason cannot be saved.
 func (n *Notifier) updateLastFailure(d *delivery) error {
-	if policyWasReplaced(d.failure) {
+	// A missing link says nothing about the receiver, and if the page is dropped, no message would clear that failure.
+	lackedLink := n.offline.isOffline && isUnsent(d.failure)
+	if policyWasReplaced(d.failure) || lackedLink {
 		return nil
 	}
 	// The failure of a relay lasts only as long as its retries. The owner of the message reports its own failure, and a

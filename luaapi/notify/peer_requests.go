@@ -18,7 +18,7 @@ func (ps *peers) relayRequestFor(c change) (request sharedChange, exists bool) {
 func (ps *peers) requestRelay(changes []change, retryAfter time.Duration) {
 	var requests []sharedChange
 	for _, c := range changes {
-		if c.relayed != nil || len(requests) == maxSharedChanges {
+		if c.relayed != nil || c.isOfflinePage || len(requests) == maxSharedChanges {
 			continue
 		}
 		request := ps.stamped(c)

@@ -47,6 +47,11 @@ type peerState struct {
 	RelayRequests []sharedChange  `json:"offers,omitempty"`
 	Unreported    []model.Problem `json:"sightings,omitempty"`
 
+	// Inquiry asks the others for their [tenures], and Answers has this director's responses by the name of the one that
+	// asks. Releases up to 0.15.0 have neither.
+	Inquiry stamp                   `json:"inquiry,omitempty"`
+	Answers map[string]tenureAnswer `json:"answers,omitempty"`
+
 	// Round is the number of the last ping that the director has started or answered; see [peers.ping].
 	Round uint64 `json:"round,omitempty"`
 }

@@ -26,6 +26,7 @@ func (n *Notifier) isRefreshDue() bool {
 func (n *Notifier) scheduleRefresh() {
 	now := time.Now()
 	n.nextRefresh = now.Add(n.refreshInterval)
+	n.refreshed = nil
 	if n.refreshInterval > longRefresh {
 		// If the store is full, the next version of the policy only refreshes early.
 		_ = n.save(n.ownKey(refreshName), savedRefresh{At: now, Settings: n.settings})

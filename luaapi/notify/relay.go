@@ -95,5 +95,8 @@ func (p pendingRelay) change() change {
 	a := p.Alert
 	a.Summary += " (" + p.owner + " could not deliver this)"
 	text := a.sentence(strings.TrimPrefix(a.Summary, resolvedPrefix))
-	return change{alert: a, statement: text, isOpen: p.opensProblem(), relayed: &p.sharedChange, withhold: func() {}}
+	return change{
+		alert: a, statement: text, isOpen: p.opensProblem(), isRepeat: p.IsRepeat,
+		relayed: &p.sharedChange, withhold: func() {},
+	}
 }

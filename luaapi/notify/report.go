@@ -116,6 +116,9 @@ type change struct {
 	// isPrecaution is true for the resolution of a problem that the receiver may never have got.
 	isPrecaution bool
 
+	// isOfflinePage is true for one of the [offlinePages], which no other director may deliver yet.
+	isOfflinePage bool
+
 	// problem is zero for a note.
 	problem problemRef
 
@@ -221,6 +224,10 @@ func (r *report) summaryNotification(changes []change) notification {
 	}
 	return m
 }
+
+func (c change) isCriticalNews() bool { return c.Severity == critical && !c.isRepeat }
+
+func (c change) beginsCriticalProblem() bool { return c.isCriticalProblem() && !c.isRepeat }
 
 func (c change) endsOutage() bool { return c.Kind == kindResolved && c.Severity == critical }
 
