@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"luavs/engine"
 	"luavs/engine/internal/commands"
@@ -34,7 +35,7 @@ func (s *Server) resume(ctx context.Context, o engine.Order) (reply OrderReply, 
 		o.Server, o.Servers = "", &others
 		reply, err = s.submit(ctx, o)
 		if err != nil {
-			return reply, mentionPauses(err)
+			return reply, mentionStillPaused(mentionPauses(err), paused)
 		}
 	}
 	ended, err := s.Pause(ctx, engine.PauseRequest{Names: paused, Resume: true, Why: o.Why, By: o.By})
@@ -52,6 +53,13 @@ func (s *Server) resolve(ctx context.Context, o engine.Order) (paused, others []
 	all := commands.Names(o.Server, o.Servers)
 	others = slices.DeleteFunc(all, func(name string) bool { return slices.Contains(paused, name) })
 	return paused, others, err
+}
+
+// mentionStillPaused completes the error of a resume with the pauses that it has not ended. An operator could otherwise
+// take it for a remark about a pause that has expired, and leave the pager paused.
+func mentionStillPaused(err error, paused []string) error {
+	names := slices.Compact(slices.Sorted(slices.Values(paused)))
+	return fmt.Errorf("%w; still paused: %s; correct the command and repeat it", err, strings.Join(names, ", "))
 }
 
 // mentionPauses completes the error for an unknown server, whose name may be that of something that can be paused.
