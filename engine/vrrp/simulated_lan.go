@@ -28,6 +28,11 @@ type lanHost interface {
 	AdvertArrived() <-chan struct{}
 }
 
+// A cabledHost is a lanHost whose link can go down. AddressesChanged then also receives a value after each such change.
+type cabledHost interface {
+	HasLink() bool
+}
+
 // simulatedLAN is the network of a lanHost. Every name stands for its only interface.
 type simulatedLAN struct {
 	simulated
@@ -36,6 +41,9 @@ type simulatedLAN struct {
 
 func (s simulatedLAN) read() (links, error) {
 	only := link{index: 1, up: true}
+	if cabled, ok := s.host.(cabledHost); ok {
+		only.up = cabled.HasLink()
+	}
 	for prefix, renewed := range s.host.Addresses() {
 		ticks := time.Duration(renewed.UnixNano()) / centisecond
 		only.addrs = append(only.addrs, assigned{prefix: prefix, renewed: uint32(ticks)})

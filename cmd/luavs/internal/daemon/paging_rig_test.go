@@ -9,9 +9,11 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,6 +42,15 @@ end }
 `
 	surgeWait = 2 * time.Minute
 
+	// backgroundOutages sort before the surge, and need more refreshes than rateLimit messages in each ratePeriod.
+	backgroundOutages = `
+for i = 1, 6 do
+  alert("background " .. i) { critical = true, every = "1h", function() return true end }
+end
+`
+	rateLimit  = 2
+	ratePeriod = 30 * time.Second
+
 	// figuresLag is how long a director sees no traffic after it has started or got the VIP.
 	figuresLag = 15 * time.Second
 
@@ -59,6 +70,12 @@ type pagingSite struct {
 
 	mu    sync.Mutex
 	pages []pagerMessage
+
+	// mergesRepeats is true if the pager only records a page whose incident is not open, and none about the background.
+	mergesRepeats bool
+
+	// accepted has the times of the messages since the pager began to limit its rate, and is nil until then.
+	accepted []time.Time
 }
 
 type pagerMessage struct {
@@ -84,6 +101,9 @@ type pagingDirector struct {
 
 	// isDead is true while the daemon is being killed, so that nothing that it does has an effect.
 	isDead atomic.Bool
+
+	// isUnplugged is true while the director has no link. It then reaches nothing, and takes that for a surge.
+	isUnplugged atomic.Bool
 }
 
 // withPagingSite runs a test on a calm site whose first director is in charge. There are two directors if the
@@ -169,7 +189,7 @@ func (d *pagingDirector) start() {
 		Director: d.name, Policies: []string{d.path("web.lua")}, NoWatch: true, StateDir: d.path("state"),
 		Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second,
 	}
-	config.Allow.Networks = []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}
+	config.Allow.Networks = []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32"), netip.MustParsePrefix("10.0.0.9/32")}
 	surroundings := Surroundings{
 		World:   &host.World{HTTP: d},
 		Network: share.Options{Dial: s.etcd.Dialer(d.name), Host: s.peers.Host(d.ip)},
@@ -204,9 +224,63 @@ func (d *pagingDirector) setDead(isDead bool) {
 }
 
 func (d *pagingDirector) SendAdvert(from, to netip.Addr, body []byte) {
-	if !d.isDead.Load() {
+	if !d.isDead.Load() && d.HasLink() {
 		d.lanKernel.SendAdvert(from, to, body)
 	}
+}
+
+func (d *pagingDirector) HasLink() bool { return !d.isUnplugged.Load() }
+
+// pullCable takes the link of the director away for a while. It returns immediately.
+func (d *pagingDirector) pullCable(period time.Duration) {
+	d.setUnplugged(true)
+	time.AfterFunc(period, func() { d.setUnplugged(false) })
+}
+
+func (d *pagingDirector) setUnplugged(isUnplugged bool) {
+	d.site.peers.Cut(d.ip, isUnplugged)
+	d.update(d.changed, func() {
+		d.isUnplugged.Store(isUnplugged)
+		d.inbox = nil
+	})
+}
+
+// openBackground opens further outages, and has the pager refresh them more often than its rate limit will allow.
+func (s *pagingSite) openBackground() {
+	s.mu.Lock()
+	s.mergesRepeats = true
+	s.mu.Unlock()
+	for _, d := range s.directors {
+		policy, err := os.ReadFile(d.path("web.lua"))
+		must(s.T, err)
+		d.edit(strings.Replace(string(policy), "batch = 1", `batch = 1, refresh = "1m"`, 1) + backgroundOutages)
+	}
+	advance(time.Minute)
+}
+
+func (s *pagingSite) limitRate() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.accepted = []time.Time{}
+}
+
+// receive is the pager. It returns the status of its response.
+func (s *pagingSite) receive(m pagerMessage) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.accepted != nil {
+		s.accepted = slices.DeleteFunc(s.accepted, func(at time.Time) bool { return time.Since(at) >= ratePeriod })
+		if len(s.accepted) == rateLimit {
+			return http.StatusTooManyRequests
+		}
+		s.accepted = append(s.accepted, m.at)
+	}
+	isRepeat := m.Kind == "problem" && len(s.pages) > 0 && s.pages[len(s.pages)-1].Kind == m.Kind
+	isMerged := s.mergesRepeats && (isRepeat || strings.HasPrefix(m.Service, "background"))
+	if m.Kind != "note" && !isMerged {
+		s.pages = append(s.pages, m)
+	}
+	return http.StatusOK
 }
 
 func (d *pagingDirector) AddAddress(address netip.Prefix, lifetime time.Duration) {
@@ -234,17 +308,16 @@ func (d *pagingDirector) RoundTrip(request *http.Request) (*http.Response, error
 	s := d.site
 	response := httptest.NewRecorder()
 	if request.URL.Host == "figures" {
-		fmt.Fprint(response, s.hasSurge.Load() && d.seesTraffic())
+		fmt.Fprint(response, !d.HasLink() || s.hasSurge.Load() && d.seesTraffic())
 		return resultOf(response, request), nil
+	}
+	if !d.HasLink() {
+		return nil, syscall.ENETUNREACH
 	}
 
 	m := pagerMessage{at: time.Now()}
 	err := json.NewDecoder(request.Body).Decode(&m)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if m.Kind != "note" {
-		s.pages = append(s.pages, m)
-	}
+	response.WriteHeader(s.receive(m))
 	return resultOf(response, request), err
 }
 

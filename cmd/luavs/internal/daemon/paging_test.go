@@ -83,27 +83,41 @@ func (story pagingStory) pageDue() time.Duration {
 // A disturbance happens to the directors of a site. The first one is in charge, and the last one survives.
 type disturbance struct {
 	declarations string
-	happen       func(directors []*pagingDirector)
+
+	// prepare runs before the story, unless it is nil.
+	prepare func(*pagingSite)
+	happen  func(directors []*pagingDirector)
 }
 
 const sharingPair = pairVRRP + pairShare
 
+// cableOut is long enough for an unplugged backup to stand in, and to try to page.
+const cableOut = surgeWait + time.Minute
+
 var commonDisturbances = map[string]disturbance{
-	"reload":   {"", reloadAll},
-	"restart":  {"", func(all []*pagingDirector) { all[0].stop(); startAfter(10*time.Second, all[0]) }},
-	"crash":    {"", func(all []*pagingDirector) { all[0].crash(); startAfter(10*time.Second, all[0]) }},
-	"failover": {sharingPair, func(all []*pagingDirector) { all[0].crash() }},
+	"reload":   {"", nil, reloadAll},
+	"restart":  {"", nil, func(all []*pagingDirector) { all[0].stop(); startAfter(10*time.Second, all[0]) }},
+	"crash":    {"", nil, func(all []*pagingDirector) { all[0].crash(); startAfter(10*time.Second, all[0]) }},
+	"failover": {sharingPair, nil, func(all []*pagingDirector) { all[0].crash() }},
+
+	"pulled cable": {sharingPair, nil, func(all []*pagingDirector) { all[1].pullCable(cableOut) }},
+	"rate limit":   {"", (*pagingSite).openBackground, limitRate},
 }
 
 var furtherDisturbances = map[string]disturbance{
-	"reload of a pair":      {sharingPair, reloadAll},
-	"restart of the backup": {sharingPair, func(all []*pagingDirector) { all[1].stop(); all[1].start() }},
-	"restart of the master": {sharingPair, func(all []*pagingDirector) { all[0].stop(); all[0].start() }},
-	"planned failover":      {sharingPair, func(all []*pagingDirector) { all[0].stop() }},
-	"failover and return":   {sharingPair, func(all []*pagingDirector) { all[0].crash(); startAfter(time.Minute, all[0]) }},
-	"crash of a leader":     {etcdShare, func(all []*pagingDirector) { all[0].crash() }},
-	"failover in a cluster": {pairVRRP + etcdShare, func(all []*pagingDirector) { all[0].crash() }},
+	"reload of a pair":      {sharingPair, nil, reloadAll},
+	"restart of the backup": {sharingPair, nil, func(all []*pagingDirector) { all[1].stop(); all[1].start() }},
+	"restart of the master": {sharingPair, nil, func(all []*pagingDirector) { all[0].stop(); all[0].start() }},
+	"planned failover":      {sharingPair, nil, func(all []*pagingDirector) { all[0].stop() }},
+	"failover and return":   {sharingPair, nil, func(all []*pagingDirector) { all[0].crash(); startAfter(time.Minute, all[0]) }},
+	"crash of a leader":     {etcdShare, nil, func(all []*pagingDirector) { all[0].crash() }},
+	"failover in a cluster": {pairVRRP + etcdShare, nil, func(all []*pagingDirector) { all[0].crash() }},
+
+	"pulled cable of the master": {sharingPair, nil, func(all []*pagingDirector) { all[0].pullCable(cableOut) }},
+	"rate limit in a pair":       {sharingPair, (*pagingSite).openBackground, limitRate},
 }
+
+func limitRate(all []*pagingDirector) { all[0].site.limitRate() }
 
 func reloadAll(all []*pagingDirector) {
 	for _, d := range all {
@@ -165,6 +179,9 @@ func (s *pagingSite) stepsOf(p pagerPause) []timedStep {
 }
 
 func (s *pagingSite) playStory(story pagingStory, d disturbance) {
+	if d.prepare != nil {
+		d.prepare(s)
+	}
 	// The function runs at each full ten seconds, and so first sees the surge five seconds after its start.
 	start := time.Now().Truncate(10 * time.Second).Add(25 * time.Second)
 	end := start.Add(story.lasts)
@@ -172,7 +189,7 @@ func (s *pagingSite) playStory(story pagingStory, d disturbance) {
 	time.AfterFunc(time.Until(end), func() { s.hasSurge.Store(false) })
 	disturb := timedStep{story.disturbed, func() { d.happen(s.directors) }}
 	play(start, append(s.stepsOf(story.pause), disturb))
-	advance(time.Until(end) + 4*time.Minute)
+	advance(time.Until(end) + cableOut + 2*time.Minute)
 
 	due := start.Add(story.pageDue())
 	if end.Before(due) {
