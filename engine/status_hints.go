@@ -10,6 +10,18 @@ import (
 	"luavs/ipvs"
 )
 
+// An adviser is a [model.Observer] whose policy has hints that come and go while it runs. CurrentHints must not block.
+type adviser interface {
+	CurrentHints() []string
+}
+
+func currentHints(observer model.Observer) []string {
+	if a, ok := observer.(adviser); ok {
+		return a.CurrentHints()
+	}
+	return nil
+}
+
 // warnSticky logs once per service that persistence returns clients to a server whose drain has no deadline.
 func (l *loop) warnSticky(s *service) {
 	if !s.isSticky() || s.stickyLogged {

@@ -29,6 +29,9 @@ func (p *Policy) problems() []model.Problem {
 	return append(problems, p.rt.raised.all()...)
 }
 
+// CurrentHints gives the engine the hints that depend on the state of the director. It does not block.
+func (d *dispatcher) CurrentHints() []string { return d.rt.alerts.Hints() }
+
 // failures describes the failed functions and items among [Policy.problems], for the status fields that earlier
 // releases have published as plain text.
 func (p *Policy) failures() []string { return model.FailuresOf(p.problems()) }

@@ -92,7 +92,8 @@ type PolicyStatus struct {
 	// Isolated is true while no server responds, which suggests a fault of the director.
 	Isolated bool `json:"isolated,omitempty"`
 
-	// Hints say what a reload has left undone or may have removed by accident, and what to do about it.
+	// Hints say what a reload has left undone or may have removed by accident, or why an alert may be wrong, and what to
+	// do about it.
 	Hints []string `json:"hints,omitempty"`
 
 	// Jobs are sorted by name.

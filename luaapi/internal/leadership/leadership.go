@@ -66,13 +66,19 @@ func Query(ctx context.Context, h *host.Host, job string) Results {
 // QueryMaster returns who is in charge of a job that needs to see the clients' traffic. That is the master of the first
 // vrrp even in a cluster, whose leader may be a backup. Without a vrrp, the result is that of [Query].
 func QueryMaster(ctx context.Context, h *host.Host, job string) Result {
-	if h.VIPs != nil {
-		masters := Results{vips: h.VIPs()}.Masters()
-		if len(masters) > 0 {
-			return masters[0]
-		}
+	masters := Masters(h)
+	if len(masters) > 0 {
+		return masters[0]
 	}
 	return Query(ctx, h, job).Leader
+}
+
+// Masters returns the present result of each vrrp, even in a cluster. It does not block.
+func Masters(h *host.Host) []Result {
+	if h.VIPs == nil {
+		return nil
+	}
+	return Results{vips: h.VIPs()}.Masters()
 }
 
 func leaderOf(ctx context.Context, h *host.Host, job string) Result {

@@ -39,7 +39,7 @@ func newProxyPair(t *testing.T) *proxyPair {
 // startProxyPair runs the policy of the manual on both directors.
 func startProxyPair(t *testing.T) *proxyPair {
 	p := newProxyPair(t)
-	policy := docs.Snippet(t, "reference/proxy.md", "pair")
+	policy := p.withSecret(docs.Snippet(t, "reference/proxy.md", "pair"))
 	p.policy("web.lua", strings.Replace(policy, "id = 51,", "id = 51, every = "+advertInterval()+",", 1))
 	for _, d := range p.lb {
 		d.runFlags = []string{"--dataplane", "proxy", "--proxy-vips"}
