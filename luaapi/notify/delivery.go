@@ -114,10 +114,14 @@ func (d *delivery) publishOutcome() {
 	if n.peers == nil {
 		return
 	}
-	settled := slices.DeleteFunc(slices.Clone(d.changes), func(c change) bool { return !d.settled[c.id()] })
-	n.peers.logDelivered(settled, d.skipped)
+	n.offline.forgetSent(d)
+	n.peers.logDelivered(d.settledChanges(), d.skipped)
 	n.peers.requestRelay(d.unsettled(), max(0, time.Until(n.retries.notBefore)))
 	n.remoteProblems.forgetResolved(d.report)
+}
+
+func (d *delivery) settledChanges() []change {
+	return slices.DeleteFunc(slices.Clone(d.changes), func(c change) bool { return !d.settled[c.id()] })
 }
 
 func (d *delivery) unsettled() []change { return d.unsettledAmong(d.changes) }

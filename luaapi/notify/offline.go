@@ -106,22 +106,31 @@ func (o *offlinePages) hasDecided() bool {
 
 // conclude ends the wait of the decided pages, in a report that has no changes yet. If the problem of a dropped page is
 // still open, the report finds it as a new one.
-func (o *offlinePages) conclude(r *report, log *slog.Logger) {
+func (o *offlinePages) conclude(r *report, log *slog.Logger) (hasDropped bool) {
 	for id, page := range o.pages {
+		if !page.isDecided() {
+			continue
+		}
+		delete(o.pages, id)
 		t := r.pair
 		if id.scope != pairScope {
 			t = r.own
 		}
-		known, isKnown := t.before[id.problem]
-		// A page that may have arrived needs its resolution.
-		mayBeOpen := isKnown && (!known.Undelivered || known.Unconfirmed)
-		if !mayBeOpen && !page.isDecided() {
-			continue
-		}
-		delete(o.pages, id)
-		if isKnown && !mayBeOpen && page.hadMaster {
+		known := t.before[id.problem]
+		if known.Undelivered && page.hadMaster {
 			delete(t.before, id.problem)
+			hasDropped = true
 			log.Info("dropped an alert from while the link was down, because another director was in charge", "text", known.Summary)
+		}
+	}
+	return hasDropped
+}
+
+// forgetSent forgets the pages that have arrived, or may have. Those need their resolution.
+func (o *offlinePages) forgetSent(d *delivery) {
+	for _, c := range slices.Concat(d.settledChanges(), d.unconfirmed) {
+		if c.Kind == kindProblem {
+			delete(o.pages, c.pageID())
 		}
 	}
 }
@@ -134,9 +143,10 @@ func (o *offlinePages) add(r *report) {
 		return
 	}
 	for _, c := range r.changes {
-		isOutage := c.problem.Scope == pairScope && !r.pair.wasReported(c.problem.ID)
+		// An earlier outage may still await its resolution. The notification log keeps that, but not one of isolation.
+		isOutage := c.problem.Scope == pairScope && !r.pair.before[c.problem.ID].Undelivered
 		isIsolation := c.problemName() == model.ProblemIsolated && !r.own.wasReported(c.problem.ID)
-		isPage := c.isCriticalProblem() && (isOutage || isIsolation)
+		isPage := c.beginsCriticalProblem() && (isOutage || isIsolation)
 		if isPage && o.pages[c.pageID()] == nil {
 			o.pages[c.pageID()] = &offlinePage{due: time.Now(), heldUntil: time.Now().Add(inquiryTime)}
 		}

@@ -114,7 +114,35 @@ var offlineScripts = map[string]func(*site){
 		s.setOpen()
 		s.expect(atLength, "lb1 resolved service-affected")
 	},
+	"a page is dropped although the end of an earlier outage was unsent too": func(s *site) {
+		s.setOpen(serviceDown("shop"))
+		s.expect(promptly, "lb1 problem service-affected")
+		s.lb[0].endProblems()
+		s.unplug(1)
+		s.expect(2*time.Minute, "lb1 resolved service-affected")
+		s.lb[1].setOpen(serviceDown("shop"))
+		s.expect(time.Minute)
+		s.plugIn(1, asBackup)
+		s.expect(atLength)
+	},
 
+	"an outage that was undelivered before the link failed pages": func(s *site) {
+		s.elect(1)
+		s.running = s.lb[1:]
+		s.lb[1].failWith(errUnreachable)
+		s.network.Cut(peerIP(1), true)
+		s.lb[1].setOpen(serviceDown("shop"))
+		s.expect(promptly)
+		s.running = s.lb
+		s.elect(0)
+		s.unplug(1, s.lb[1].Problems().Open...)
+		s.expect(time.Minute)
+		s.plugIn(1, asBackup)
+		alerts, got := s.run(atLength)
+		if !slices.ContainsFunc(alerts, alert.isCriticalProblem) {
+			s.t.Errorf("got %q, want a page", got)
+		}
+	},
 	"isolation that outlasts the return pages": func(s *site) {
 		s.unplug(1, isolated())
 		s.expect(time.Minute)
