@@ -308,7 +308,8 @@ func (d *pagingDirector) RoundTrip(request *http.Request) (*http.Response, error
 	s := d.site
 	response := httptest.NewRecorder()
 	if request.URL.Host == "figures" {
-		fmt.Fprint(response, !d.HasLink() || s.hasSurge.Load() && d.seesTraffic())
+		seesSurge := s.hasSurge.Load() && d.seesTraffic()
+		fmt.Fprint(response, seesSurge || !d.HasLink())
 		return resultOf(response, request), nil
 	}
 	if !d.HasLink() {
