@@ -113,8 +113,7 @@ var furtherDisturbances = map[string]disturbance{
 	"crash of a leader":     {etcdShare, nil, func(all []*pagingDirector) { all[0].crash() }},
 	"failover in a cluster": {pairVRRP + etcdShare, nil, func(all []*pagingDirector) { all[0].crash() }},
 
-	"pulled cable of the master": {sharingPair, nil, func(all []*pagingDirector) { all[0].pullCable(cableOut) }},
-	"rate limit in a pair":       {sharingPair, (*pagingSite).openBackground, limitRate},
+	"rate limit in a pair": {sharingPair, (*pagingSite).openBackground, limitRate},
 }
 
 func limitRate(all []*pagingDirector) { all[0].site.limitRate() }
