@@ -29,7 +29,7 @@ func TestOnlyDirectorsThatPredateACommandAreWarnedOf(t *testing.T) {
 		"a version without form": {withVersion("custom"), ""},
 	}
 	for name, test := range tests {
-		got := olderDirectorsWarning(test.status, "force", release{0, 11})
+		got := olderDirectorsWarning(test.status, "force", share.Release{Minor: 11})
 		if got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}

@@ -25,7 +25,7 @@ import (
 const goneForGood = "gone for good"
 
 // firstWithOverrides is the first release that obeys a force or a pause.
-var firstWithOverrides = release{major: 0, minor: 11}
+var firstWithOverrides = share.Release{Major: 0, Minor: 11}
 
 // order executes an operator's command and saves it. A command that cannot be saved stays in effect, and opens the
 // problem command-unsaved. The result for each real server then has a warning too.

@@ -8,11 +8,12 @@ import (
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/model"
+	"luavs/engine/share"
 	"luavs/engine/status"
 )
 
 // firstWithNotifierPauses is the first release in which a notifier can be paused.
-var firstWithNotifierPauses = release{major: 0, minor: 15}
+var firstWithNotifierPauses = share.Release{Major: 0, Minor: 15}
 
 // pause sets or ends pauses, and waits until they are saved and the other directors have them. The reply warns if not.
 func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.PauseReply, error) {
@@ -43,7 +44,7 @@ func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.Pause
 }
 
 // firstToObey returns the first release that obeys all of some pauses.
-func firstToObey(pauses []status.PauseStatus) release {
+func firstToObey(pauses []status.PauseStatus) share.Release {
 	isNotifier := func(p status.PauseStatus) bool { return p.Kind == model.PauseNotifier }
 	if slices.ContainsFunc(pauses, isNotifier) {
 		return firstWithNotifierPauses
