@@ -50,8 +50,10 @@ func (ld *loader) buildPolicy() *Policy {
 
 	closers := slices.Concat(ld.checks.closers(), rt.sources.Closers())
 	stopForwarding := rt.forwardFailovers(ld.notifiers)
+	stopFollowing := rt.followSharedStore()
 	p.closeDeclarations = sync.OnceFunc(func() {
 		stopForwarding()
+		stopFollowing()
 		for _, c := range closers {
 			// The policy is being discarded, so nothing could be done about an error.
 			c.Close()

@@ -265,11 +265,19 @@ func (vs *virtualServer) addressesOf(L *lua.LState, method string) []netip.AddrP
 }
 
 // decideAgain implements vs:decide(), which makes the engine call the policy function of the virtual server again.
+// With share, the other directors then repeat their outdated decisions too.
 func decideAgain(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "decide")
 	vs.rt.objects.decidedOnRequest[vs.key] = true
+	group := vs.rt.Candidate.Group
+	isNews := group.IsDeclared() && vs.rt.storeReads.NoteDecide(vm.Context(L), vs.key)
 	var err error
-	vm.Wait(L, func(ctx context.Context) { err = vs.rt.Handle.Decide(ctx, vs.key) })
+	vm.Wait(L, func(ctx context.Context) {
+		err = vs.rt.Handle.Decide(ctx, vs.key)
+		if isNews {
+			vs.rt.storedValues().AnnounceDecision(ctx, group.Name)
+		}
+	})
 	if err != nil {
 		L.RaiseError("virtual_server %v: decide: %v", vs.key, err)
 	}

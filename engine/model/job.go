@@ -49,6 +49,9 @@ type Tracking struct {
 	// Pause makes the job skip its scheduled runs. If it is nil, the job cannot be paused.
 	Pause PauseSwitch
 
+	// Once is nil if every director runs the job.
+	Once *JobOnce
+
 	// Run is called instead of [Job.Run]. Its error is recorded as the result of the run.
 	Run func(ctx context.Context) error
 }

@@ -71,6 +71,7 @@ func (s *Store) Share(g *share.Group, policies []string) {
 					values.applyRemoteChange(key.Name)
 				}
 			}
+			deliverDecisions(g, keys, valuesByTopic)
 		})
 	}
 

@@ -19,6 +19,11 @@ type JobStatus struct {
 	Runs map[JobResult]uint64 `json:"runs"` // since the daemon started
 
 	Pause *model.Pause `json:"pause,omitempty"` // nil unless it is paused
+
+	// These are for a job with once. Standby says why this director does not run it. LastElsewhere replaces Last, and is
+	// when the last run began on another director.
+	Standby       string    `json:"standby,omitempty"`
+	LastElsewhere time.Time `json:"last_elsewhere,omitzero"`
 }
 
 // PauseStatus is the pause of a job, a remedy, a window or a notifier.

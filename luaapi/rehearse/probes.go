@@ -22,12 +22,26 @@ import (
 // lookEvery is how often files are read: nothing may wait for the system to tell of a change.
 const lookEvery = time.Second
 
+// simulateClaims lets a job with once make up its runs as it does with share. A test has no other director that could
+// have begun them, so this one counts as having always been in charge.
+func simulateClaims(once *model.JobOnce) {
+	actual := once.Charge
+	once.Charge = func() model.Charge {
+		charge := actual()
+		charge.Since = time.Time{}
+		return charge
+	}
+}
+
 // simulate makes a config ask the world instead of the network.
 func (d *daemon) simulate(c model.Config) model.Config {
 	for i := range c.Jobs {
 		c.Jobs[i].Files = nil
 		if tracking := c.Jobs[i].Tracking; tracking != nil {
 			tracking.Jitter = 0
+			if tracking.Once != nil && c.Share != nil {
+				simulateClaims(tracking.Once)
+			}
 		}
 	}
 	watchers := map[model.Watcher]*simulatedWatcher{}

@@ -29,6 +29,9 @@ type Record struct {
 	// catchUpReason says why the due run was missed. It is empty unless that run is to be caught up.
 	catchUpReason string
 
+	// absence is zero unless the due run belongs to a job with once, and was due while this director did not have the job.
+	absence absence
+
 	// isPostponed is true after [Record.Postpone], until the next run is planned.
 	isPostponed bool
 
@@ -60,6 +63,9 @@ type state struct {
 
 	// EarlierFailure is the last complete run if it has failed, and all runs since then were interrupted.
 	EarlierFailure status.JobRun `json:"earlier_failure,omitzero"`
+
+	// LastElsewhere is zero unless the last run was another director's.
+	LastElsewhere time.Time `json:"last_elsewhere,omitzero"`
 }
 
 // restore reads the state that the last process has saved.
@@ -129,13 +135,14 @@ func (r *Record) Status() status.JobStatus {
 	r.log.mu.Lock()
 	defer r.log.mu.Unlock()
 	return status.JobStatus{
-		Policy:       r.policy,
-		Name:         r.name,
-		Schedule:     r.job.Tracking.When,
-		Next:         r.plannedStart(),
-		RunningSince: r.state.RunningSince,
-		Last:         r.state.Last,
-		LastSuccess:  r.state.LastSuccess,
-		Runs:         maps.Clone(r.runs),
+		Policy:        r.policy,
+		Name:          r.name,
+		Schedule:      r.job.Tracking.When,
+		Next:          r.plannedStart(),
+		RunningSince:  r.state.RunningSince,
+		Last:          r.state.Last,
+		LastSuccess:   r.state.LastSuccess,
+		LastElsewhere: r.state.LastElsewhere,
+		Runs:          maps.Clone(r.runs),
 	}
 }

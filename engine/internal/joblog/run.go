@@ -139,6 +139,7 @@ func (r *Record) finish(run status.JobRun, now time.Time) {
 		r.endWarningBefore(run.Started)
 	}
 	r.state.Last = run
+	r.state.LastElsewhere = time.Time{}
 	r.state.RunningSince = time.Time{}
 	r.hasSkipped = false
 	switch run.Result {

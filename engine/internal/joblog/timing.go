@@ -121,6 +121,7 @@ func (r *Record) planAfter(t time.Time) {
 	r.state.Due = r.job.Schedule.Next(t)
 	r.state.Delay = r.drawJitter(r.state.Due)
 	r.catchUpReason = ""
+	r.absence = absence{}
 	r.isPostponed = false
 	r.state.IsDeferred = false
 	r.state.MasterOf = 0
@@ -150,13 +151,36 @@ func (r *Record) resume(now time.Time) {
 	}
 	if r.wasPausedWhenDue() {
 		r.skipPaused(now)
-	} else if r.state.IsDeferred {
-		r.missDeferred(now)
-	} else if r.isRestored {
-		r.miss("LuaVS was not running", now)
-	} else if now.Sub(r.releasedAt) > redeclareTime {
-		r.miss("the policy did not declare the job", now)
+		return
 	}
+
+	missed := absence{reason: r.absenceReason(now), until: now}
+	switch {
+	case missed.reason == "":
+	case r.job.Tracking.Once != nil:
+		r.absence = missed // another director may have begun the run
+	default:
+		r.missDuring(missed)
+	}
+}
+
+// An absence is a time in which this director could not begin the runs of a job.
+type absence struct {
+	reason string
+	until  time.Time
+}
+
+// absenceReason says why an overdue run has not begun. It is empty if a reload has only delayed it.
+func (r *Record) absenceReason(now time.Time) string {
+	switch {
+	case r.state.IsDeferred:
+		return "LuaVS was stopping"
+	case r.isRestored:
+		return "LuaVS was not running"
+	case now.Sub(r.releasedAt) > redeclareTime:
+		return "the policy did not declare the job"
+	}
+	return ""
 }
 
 // wasPausedWhenDue reports whether the job is paused, and already was at the time of the planned run.
@@ -168,15 +192,14 @@ func (r *Record) wasPausedWhenDue() bool {
 	return pause != nil && pause.Since.Before(r.plannedStart())
 }
 
-// missDeferred is [Record.miss] for a run that was due during a stop. To begin it late could undo the work of a later
-// job, so only catch_up does that. Otherwise the loss is a warning, because LuaVS itself has held the run back.
-func (r *Record) missDeferred(now time.Time) {
-	const reason = "LuaVS was stopping"
-	if r.isTooLateToCatchUp(now) && !r.runsSoon(now) {
-		evidence := "job " + r.name + " did not run because " + reason + "; with catch_up, it would run after the start"
-		r.log.warn(r.policy, r.origin, evidence, now)
+// missDuring is [Record.miss] for an absence. To begin a run late could undo the work of a later job, so only catch_up
+// does that. The loss of a run that was due during a stop is also a warning, because LuaVS itself has held it back.
+func (r *Record) missDuring(a absence) {
+	if r.state.IsDeferred && r.isTooLateToCatchUp(a.until) && !r.runsSoon(a.until) {
+		evidence := "job " + r.name + " did not run because " + a.reason + "; with catch_up, it would run after the start"
+		r.log.warn(r.policy, r.origin, evidence, a.until)
 	}
-	r.miss(reason, now)
+	r.miss(a.reason, a.until)
 }
 
 // miss gives up the runs that have passed. If one is recent enough to catch up, they stay due instead, so

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/engine/internal/joblog"
+	"luavs/engine/internal/once"
 	"luavs/engine/internal/quiet"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
@@ -58,6 +59,9 @@ type Job struct {
 	quiet   quiet.Wait
 
 	record *joblog.Record // decides when a tracked job runs; nil for others
+
+	duty       *once.Duty // nil if every director runs the job
+	isClaiming bool       // see [Job.claimAndBegin]
 }
 
 // Index implements [schedule.Timer].

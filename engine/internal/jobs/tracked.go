@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/internal/once"
 	"luavs/engine/internal/pause"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
@@ -24,6 +25,7 @@ func (s *Set) track(j *Job, now time.Time) {
 		s.Stop(cancelled)
 	}
 	s.tracked[j.Tracking.ID] = j
+	j.duty = once.NewDuty(j.Job)
 	j.record = s.env.JobLog.Acquire(s.env.Policy, j.Job, now)
 	j.scheduleByRecord(now)
 }
@@ -65,6 +67,9 @@ func (j *Job) fireTracked(now time.Time) {
 	case j.isCancelled(now):
 		j.set.Stop(j)
 	case j.currentPause() != nil:
+		if j.duty != nil {
+			j.duty.ClaimSkipped(j.record.Due(now).Due, now)
+		}
 		j.record.SkipPaused(now)
 		j.scheduleByRecord(now)
 	case j.set.env.IsStopping():
@@ -78,15 +83,22 @@ func (j *Job) fireTracked(now time.Time) {
 	case j.isTooEarly():
 		j.record.Postpone()
 		j.set.env.Queue.Schedule(j, now.Add(startPoll))
+	case j.duty != nil:
+		j.fireOnce(now)
 	default:
 		if j.started.IsZero() {
 			j.record.WarnIfDemoted(now, j.set.env.Elections.won())
 		}
-		j.started = now
-		if j.record.Begin(now) {
-			j.runTracked()
-		}
+		j.begin(now)
 		j.scheduleByRecord(now)
+	}
+}
+
+// begin starts the run that is due, unless the record gives it up.
+func (j *Job) begin(now time.Time) {
+	j.started = now
+	if j.record.Begin(now) {
+		j.runTracked()
 	}
 }
 
@@ -94,13 +106,28 @@ func (j *Job) fireTracked(now time.Time) {
 func (j *Job) runTracked() <-chan status.JobRun {
 	record, result := j.record, make(chan status.JobRun, 1)
 	j.set.env.BackgroundRun(func(ctx context.Context) {
-		if j.Tracking.CatchUp > 0 {
-			j.set.env.Sync(ctx) // or a crash could repeat the run
-		}
-		err := j.Tracking.Run(ctx)
+		err := j.runWhenRecorded(ctx)
 		result <- record.End(err, time.Now())
 	})
 	return result
+}
+
+// runWhenRecorded first waits until the start is on disk, if a crash could otherwise repeat the run.
+func (j *Job) runWhenRecorded(ctx context.Context) error {
+	env := j.set.env
+	isShared := j.duty != nil && j.duty.Group.IsDeclared()
+	if j.Tracking.CatchUp > 0 || isShared {
+		env.Sync(ctx)
+	}
+	wasCancelledFirst := ctx.Err() != nil
+	err := j.Tracking.Run(ctx)
+	if wasCancelledFirst && errors.Is(err, model.ErrJobInterrupted) {
+		// The policy warns only of the work that it has seen begin.
+		origin := model.WorkOrigin{ID: j.Tracking.ID, IsJob: true}
+		evidence := "job " + j.Tracking.Name + " did not run, because " + model.ErrJobInterrupted.Error() + " as it began"
+		env.JobLog.WarnOfInterruption(env.Policy, origin, evidence, time.Now())
+	}
+	return err
 }
 
 // listed returns the jobs that operators see, by name.
@@ -119,6 +146,7 @@ func (s *Set) Statuses(now time.Time) (all []status.JobStatus) {
 	for _, j := range s.listed(now) {
 		one := j.record.Status()
 		one.Pause = j.currentPause()
+		one.Standby = j.standby()
 		all = append(all, one)
 	}
 	return all
@@ -215,6 +243,9 @@ func (s *Set) RunNow(name, by string) (<-chan status.JobRun, error) {
 	}
 	if s.env.IsStopping() {
 		return nil, fmt.Errorf("job %s cannot begin, because LuaVS is stopping", name)
+	}
+	if standby := j.standby(); standby != "" {
+		return nil, fmt.Errorf("job %s runs only on the director in charge, because it has once = true; %s", name, standby)
 	}
 	if err := j.record.BeginManual(by, time.Now()); err != nil {
 		return nil, err

@@ -1,7 +1,9 @@
 package jobs
 
 import (
+	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,6 +66,22 @@ func TestJobsOfOneLineFailSeparately(t *testing.T) {
 			if len(got) != 1 || got[0].Part != "report#2" || got[0].Evidence != "job report#2 failed: disk full" {
 				l.t.Errorf("with %d problems of the config: got %+v, want only that of report#2", len(ofConfig), got)
 			}
+		}
+	})
+}
+
+func TestAReloadJustAsARunBeginsLeavesAWarning(t *testing.T) {
+	withLoop(t, func(l *fakeLoop) {
+		l.Start(l.tracking(model.ErrJobInterrupted))
+		l.expectRunning(time.Hour, 1)
+		reloaded, cancel := context.WithCancel(l.t.Context())
+		cancel()
+
+		l.running[0](reloaded)
+
+		got := l.WithProblems(nil, time.Now(), time.Now())
+		if len(got) != 1 || !strings.Contains(got[0].Evidence, "job report did not run") {
+			l.t.Errorf("got %+v, want a warning", got)
 		}
 	})
 }

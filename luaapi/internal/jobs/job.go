@@ -38,11 +38,17 @@ type Scheduler struct {
 	unnamed []*Job
 
 	watches watchList
+
+	// election names the election whose winner runs the jobs with once in a cluster.
+	election string
 }
 
-// NewScheduler returns a scheduler without jobs.
-func NewScheduler(env *script.Env) *Scheduler {
-	return &Scheduler{env: env, class: JobClass(), log: newSiblingLog(env), ids: numbering{}, names: numbering{}, titles: numbering{}}
+// NewScheduler returns a scheduler without jobs. In a cluster, the winner of the election runs those with once.
+func NewScheduler(env *script.Env, election string) *Scheduler {
+	return &Scheduler{
+		env: env, class: JobClass(), log: newSiblingLog(env), election: election,
+		ids: numbering{}, names: numbering{}, titles: numbering{},
+	}
 }
 
 // A Job is the object that every, cron and after return.
@@ -72,6 +78,7 @@ type Job struct {
 	tracking  *model.Tracking
 	numbered  string // the name, made unique among the jobs of one line
 	isNamed   bool
+	isOnce    bool
 	identity  *continuity.Declaration // only for those in Scheduler.unnamed
 	timeout   time.Duration           // zero: none
 	freeNames func()
@@ -144,6 +151,9 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 	s.env.VM.Hold(j, f)
 	if j.tracking != nil {
 		j.freeNames = s.reserveNames(j)
+		if j.isOnce {
+			s.restrictToOneDirector(j)
+		}
 		s.identify(L, j, f)
 		j.listedAs = model.Work{Kind: model.WorkJob, Name: j.tracking.Name}
 		origin := model.WorkOrigin{ID: j.tracking.ID, IsJob: true, NeedsWarning: true}

@@ -18,7 +18,7 @@ import (
 // newPolicy returns a loading policy with the functions of a scheduler.
 func newPolicy(t *testing.T) *envtest.Policy {
 	p := envtest.New(t)
-	s := NewScheduler(p.Env)
+	s := NewScheduler(p.Env, "jobs")
 	p.Define(map[string]lua.LGFunction{"every": s.Every, "cron": s.Cron, "after": s.After, "watch": s.WatchFile})
 	return p
 }

@@ -20,6 +20,7 @@ type options struct {
 	name                     string
 	zone                     *time.Location // nil: not set
 	jitter, timeout, catchUp time.Duration
+	isOnce                   bool
 }
 
 // validName matches printable names without "#", which numbers unnamed jobs. It has no bound on the length,
@@ -45,6 +46,10 @@ func (s *Scheduler) readOptions(L *lua.LState, what string, interval time.Durati
 	o.jitter = max(0, checkspec.ReadJitter(f, interval))
 	o.timeout = f.Duration("timeout", 0, time.Millisecond)
 	o.catchUp = f.Duration("catch_up", 0, time.Second)
+	o.isOnce = f.Bool("once", false)
+	if o.isOnce && strings.Contains(L.Get(1).String(), "~") {
+		f.Mistake("once", `cannot be combined with "~", which gives each director another time; use jitter instead`)
+	}
 	switch {
 	case !strict:
 		if mistakes := f.Done(); len(mistakes) > 0 {

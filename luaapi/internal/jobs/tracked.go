@@ -28,7 +28,12 @@ func (s *Scheduler) Every(L *lua.LState) int {
 	}
 	o := s.readOptions(L, "every", interval)
 	// The phase depends on nothing that an edit elsewhere in the file can change.
-	schedule := settings.NewGrid(interval, s.env.PhaseName())
+	phaseName := s.env.PhaseName()
+	if o.isOnce {
+		// All directors need the same schedule, but may keep the file in different directories.
+		phaseName = filepath.Base(phaseName)
+	}
+	schedule := settings.NewGrid(interval, phaseName)
 	if o.zone != nil {
 		schedule = settings.NewZonedGrid(interval, o.zone)
 	}
@@ -62,7 +67,10 @@ func (s *Scheduler) startTracked(L *lua.LState, what, when string, schedule mode
 	if !ok {
 		return s.reject(L, what, fmt.Errorf("want a function as the second argument, or after the options, got %s", args.Show(o.function)))
 	}
-	j := &Job{name: fmt.Sprintf("%s %s at %s", what, cmp.Or(o.name, when), at), schedule: schedule, timeout: o.timeout, isNamed: o.name != ""}
+	j := &Job{
+		name:     fmt.Sprintf("%s %s at %s", what, cmp.Or(o.name, when), at),
+		schedule: schedule, timeout: o.timeout, isNamed: o.name != "", isOnce: o.isOnce,
+	}
 	when = checks.OneLine(what + " " + strings.Join(strings.Fields(when), " "))
 	if o.zone != nil {
 		when += " in " + o.zone.String()

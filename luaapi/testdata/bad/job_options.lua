@@ -8,3 +8,4 @@ every("1m", { catchup = "1h" }, print) -- want: did you mean "catch_up"
 cron("@daily", { timezone = "Mars" }, print) -- want: unknown time zone "Mars"
 cron("CRON_TZ=UTC @daily", { timezone = "UTC" }, print) -- want: cannot be combined with CRON_TZ
 cron("@daily", {}) -- want: want a function
+cron("10~30 3 * * *", { once = true }, print) -- want: cannot be combined with "~"

@@ -233,6 +233,8 @@ func lastRunCells(j status.JobStatus, now time.Time) string {
 	switch {
 	case !j.RunningSince.IsZero():
 		return since(j.RunningSince, now) + " ago\trunning\t-"
+	case !j.LastElsewhere.IsZero():
+		return since(j.LastElsewhere, now) + " ago\telsewhere\t-"
 	case j.Last.Result == "":
 		return "never\t-\t-"
 	}
@@ -242,6 +244,9 @@ func lastRunCells(j status.JobStatus, now time.Time) string {
 func nextRunCell(j status.JobStatus, now time.Time) string {
 	if j.Pause != nil && j.Next.Before(j.Pause.Until) {
 		return "paused"
+	}
+	if j.Standby != "" {
+		return "standing by: " + terminal.Line(j.Standby)
 	}
 	return upcoming(j.Next, now)
 }

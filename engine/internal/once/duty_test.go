@@ -1,0 +1,130 @@
+package once
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/engine/share/sharetest"
+	"luavs/engine/state"
+)
+
+// hourly has a run half a minute after each full hour, and so soon after a test begins.
+type hourly struct{}
+
+func (hourly) Next(after time.Time) time.Time {
+	const offset = 30 * time.Second
+	return after.Add(-offset).Truncate(time.Hour).Add(time.Hour + offset)
+}
+
+// A backup is lb2 of a pair, at the time when a run is due. The test sets the result of the election.
+type backup struct {
+	*Duty
+	charge  model.Charge
+	run     Run
+	master  *Duty
+	network *sharetest.Network
+}
+
+var peers = []netip.AddrPort{netip.MustParseAddrPort("10.0.0.2:7946"), netip.MustParseAddrPort("10.0.0.3:7946")}
+
+func withBackup(t *testing.T, releaseOfMaster string, test func(*testing.T, *backup)) {
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte(strings.Repeat("0123456789abcdef", 4)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		// The last probes of peers must time out before virtual time ends.
+		defer time.Sleep(time.Minute)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+
+		b := &backup{charge: model.Charge{Other: "lb1", Since: time.Now()}, network: sharetest.NewNetwork()}
+		join := func(name, release string, addr netip.AddrPort, charge func() model.Charge) *Duty {
+			group := share.New(share.Options{
+				Name: name, Version: release, Log: slog.New(slog.DiscardHandler), Journal: &journal.Journal{},
+				Keeper: state.Volatile().Records("share"), Host: b.network.Host(addr.Addr()),
+			})
+			go group.Run(ctx)
+			group.Declare(ctx, &share.Spec{Connection: share.Connection{Peers: peers, SecretFile: secret}})
+			once := &model.JobOnce{Key: share.Key{Topic: "jobs", Name: "report"}, Group: group, Charge: charge}
+			return NewDuty(model.Job{Schedule: hourly{}, Tracking: &model.Tracking{Once: once}})
+		}
+		b.master = join("lb1", releaseOfMaster, peers[0], func() model.Charge { return model.Charge{IsHere: true} })
+		b.Duty = join("lb2", "0.16.0", peers[1], func() model.Charge { return b.charge })
+		due := hourly{}.Next(time.Now())
+		time.Sleep(time.Until(due))
+		b.run = Run{Due: due, Start: due}
+		test(t, b)
+	})
+}
+
+// expect waits, and compares the action under the result of an election.
+func (b *backup) expect(t *testing.T, wait time.Duration, charge model.Charge, want Action) {
+	t.Helper()
+	time.Sleep(wait)
+	b.charge = charge
+	b.run.Cutoff = time.Now().Add(-time.Minute)
+	b.run.IsTooLate = b.run.Start.Before(b.run.Cutoff)
+	if got := b.Decide(b.run, time.Now()); got.Action != want {
+		t.Errorf("%v after the run was due, with %+v: got %+v, want the action %d", time.Since(b.run.Due), charge, got, want)
+	}
+}
+
+func TestABackupThatWasUnpluggedMakesNoRunUp(t *testing.T) {
+	withBackup(t, "0.16.0", func(t *testing.T, b *backup) {
+		b.network.Cut(peers[1].Addr(), true)
+		b.master.ClaimRun(t.Context(), b.run.Due)
+		b.expect(t, 0, model.Charge{IsOffline: true}, Wait)
+		b.expect(t, time.Until(b.run.Due.Add(14*time.Second)), model.Charge{IsOffline: true}, Wait)
+
+		tookOver := model.Charge{IsHere: true, Since: time.Now()}
+		b.expect(t, time.Second/2, tookOver, Wait)
+		b.expect(t, time.Minute, tookOver, Miss)
+	})
+}
+
+func TestAnUnpluggedBackupReportsNoMissedRun(t *testing.T) {
+	withBackup(t, "0.16.0", func(t *testing.T, b *backup) {
+		b.network.Cut(peers[1].Addr(), true)
+		b.master.ClaimRun(t.Context(), b.run.Due)
+		b.expect(t, 90*time.Second, model.Charge{IsOffline: true}, Wait)
+		b.expect(t, time.Second, model.Charge{}, Wait)
+
+		b.network.Cut(peers[1].Addr(), false)
+		b.expect(t, 5*time.Second, model.Charge{Other: "lb1"}, Leave)
+	})
+}
+
+func TestOnlyAMasterOfARecentReleaseMustClaimItsRuns(t *testing.T) {
+	for release, want := range map[string]Action{"0.15.0": Leave, "0.16.0-dev": Miss} {
+		withBackup(t, release, func(t *testing.T, b *backup) {
+			b.expect(t, 90*time.Second, b.charge, want)
+		})
+	}
+}
+
+func TestAClaimFromAWrongClockHoldsNoRunBack(t *testing.T) {
+	withBackup(t, "0.16.0", func(t *testing.T, b *backup) {
+		b.master.ClaimRun(t.Context(), b.run.Due.AddDate(1, 0, 0))
+
+		b.expect(t, time.Second, model.Charge{IsHere: true, Since: time.Now()}, Begin)
+	})
+}
+
+func TestAMasterWithoutShareRunsTheJobAfterItsClockWasSetBack(t *testing.T) {
+	withBackup(t, "0.16.0", func(t *testing.T, b *backup) {
+		b.Group = nil
+
+		b.expect(t, 0, model.Charge{IsHere: true, Since: time.Now().Add(2 * time.Hour)}, Begin)
+	})
+}

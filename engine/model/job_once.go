@@ -1,0 +1,38 @@
+package model
+
+import (
+	"time"
+
+	"luavs/engine/share"
+)
+
+// A JobOnce restricts a tracked [Job] to the director in charge. None of its functions waits.
+type JobOnce struct {
+	// Key names the job in the same way on all directors.
+	Key share.Key
+
+	// Group may be nil.
+	Group *share.Group
+
+	// Charge returns who is in charge now. In a cluster, its first call makes this director a candidate.
+	Charge func() Charge
+
+	// ForgetError is called when another director has begun a run, which outdates an error of the last run here.
+	ForgetError func()
+}
+
+// A Charge says which director is in charge of a policy's jobs.
+type Charge struct {
+	// IsAlone is true if there is no election. IsHere is then true as well.
+	IsAlone, IsHere bool
+
+	// Other names the director in charge if that is known to be another.
+	Other string
+
+	// Since is when this director has last gained or lost the charge. It is zero in a cluster, whose leader always knows
+	// what the earlier ones have done.
+	Since time.Time
+
+	// IsOffline is true if this director cannot hear the election.
+	IsOffline bool
+}

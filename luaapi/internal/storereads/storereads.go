@@ -1,0 +1,133 @@
+// Package storereads remembers what each policy function has read from the store, so that a director can repeat the
+// decisions that another has made outdated.
+package storereads
+
+import (
+	"context"
+	"maps"
+	"strings"
+	"sync"
+
+	"luavs/engine/state"
+	"luavs/ipvs"
+)
+
+// A Query is a call of store.get, or of store.keys if IsPrefix is true.
+type Query struct {
+	Name     string
+	IsPrefix bool
+}
+
+func (q Query) result(values *state.Values) string {
+	if q.IsPrefix {
+		return strings.Join(values.VisibleNames(q.Name), "\x00")
+	}
+	text, _ := values.Get(q.Name)
+	return string(text)
+}
+
+// A version tells the results of a query apart even if a value was changed, and then changed back.
+type version struct {
+	result string
+	stamp  int64
+}
+
+// A Log has the reads of the policy functions of one policy. Any goroutine may use it.
+type Log struct {
+	values *state.Values
+
+	mu        sync.Mutex
+	byService map[ipvs.ServiceKey]*reads
+}
+
+// reads are those of one policy function.
+type reads struct {
+	// latest has the results of the latest call. That may be in progress, so previous has those of the call before.
+	latest, previous map[Query]string
+
+	// announced has the versions at the last vs:decide().
+	announced map[Query]version
+}
+
+// NewLog returns an empty log for the store of a policy.
+func NewLog(values *state.Values) *Log {
+	return &Log{values: values, byService: map[ipvs.ServiceKey]*reads{}}
+}
+
+// A call is a call of a policy function.
+type call struct {
+	log   *Log
+	reads *reads
+}
+
+type callKey struct{}
+
+// Begin returns the context for a call of a policy function.
+func (l *Log) Begin(ctx context.Context, service ipvs.ServiceKey) context.Context {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := l.readsOf(service)
+	r.previous, r.latest = r.latest, nil
+	return context.WithValue(ctx, callKey{}, call{l, r})
+}
+
+func (l *Log) readsOf(service ipvs.ServiceKey) *reads {
+	if l.byService[service] == nil {
+		l.byService[service] = &reads{}
+	}
+	return l.byService[service]
+}
+
+// Note records a query that is about to be made, if ctx is that of a policy function. If the value changes in between,
+// the call merely counts as outdated.
+func Note(ctx context.Context, q Query) {
+	c, isPolicyFunction := ctx.Value(callKey{}).(call)
+	if !isPolicyFunction {
+		return
+	}
+	c.log.mu.Lock()
+	defer c.log.mu.Unlock()
+	if c.reads.latest == nil {
+		c.reads.latest = map[Query]string{}
+	}
+	if _, isRepeat := c.reads.latest[q]; !isRepeat {
+		c.reads.latest[q] = q.result(c.log.values)
+	}
+}
+
+// Outdated returns the virtual servers whose functions would now get other results than in their last calls.
+func (l *Log) Outdated() (all []ipvs.ServiceKey) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for service, r := range l.byService {
+		for q, result := range r.latest {
+			if q.result(l.values) != result {
+				all = append(all, service)
+				break
+			}
+		}
+	}
+	return all
+}
+
+// NoteDecide records a call of vs:decide(), and reports whether the other directors must hear of it. They must if a value
+// that the function reads has been written since the last such call, or if the function has yet to run. They never hear
+// of a call in a policy function, because two directors could then call each other for ever.
+func (l *Log) NoteDecide(ctx context.Context, service ipvs.ServiceKey) (isNews bool) {
+	if ctx.Value(callKey{}) != nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	isUnknown := l.byService[service] == nil
+	r := l.readsOf(service)
+
+	before := r.announced
+	r.announced = map[Query]version{}
+	for _, results := range []map[Query]string{r.previous, r.latest} {
+		for q := range results {
+			r.announced[q] = version{result: q.result(l.values), stamp: l.values.Stamp(q.Name)}
+		}
+	}
+	return isUnknown || !maps.Equal(r.announced, before)
+}
