@@ -42,7 +42,7 @@ type Advice struct {
 	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty.
 	ReloadHint string
 
-	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain or after a long failure, or is empty.
+	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain, a long failure or a reboot.
 	ScenarioHints string
 
 	// Mocks is a Lua test with the mocks that would let the search go further, or empty.

@@ -73,3 +73,18 @@ func TestFaultSearchReachesABugAfterMinutesOfFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultSearchHintsAtABugThatNeedsAnEmptyTable(t *testing.T) {
+	const policy = `virtual_server "10.0.0.1:80" { check = check.tcp { every = "10s" }, real_server "192.168.0.1:80",
+		policy = function(vs)
+		  if store.get "has decided" then log.info(vs.quorum:upper()) end
+		  store.set("has decided", true)
+		  return vs:up(), { quorum = "gained" }
+		end }`
+
+	_, advice := adviceFor(t, policy, "")
+
+	if !strings.Contains(advice.ScenarioHints, "the director reboots") || !strings.Contains(advice.ScenarioHints, "web.lua:3") {
+		t.Errorf("got the hints %q, want the bug after a reboot", advice.ScenarioHints)
+	}
+}

@@ -303,19 +303,6 @@ func TestFaultSearchOutlastsAWaitForConnections(t *testing.T) {
 	}
 }
 
-func TestTheSearchFindsAFaultThatNeedsAnEmptyTable(t *testing.T) {
-	const policy = `virtual_server "10.0.0.1:80" { check = check.tcp { every = "10s" }, real_server "192.168.0.1:80",
-		policy = function(vs)
-		  if store.get "has decided" then log.info(vs.quorum:upper()) end
-		  store.set("has decided", true)
-		  return vs:up(), { quorum = "gained" }
-		end }`
-	found := searchFaults(t, policyWithTests(t, "p.lua", policy, ""))[0]
-	if found.Err == nil || !strings.Contains(found.test, "t:reboot()") {
-		t.Errorf("got %q with the error %v and this test, want a reboot:\n%s", found.Name, found.Err, found.test)
-	}
-}
-
 func TestExtendedExamplesHaveNoFaults(t *testing.T) {
 	servertest.Extended(t)
 	examples, err := filepath.Glob("../../examples/*/policy.lua")

@@ -32,6 +32,7 @@ type Search struct {
 	isIgnored    map[string]bool // by virtual server; see findIgnored
 	exposed      []string        // see [Outcome.Exposed]
 	drains       []drainTrial    // see examineDrains
+	reboots      []scenario      // see examineHintedFaults
 	reported     []Fault
 	doubted      []Fault // faults that may be due to a response that the simulation has made up
 	report       Report
@@ -56,8 +57,8 @@ type Report struct {
 	// because a policy that has passed with an earlier release must still pass.
 	ReloadHint string
 
-	// ScenarioHints describe what goes wrong in disturbed drains and after long failures. They are no faults, for the
-	// same reason.
+	// ScenarioHints describe what goes wrong in disturbed drains, after long failures and after reboots. They are no
+	// faults, for the same reason.
 	ScenarioHints []string
 
 	Scenarios int
@@ -103,7 +104,7 @@ func (s *Search) Run() (Report, error) {
 	s.examineQueue()
 	s.report.Hint = graceHint(s.exposed, s.declared.ReloadGrace)
 	s.report.ReloadHint = s.reloadHint()
-	s.examineLongFailures()
+	s.examineHintedFaults()
 	s.examineDrains()
 	return s.report, s.err
 }
@@ -149,6 +150,9 @@ func (s *Search) loadError() error {
 // examine plays a scenario, evaluates its faults, and queues the scenarios that follow from it.
 func (s *Search) examine(sc scenario) {
 	s.report.Scenarios++
+	if reboot, hasRestart := sc.withReboot(); hasRestart {
+		s.reboots = append(s.reboots, reboot)
+	}
 	sc, out := s.playToEnd(sc)
 	if !sc.isVariation() {
 		s.noteGaps(out)

@@ -149,12 +149,14 @@ func failCall(base scenario, c Call, strands []string) (all []scenario) {
 	return all
 }
 
-// interrupt returns the scenario with a reload, with a restart, and with a reboot.
+// These are the statement of a restart, and the beginning of its title.
+const restart, restartTitle = "t:restart()", "LuaVS restarts "
+
+// interrupt returns the scenario with a reload, and with a restart.
 func interrupt(base scenario, at time.Duration, when string, strands []string) []scenario {
 	return []scenario{
 		base.with(step{kind: interruption, title: "the policy is reloaded " + when, at: at, do: "t:reload()", strands: strands}),
-		base.with(step{kind: interruption, title: "LuaVS restarts " + when, at: at, do: "t:restart()", strands: strands}),
-		base.with(step{kind: interruption, title: "the director reboots " + when, at: at, do: "t:reboot()", strands: strands}),
+		base.with(step{kind: interruption, title: restartTitle + when, at: at, do: restart, strands: strands}),
 	}
 }
 
