@@ -9,6 +9,7 @@ import (
 
 	"luavs/checks"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/misuse"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/vm"
 )
@@ -40,7 +41,9 @@ func (r HTTPResult) returnDocument(L *lua.LState) int {
 func (r HTTPResult) returnValueAt(L *lua.LState, pathText string) int {
 	path, err := checks.ParseJSONPath(pathText)
 	if err != nil {
-		L.RaiseError("json: argument 1: %v", err)
+		// Released versions accept any argument. The warning does not quote it, because it may be the whole body.
+		misuse.Ignore(L, "json", `want a path of names with dots between them, such as "db.status"`)
+		return r.returnDocument(L)
 	}
 	codec := codecOf(L)
 	v, err := r.decodeBody(L, func(maxItems int) (lua.LValue, error) { return codec.parseAt(L, r.Body, path, maxItems) })

@@ -63,13 +63,15 @@ func TestJSONWithAPathReturnsOneValue(t *testing.T) {
 	}
 }
 
-func TestAnInvalidJSONPathTakesNoServerDown(t *testing.T) {
-	addr := serveResponse(t, httpResponse(200, "", `{"a":{"b":1}}`))
+// Earlier releases ignore the argument, so a policy that passes something else than a path must keep working.
+func TestAnInvalidJSONPathIsIgnored(t *testing.T) {
+	addr := serveResponse(t, httpResponse(200, "", `{"a":{"b":1},"version":"1..2"}`))
+	for _, argument := range []string{`"a..b"`, `""`, `res.body`} {
+		got := loadAndRunCheck(t, addr, `check.http { function(res) return res:json(`+argument+`).a.b == 1 end }`)
 
-	got := loadAndRunCheck(t, addr, `check.http { function(res) return res:json "a..b" == 1 end }`)
-
-	if got.Outcome != checks.Unknown || !strings.Contains(got.Reason, `json: argument 1: path "a..b": want names`) {
-		t.Errorf("got %+v, want an unknown result that names the path", got)
+		if got.Outcome != checks.Pass {
+			t.Errorf("%s: got %+v, want a pass", argument, got)
+		}
 	}
 }
 
