@@ -77,10 +77,14 @@ func (c *responseFunction) withFindingsOf(passed, result checks.Result) checks.R
 }
 
 // adviceWhileDegraded returns the advice for a server that the probe has found degraded. The field degraded_weight wins,
-// because the server has asked for fewer clients, unless the function gives it fewer still.
+// because the server has asked for fewer clients, unless the function gives it fewer still. A percentage scales the weight
+// that the function sets, since the declared one may be on quite another scale.
 func (c *responseFunction) adviceWhileDegraded(ofFunction checks.Advice) checks.Advice {
 	if c.degradedWeight.Kind == checks.NoAdvice || ofFunction.Kind == checks.NoAdvice {
 		return ofFunction
+	}
+	if c.degradedWeight.Kind == checks.ScaleWeight && ofFunction.Kind == checks.SetWeight {
+		return checks.Advice{Kind: checks.SetWeight, Value: c.weightWith(ofFunction, c.degradedWeight)}
 	}
 	if c.weightWith(ofFunction) < c.weightWith(c.degradedWeight) {
 		return ofFunction
@@ -88,9 +92,11 @@ func (c *responseFunction) adviceWhileDegraded(ofFunction checks.Advice) checks.
 	return c.degradedWeight
 }
 
-// weightWith returns what one advice makes of the server's declared weight.
-func (c *responseFunction) weightWith(advice checks.Advice) int {
+// weightWith returns what advice makes of the server's declared weight.
+func (c *responseFunction) weightWith(all ...checks.Advice) int {
 	sum := health.NewWeightSum(c.rs.dest.Weight)
-	sum.Add(advice)
+	for _, advice := range all {
+		sum.Add(advice)
+	}
 	return sum.Weight()
 }
