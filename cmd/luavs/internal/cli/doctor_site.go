@@ -54,6 +54,9 @@ func (o *doctorOptions) readDirector(ctx context.Context, paths []string, env En
 	switch {
 	case len(paths) > 0:
 		configs, err = o.load(paths, d.dataplane(), env)
+		if err != nil && errDaemon != nil {
+			fmt.Fprintln(env.Err, "luavs doctor loads a policy for IPVS, unless a daemon with the proxy is running.")
+		}
 	case errDaemon == nil:
 		configs = o.loadActive(d)
 	default:
