@@ -66,22 +66,26 @@ func (c *control) MarkAndWait(
 	if err != nil {
 		run.End(model.RunEnd{Failure: err.Error()})
 		// This only returns the server before the caller continues. The loop would do so anyway.
-		_ = w.settle(ctx)
+		_ = c.command(ctx, key, func(l *loop, s *service) error {
+			l.settleRuns(s)
+			return nil
+		})
 		return err
 	}
 
-	// Before the work begins, the saved state must say that a crash no longer returns the server.
 	run.End(model.RunEnd{})
-	if err := w.settle(ctx); err != nil {
+	if err := w.passOn(ctx, m); err != nil {
 		return err
 	}
-	// A slow disk leaves time for a resume.
+	// A slow disk leaves time for a resume, and the requested duration may be over.
+	w.mark.Expires = m.Expires
 	_, _, err = w.findMarked()
 	return err
 }
 
 // begin sets the mark, unless a condition is already broken. The run becomes responsible only for a new mark, because an
-// existing one may keep out a server that failed work has left half changed.
+// existing one may keep out a server that failed work has left half changed. Such a mark also keeps its end and its reason
+// until the wait has succeeded.
 func (w *drainWait) begin(ctx context.Context, run *model.Run) error {
 	view, srv, err := w.find()
 	if err != nil {
@@ -105,14 +109,16 @@ func (w *drainWait) begin(ctx context.Context, run *model.Run) error {
 		}
 		responsible := run
 		if s.commands.Get(k) != nil {
+			existing := s.allMarks(w.server).Of(requested.Owner)
+			requested.Expires, requested.Why = existing.Expires, existing.Why
 			responsible = run.Parent
 		}
 		err := w.control.setMark(s, w.server, requested, w.Keep, responsible)
 		granted, group = s.marks[w.server].Of(requested.Owner), l.group
 		return err
 	})
-	if errors.Is(err, model.ErrKeep) && w.needed == 1 {
-		return errLastServer
+	if others := w.countOthers(view); errors.Is(err, model.ErrKeep) && others < w.needed {
+		return w.shortage(view, others)
 	}
 	if err != nil {
 		return err
@@ -190,10 +196,9 @@ func (w *drainWait) findMarked() (*model.ServiceView, *model.ServerView, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	isOwn := func(m model.Mark) bool { return m.Owner == w.mark.Owner && m.Since.Equal(w.mark.Since) }
 	hasExpired := !w.mark.Expires.IsZero() && !w.mark.Expires.After(time.Now())
 	switch {
-	case slices.ContainsFunc(marksInView(srv), isOwn):
+	case slices.ContainsFunc(marksInView(srv), w.isOwn):
 		return view, srv, nil
 	case hasExpired:
 		return nil, nil, errors.New("its duration ran out first; set a deadline that is shorter than the duration")
@@ -259,7 +264,8 @@ func (w *drainWait) shortage(view *model.ServiceView, others int) error {
 	var missing []string
 	for _, srv := range view.Servers {
 		addr := srv.Destination.Addr
-		if addr != w.server && !view.Assess(addr).Dependable {
+		a := view.Assess(addr)
+		if addr != w.server && !a.Dependable && !a.Standby {
 			missing = append(missing, srv.Name+" is "+srv.State.String())
 		}
 	}
@@ -280,14 +286,21 @@ func (w *drainWait) drainsElsewhere() bool {
 	return len(progressOf(w.server.String()).Pending) > 0
 }
 
-// settle returns once the loop has acted on the end of the wait's run, and has saved the result.
-func (w *drainWait) settle(ctx context.Context) error {
-	err := w.control.command(ctx, w.service, func(l *loop, s *service) error {
+// passOn makes the caller responsible for the mark, and gives an existing one the requested end and reason. It waits for
+// the disk, because a crash must no longer return the server once the work has begun.
+func (w *drainWait) passOn(ctx context.Context, requested model.Mark) error {
+	return w.control.markCommand(ctx, w.service, w.server, func(l *loop, s *service) error {
 		l.settleRuns(s)
-		return nil
+		own := s.marks[w.server].Of(w.mark.Owner)
+		if !w.isOwn(own) {
+			return nil // The caller finds out who has ended it.
+		}
+		own.Expires, own.Why = requested.Expires, requested.Why
+		return w.control.setMark(s, w.server, own, model.Reserve{}, model.RunOf(ctx))
 	})
-	if err == nil {
-		w.control.l.registry.sync(ctx)
-	}
-	return err
+}
+
+// isOwn reports whether a mark is that of this wait.
+func (w *drainWait) isOwn(m model.Mark) bool {
+	return m.Owner == w.mark.Owner && m.Since.Equal(w.mark.Since)
 }

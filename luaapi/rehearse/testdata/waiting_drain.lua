@@ -23,6 +23,7 @@ cron(NEVER, { name = "brief" }, function() work_on(web:find "web1", { duration =
 cron(NEVER, { name = "lone" }, function() work_on(lone:find "lone1", {}) end)
 cron(NEVER, { name = "lone at any cost" }, function() work_on(lone:find "lone1", { keep = 0 }) end)
 cron(NEVER, { name = "impatient", timeout = "1m" }, function() work_on(web:find "web1", {}) end)
+cron(NEVER, { name = "rest" }, function() web:find("web1"):drain { duration = "5m" } end)
 cron(NEVER, { name = "maintenance" }, function()
   web:find("web1"):maintenance { wait = true }
   must(exec.run { "work", "web1" })

@@ -112,6 +112,33 @@ test("a lone server needs keep = 0", function(t)
   t:expect_called("exec.run", { command = "work lone1" }, 1)
 end)
 
+test("a refusal names the server that is missing, instead of advising keep = 0", function(t)
+  local _, web2 = site(t)
+  web2:refuses()
+  t:wait "30s"
+  start(t, "night")
+  expect_refusal(t, "but keep is 1: web2 is down")
+end)
+
+test("a failed wait leaves an earlier drain its duration", function(t)
+  local _, web2 = site(t)
+  start(t, "rest")
+  start(t, "night")
+  web2:refuses()
+  t:wait "5m"
+  t:expect("web", { "web1" })
+end)
+
+test("the work is not bound by the duration of an earlier drain", function(t)
+  local web1 = site(t, { after = "10m" })
+  start(t, "rest")
+  start(t, "night")
+  web1:connections(0)
+  t:wait "8m"
+  t:expect_called("exec.run", WORK, 1)
+  t:expect("web", { "web2" })
+end)
+
 test("a wait just after a start lets the other server have its first result", function(t)
   t:answer("exec.run", {}, {})
   t:server("192.168.0.1:80"):answers { after = "900ms" }
