@@ -3,14 +3,15 @@ package luaapi
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 
 	"luavs/engine/journal"
 	"luavs/engine/vrrp"
+	"luavs/ipvs"
 )
 
-// followSharedStore repeats the decisions that rest on outdated stored values, whenever another director calls
-// vs:decide() or this one becomes master. A write alone repeats nothing, because its author may have more to do first.
+// followSharedStore repeats the decisions that rest on outdated stored values: that of a virtual server for which another
+// director calls vs:decide(), and all when this one becomes master. A write alone repeats nothing, because its author may
+// have more to do first.
 func (rt *runtime) followSharedStore() (stop func()) {
 	repeater := &decisionRepeater{rt: rt}
 	stopDecisions := rt.storedValues().WatchDecisions(repeater.request)
@@ -19,7 +20,7 @@ func (rt *runtime) followSharedStore() (stop func()) {
 	}
 	stopTakeovers := rt.vips.Watch(func(change vrrp.Change) {
 		if change.Kind == journal.Master && !change.IsReturn {
-			repeater.request()
+			repeater.request(allServices)
 		}
 	})
 	return func() {
@@ -28,28 +29,46 @@ func (rt *runtime) followSharedStore() (stop func()) {
 	}
 }
 
+// allServices stands for every virtual server in a request to a [decisionRepeater].
+const allServices = "*"
+
 // A decisionRepeater repeats outdated decisions in the background. Requests merge while they wait for their turn.
 type decisionRepeater struct {
-	rt          *runtime
-	isRequested atomic.Bool
-	turn        sync.Mutex
+	rt   *runtime
+	turn sync.Mutex
+
+	// mu guards requested, which has the keys of virtual servers as text. It is nil unless a goroutine awaits its turn.
+	mu        sync.Mutex
+	requested map[string]bool
 }
 
-func (r *decisionRepeater) request() {
-	wasRequested := r.isRequested.Swap(true)
-	if !wasRequested {
+func (r *decisionRepeater) request(service string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.requested == nil {
+		r.requested = map[string]bool{}
 		go r.repeat()
 	}
+	r.requested[service] = true
+}
+
+func (r *decisionRepeater) takeRequests() map[string]bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	requested := r.requested
+	r.requested = nil
+	return requested
 }
 
 func (r *decisionRepeater) repeat() {
 	r.turn.Lock()
 	defer r.turn.Unlock()
-	r.isRequested.Store(false)
+	requested := r.takeRequests()
 	if !r.rt.Candidate.Group.IsDeclared() {
 		return
 	}
-	for _, key := range r.rt.storeReads.Outdated() {
+	isRequested := func(key ipvs.ServiceKey) bool { return requested[allServices] || requested[key.String()] }
+	for _, key := range r.rt.storeReads.TakeOutdated(isRequested) {
 		// It fails only if this version of the policy is not active. The active one has made its own decisions.
 		_ = r.rt.Handle.Decide(context.Background(), key)
 	}

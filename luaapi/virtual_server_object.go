@@ -12,6 +12,7 @@ import (
 	"luavs/luaapi/internal/simhooks"
 	"luavs/luaapi/internal/sources"
 	"luavs/luaapi/internal/unwatched"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -265,17 +266,19 @@ func (vs *virtualServer) addressesOf(L *lua.LState, method string) []netip.AddrP
 }
 
 // decideAgain implements vs:decide(), which makes the engine call the policy function of the virtual server again.
-// With share, the other directors then repeat their outdated decisions too.
+// With share, the other directors then repeat that decision too, if it is outdated.
 func decideAgain(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "decide")
 	vs.rt.objects.decidedOnRequest[vs.key] = true
 	group := vs.rt.Candidate.Group
-	isNews := group.IsDeclared() && vs.rt.storeReads.NoteDecide(vm.Context(L), vs.key)
+	// A decision that a policy function has asked for stays here, or two directors could call each other for ever.
+	mayTravel := group.IsDeclared() && !work.IsOfPolicyFunction(vm.Context(L))
+	isNews := mayTravel && vs.rt.storeReads.NoteDecide(vs.key)
 	var err error
 	vm.Wait(L, func(ctx context.Context) {
 		err = vs.rt.Handle.Decide(ctx, vs.key)
 		if isNews {
-			vs.rt.storedValues().AnnounceDecision(ctx, group.Name)
+			vs.rt.storedValues().AnnounceDecision(ctx, vs.key.String(), group.Name)
 		}
 	})
 	if err != nil {

@@ -17,9 +17,10 @@ const decisionsPrefix = "luavs decide/"
 // announcementTTL is how long a director may be cut off without missing an announcement.
 const announcementTTL = 30 * 24 * time.Hour
 
-// AnnounceDecision tells the other directors that the values are ready to be acted on. In a cluster, it waits up to two
-// seconds for etcd, which gets many changes in several batches, and in any order.
-func (v *Values) AnnounceDecision(ctx context.Context, director string) {
+// AnnounceDecision tells the other directors that the values are ready to be acted on in a virtual server,
+// whose name has no slash. In a cluster, it waits up to two seconds for etcd, which gets many changes in several batches,
+// and in any order.
+func (v *Values) AnnounceDecision(ctx context.Context, service, director string) {
 	v.mu.Lock()
 	records, topic, inCluster := v.records, v.topic, v.inCluster
 	v.mu.Unlock()
@@ -30,11 +31,12 @@ func (v *Values) AnnounceDecision(ctx context.Context, director string) {
 		records.Sync(ctx)
 	}
 	now := strconv.AppendInt(nil, time.Now().UnixMicro(), 10)
-	records.Put(share.Key{Topic: decisionsPrefix + topic, Name: director}, now, announcementTTL)
+	records.Put(share.Key{Topic: decisionsPrefix + topic, Name: service + "/" + director}, now, announcementTTL)
 }
 
-// WatchDecisions has f called after each announcement of another director, until stop is called. It must not block.
-func (v *Values) WatchDecisions(f func()) (stop func()) {
+// WatchDecisions has f called with the virtual server of each announcement of another director, until stop is called.
+// It must not block.
+func (v *Values) WatchDecisions(f func(service string)) (stop func()) {
 	v.decisionWatchers.Store(&f, true)
 	return func() { v.decisionWatchers.Delete(&f) }
 }
@@ -56,7 +58,8 @@ func deliverDecisions(g *share.Group, changed []share.Key, valuesByTopic map[str
 	for _, key := range changed {
 		topic, isAnnouncement := strings.CutPrefix(key.Topic, decisionsPrefix)
 		values := valuesByTopic[topic]
-		if !isAnnouncement || values == nil || key.Name == g.Name {
+		service, director, _ := strings.Cut(key.Name, "/")
+		if !isAnnouncement || values == nil || director == g.Name {
 			continue
 		}
 		record, _ := g.Values.Get(key)
@@ -65,7 +68,7 @@ func deliverDecisions(g *share.Group, changed []share.Key, valuesByTopic map[str
 			continue
 		}
 		for f := range values.decisionWatchers.Range {
-			(*f.(*func()))()
+			(*f.(*func(string)))(service)
 		}
 	}
 }

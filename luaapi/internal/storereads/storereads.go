@@ -95,28 +95,32 @@ func Note(ctx context.Context, q Query) {
 	}
 }
 
-// Outdated returns the virtual servers whose functions would now get other results than in their last calls.
-func (l *Log) Outdated() (all []ipvs.ServiceKey) {
+// TakeOutdated returns those of the selected virtual servers whose functions would now get other results than in their last
+// calls. The caller repeats them, so their next vs:decide() is news even if it restores what this director announced last.
+func (l *Log) TakeOutdated(isSelected func(ipvs.ServiceKey) bool) (all []ipvs.ServiceKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for service, r := range l.byService {
-		for q, result := range r.latest {
-			if q.result(l.values) != result {
-				all = append(all, service)
-				break
-			}
+		if isSelected(service) && r.isOutdated(l.values) {
+			r.announced = nil
+			all = append(all, service)
 		}
 	}
 	return all
 }
 
-// NoteDecide records a call of vs:decide(), and reports whether the other directors must hear of it. They must if a value
-// that the function reads has been written since the last such call, or if the function has yet to run. They never hear
-// of a call in a policy function, because two directors could then call each other for ever.
-func (l *Log) NoteDecide(ctx context.Context, service ipvs.ServiceKey) (isNews bool) {
-	if ctx.Value(callKey{}) != nil {
-		return false
+func (r *reads) isOutdated(values *state.Values) bool {
+	for q, result := range r.latest {
+		if q.result(values) != result {
+			return true
+		}
 	}
+	return false
+}
+
+// NoteDecide records a call of vs:decide(), and reports whether the other directors must hear of it. They must if a value
+// that the function reads has been written since the last such call, or if the function has yet to run.
+func (l *Log) NoteDecide(service ipvs.ServiceKey) (isNews bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	isUnknown := l.byService[service] == nil

@@ -23,6 +23,14 @@ counter = follow("10.0.0.1:4", function(vs)
   store.set("calls", store.get("calls", 0) + 1)
   log.info "counted"
 end)
+local is_armed = false
+ramp = follow("10.0.0.1:5", function()
+  if not store.get "ramps" then return end
+  store.set("step", store.get("step", 0) + 1)
+  log.info "ramped"
+  if not is_armed then after("2s", function() ramp:decide() end) end
+  is_armed = true
+end)
 `
 
 // eval runs code on a director, and gives the others time to follow.
@@ -53,6 +61,13 @@ func TestDecideReachesTheOtherDirector(t *testing.T) {
 		{"a decision that reads no store", []string{choose + `plain:decide()`}, "db_new", ""},
 		{"a function that reads no store", []string{choose + `db:decide()`}, "plain", ""},
 		{"a repeated decision", []string{choose + `db:decide()`, `db:decide()`}, "db_new", "lb1 lb2 lb1"},
+		{"a decision for another virtual server", []string{choose + `store.set("replica/a", 1); lister:decide()`}, "db_new", ""},
+		{
+			"a key that the other director has added",
+			[]string{`lister:decide()`, `lb2 store.set("replica/a", 1); lister:decide()`, `store.delete "replica/a"; lister:decide()`},
+			"listed_0", "lb1 lb1 lb2",
+		},
+		{"a timer of a function that writes", []string{`store.set("ramps", true); ramp:decide()`}, "ramped", "lb1 lb2 lb1 lb2"},
 		{"a function that writes", []string{`store.set("counts", true); counter:decide()`}, "counted", "lb1 lb2"},
 	}
 	for kind, site := range map[string]string{"pair": pairVRRP + pairShare, "cluster": etcdShare} {
