@@ -28,6 +28,9 @@ type neighbour struct {
 	// stoppedAt is when it said that it stops. It is zero if it has been heard since.
 	stoppedAt time.Time
 
+	// heardAt is when its last state arrived.
+	heardAt time.Time
+
 	// These are from its last state.
 	name, release string
 	writer        gossip.Writer
@@ -60,6 +63,7 @@ func (n *neighbour) update(s gossip.State) {
 	n.vips = s.VIPs
 	n.seen = s.Seen.With(s.Withheld)
 	n.seenOrders = s.Seen.With(s.SeenOrders)
+	n.heardAt = time.Now()
 	n.stoppedAt = time.Time{}
 	if s.Stopping {
 		n.stoppedAt = time.Now()

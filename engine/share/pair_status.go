@@ -18,6 +18,9 @@ type Peer struct {
 
 	// Stopped is when it shut down cleanly. It is zero if it has been heard since.
 	Stopped time.Time `json:"-"`
+
+	// Heard is when this director last got its state. It is zero if it never has.
+	Heard time.Time `json:"-"`
 }
 
 // A PeerState says whether commands reach a peer.
@@ -68,6 +71,7 @@ func (p *pair) peerStatus(n *neighbour) Peer {
 		State:   state,
 		Problem: n.problem(),
 		Stopped: n.stoppedAt,
+		Heard:   n.heardAt,
 	}
 }
 

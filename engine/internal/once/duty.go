@@ -119,18 +119,26 @@ func (d *Duty) Decide(run Run, now time.Time) Turn {
 	if !slices.ContainsFunc(group.Peers, isAway) && !charge.IsOffline {
 		d.inTouchAt = now
 	}
-	return d.decideByClaims(run, charge, now)
+	// A master that has died just before the run could claim nothing, so the start counts as a contact. That does not hold
+	// for a peer that fell silent long before the run or the takeover, because it may have kept running the job.
+	mayHaveClaimed := func(p share.Peer) bool {
+		return isAway(p) && schedule.Latest(run.Due, charge.Since).Sub(p.Heard) > failoverTime
+	}
+	contact := d.inTouchAt
+	if !slices.ContainsFunc(group.Peers, mayHaveClaimed) {
+		contact = schedule.Latest(run.Start, contact)
+	}
+	return d.decideByClaims(run, charge, contact, now)
 }
 
-func (d *Duty) decideByClaims(run Run, charge model.Charge, now time.Time) Turn {
+// decideByClaims decides for a director that had the claims of all others at the time contact.
+func (d *Duty) decideByClaims(run Run, charge model.Charge, contact, now time.Time) Turn {
 	// If this director has claimed a run that is still due, a reload or a crash has come before its start.
 	last, isOwn := d.lastClaim()
 	if !isOwn && !last.Until.Before(run.Due) {
 		return Turn{Action: Leave, Until: last.Until, Begun: last.Begun}
 	}
 
-	// A master that has died just before the run could claim nothing, so the start counts as a contact.
-	contact := schedule.Latest(run.Start, d.inTouchAt)
 	hasAllClaims := contact.After(d.offlineAt) && now.Sub(contact) <= failoverTime
 	isKnownToBeOpen := hasAllClaims || d.wasInChargeWhenDue(run, charge, now)
 	mayHearOfClaim := charge.Other != "" && !hasAllClaims

@@ -109,6 +109,7 @@ func TestAJobWithOnceRunsOnceOrIsReported(t *testing.T) {
 		{"the backup returns to a dead master", pair, catchUp, "-10s stop:2 1s crash:1 2s start:2 6m start:1", "lb1", "lb2"},
 		{"the backup hears the claim late", pair, "", "-30s unshare:2 3m reshare:2", "lb1", ""},
 		{"the backup takes over without the claim", pair, catchUp, "-30s unshare:2 30s yield:1 2m reshare:2", "lb1", ""},
+		{"the same just after the run", pair, catchUp, "-30s unshare:2 6s yield:1 2m reshare:2", "lb1", ""},
 		{"the master is unplugged just before", pair, "", "-1s unplug:1 2m plug:1", "lb2", ""},
 		{"the master is unplugged briefly", pair, catchUp, "-1s unplug:1 6s plug:1 12s yield:2", "lb2", ""},
 		{"the backup is unplugged", pair, "", "-1s unplug:2 2m plug:2", "lb1", ""},
