@@ -20,6 +20,9 @@ const (
 
 	// failoverTime covers a takeover from a dead master, and the first contact after a director's return.
 	failoverTime = 15 * time.Second
+
+	// maxSilence is how long before a takeover a dead master was last heard. Quiet peers speak every ten seconds.
+	maxSilence = failoverTime + 10*time.Second
 )
 
 // firstWithClaims is the first release that claims runs.
@@ -122,7 +125,7 @@ func (d *Duty) Decide(run Run, now time.Time) Turn {
 	// A master that has died just before the run could claim nothing, so the start counts as a contact. That does not hold
 	// for a peer that fell silent long before the run or the takeover, because it may have kept running the job.
 	mayHaveClaimed := func(p share.Peer) bool {
-		return isAway(p) && schedule.Latest(run.Due, charge.Since).Sub(p.Heard) > failoverTime
+		return isAway(p) && schedule.Latest(run.Due, charge.Since).Sub(p.Heard) > maxSilence
 	}
 	contact := d.inTouchAt
 	if !slices.ContainsFunc(group.Peers, mayHaveClaimed) {
