@@ -54,9 +54,6 @@ func (o *doctorOptions) readDirector(ctx context.Context, paths []string, env En
 	switch {
 	case len(paths) > 0:
 		configs, err = o.load(paths, d.dataplane(), env)
-		if err != nil && errDaemon != nil {
-			fmt.Fprintln(env.Err, "luavs doctor loads a policy for IPVS, unless a daemon with the proxy is running.")
-		}
 	case errDaemon == nil:
 		configs = o.loadActive(d)
 	default:
@@ -86,7 +83,28 @@ func (o *doctorOptions) loadOptions(dataplane daemon.Dataplane) (luaapi.Options,
 	return options, err
 }
 
+// load accepts the fields of both data planes, because a stopped daemon does not say which it uses. Only servers of the
+// other address family must suit the data plane, since the findings would call a path sound that IPVS cannot take.
 func (o *doctorOptions) load(paths []string, dataplane daemon.Dataplane, env Env) ([]model.Config, error) {
+	configs, err := o.loadFor(paths, daemon.Memory, env)
+	if err != nil || !slices.ContainsFunc(configs, mixesFamilies) {
+		return configs, err
+	}
+	return o.loadFor(paths, dataplane, env)
+}
+
+func mixesFamilies(c model.Config) bool {
+	for _, service := range c.Services {
+		for _, srv := range service.Servers {
+			if ipvs.MixesFamilies(service.Spec.ServiceKey, srv.Destination) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (o *doctorOptions) loadFor(paths []string, dataplane daemon.Dataplane, env Env) ([]model.Config, error) {
 	options, err := o.loadOptions(dataplane)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/cmd/luavs/internal/daemon"
 	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
@@ -43,6 +45,20 @@ func TestDoctorWithoutIPVS(t *testing.T) {
 		if code := Main(args, env); code != c.code || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: want exit code %d and %q, got %d and\n%s", c.flags, c.code, c.want, code, &out)
 		}
+	}
+}
+
+func TestDoctorStillLoadsAFieldOfTheProxyWithoutADaemon(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "web.lua")
+	policy := `virtual_server "10.0.0.1:80" { proxy_protocol = "v2", real_server "127.0.0.2:81" }`
+	if err := os.WriteFile(path, []byte(policy), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	configs, err := (&doctorOptions{}).load([]string{path}, daemon.Kernel, Env{Out: io.Discard, Err: io.Discard})
+
+	if err != nil || len(configs) != 1 {
+		t.Errorf("got %d policies and the error %v, want one policy", len(configs), err)
 	}
 }
 
