@@ -105,7 +105,7 @@ func (w *drainWait) begin(ctx context.Context, run *model.Run) error {
 		requested := w.control.signed(w.mark)
 		k := commands.Key{Server: w.server, Setting: commands.Marks, Owner: requested.Owner}
 		if holder := s.commands.OtherHolder(k, run.Parent, requested.By); holder != "" {
-			return fmt.Errorf("%s keeps it out, and may resume it at any time; give each drain its own owner", holder)
+			return fmt.Errorf("%s keeps it out; resume it if that work is over, or give each drain its own owner", holder)
 		}
 		responsible := run
 		if s.commands.Get(k) != nil {
@@ -170,7 +170,9 @@ func (w *drainWait) look() (hasDrained bool, err error) {
 	others := w.countOthers(view)
 	switch {
 	case others >= w.needed:
-		return !srv.Mark.Out.IsZero() && !w.drainsElsewhere(), nil
+		// A server that has begun to fail its checks is about to recover or to go down, so that decides later.
+		isKeepCertain := others-w.countFalling(view) >= w.needed
+		return isKeepCertain && !srv.Mark.Out.IsZero() && !w.drainsElsewhere(), nil
 	case w.mayGainServers(view):
 		return false, nil
 	}
@@ -249,6 +251,20 @@ func (w *drainWait) countOthers(view *model.ServiceView) (count int) {
 	return count
 }
 
+// countFalling counts those of the other servers in rotation that have failed their last check, but are not down yet.
+func (w *drainWait) countFalling(view *model.ServiceView) (count int) {
+	isFalling := func(c model.CheckView) bool {
+		return c.State == health.StateUp && c.Streak > 0 && c.Last.Outcome == check.Fail
+	}
+	for _, srv := range view.Servers {
+		addr := srv.Destination.Addr
+		if addr != w.server && slices.ContainsFunc(srv.Checks, isFalling) && view.Assess(addr).Dependable {
+			count++
+		}
+	}
+	return count
+}
+
 // mayGainServers reports whether it is too early to call the servers in rotation too few. The policy function may be about
 // to select a backup. If the drain costs no clients, as just after a start, the others also get time for their first results.
 func (w *drainWait) mayGainServers(view *model.ServiceView) bool {
@@ -266,7 +282,7 @@ func (w *drainWait) shortage(view *model.ServiceView, others int) error {
 		addr := srv.Destination.Addr
 		a := view.Assess(addr)
 		if addr != w.server && !a.Dependable && !a.Standby {
-			missing = append(missing, srv.Name+" is "+srv.State.String())
+			missing = append(missing, describeMissing(srv))
 		}
 	}
 	if len(missing) == 0 && w.needed == 1 {
@@ -277,13 +293,23 @@ func (w *drainWait) shortage(view *model.ServiceView, others int) error {
 		others, w.needed, cmp.Or(check.ShortList(missing, maxNamed, ", "), "there are no more"))
 }
 
-// drainsElsewhere reports whether another director is known to have the server in its table.
+func describeMissing(srv *model.ServerView) string {
+	if srv.State == health.StateUp {
+		return srv.Name + " gets no clients"
+	}
+	return srv.Name + " is " + srv.State.String()
+}
+
+// drainsElsewhere reports whether the server may have clients through another director. All directors of a cluster have
+// clients, so one that has only just left it counts too: its kernel keeps forwarding during a restart.
 func (w *drainWait) drainsElsewhere() bool {
 	if w.group == nil {
 		return false
 	}
 	progressOf := w.group.DrainProgress(w.service.String())
-	return len(progressOf(w.server.String()).Pending) > 0
+	progress := progressOf(w.server.String())
+	isInDoubt := w.group.Elects() && len(progress.Unknown) > 0
+	return len(progress.Pending) > 0 || isInDoubt
 }
 
 // passOn makes the caller responsible for the mark, and gives an existing one the requested end and reason. It waits for

@@ -63,7 +63,7 @@ func (rs *realServer) permitWork(ctx context.Context) error {
 	vip := leadership.Query(ctx, rt.Host, rt.electionName(servicesJob)).BackupOf(rs.service)
 	if vip != "" {
 		return fmt.Errorf("this director is a backup of %s, so another one has the clients; "+
-			"give a job once = true, and test vs.in_charge in a handler", vip)
+			"unless it has just failed over, give the job once = true, or test vs.in_charge", vip)
 	}
 	return nil
 }

@@ -73,6 +73,17 @@ test("the server returns when the other one fails", function(t)
   t:expect("web", { "web1" })
 end)
 
+test("the work does not begin while the other server is failing its checks", function(t)
+  local web1, web2 = site(t)
+  t:edit('name = "web", check = check.tcp {},', 'name = "web", check = check.tcp { every = "10s", fall = 3 },')
+  t:wait "30s"
+  start(t, "night")
+  web2:refuses()
+  t:wait "11s"
+  web1:connections(0)
+  expect_refusal(t, "web2 is down")
+end)
+
 test("a server that only fail_open keeps does not count", function(t)
   local _, web2 = site(t)
   t:edit('name = "web", check = check.tcp {},', 'name = "web", check = check.http {}, fail_open = true,')

@@ -265,3 +265,17 @@ func TestAWaitingDrainSaysWhoHasResumedItsServerOnAnotherDirector(t *testing.T) 
 	}
 	playBackup(t, duringTheWait, resume, untouched)
 }
+
+// The kernel of a stopped director keeps forwarding, and in a cluster it has clients.
+func TestAWaitingDrainOutlastsTheRestartOfAnotherDirector(t *testing.T) {
+	restart := func(s *backupSite) {
+		if !strings.HasSuffix(s.master.Name(), "/cluster") {
+			return
+		}
+		s.backup.stop()
+		s.master.setConnections(0)
+		advance(10 * time.Second)
+		s.backup.start()
+	}
+	playBackup(t, duringTheWait, restart, workedAndBack)
+}
