@@ -48,11 +48,13 @@ func (j *Job) claimAndBegin(due time.Time) {
 			j.isClaiming = false
 			now := time.Now()
 			isInterrupted := ctx.Err() != nil || env.IsStopping() || j.isCancelled(now)
+			// A director that has failed over while its claim was waiting leaves the run to the new master.
+			isDeposed := j.standby() != ""
 			switch {
 			case j.record == nil: // the job has stopped
 			case !j.record.Due(now).Due.Equal(due): // the clock was set meanwhile
 				j.scheduleByRecord(now)
-			case isInterrupted, !mayBegin:
+			case isInterrupted, isDeposed, !mayBegin:
 				env.Queue.Schedule(j, now.Add(once.Poll))
 			default:
 				j.record.Postpone() // the claim may have taken some seconds

@@ -111,6 +111,7 @@ func TestAJobWithOnceRunsOnceOrIsReported(t *testing.T) {
 		{"the backup takes over without the claim", pair, catchUp, "-30s unshare:2 30s yield:1 2m reshare:2", "lb1", ""},
 		{"the same just after the run", pair, catchUp, "-30s unshare:2 6s yield:1 2m reshare:2", "lb1", ""},
 		{"the master is unplugged just before", pair, "", "-1s unplug:1 2m plug:1", "lb2", ""},
+		{"the master is unplugged as it claims", pair, catchUp, "-1ms unshare:1 1s unplug:1 2m plug:1 reshare:1", "lb2", ""},
 		{"the master is unplugged briefly", pair, catchUp, "-1s unplug:1 6s plug:1 12s yield:2", "lb2", ""},
 		{"the backup is unplugged", pair, "", "-1s unplug:2 2m plug:2", "lb1", ""},
 		{"the backup never saw the pause", pair, catchUp, "-30s stop:2 pause:1 1m start:2 90s yield:1", "", ""},
