@@ -271,7 +271,8 @@ func (w *drainWait) mayGainServers(view *model.ServiceView) bool {
 	awaitsResults := !w.hadClients && time.Since(w.began) < firstResultsTime
 	return slices.ContainsFunc(view.Servers, func(srv *model.ServerView) bool {
 		a := view.Assess(srv.Destination.Addr)
-		return a.Undecided || awaitsResults && a.Starting
+		isAwaited := awaitsResults && a.Starting
+		return a.Undecided || isAwaited
 	})
 }
 

@@ -113,5 +113,8 @@ func cutDigits(text string) (rest string, found bool) {
 }
 
 func startsWith(text string, either, or byte) bool {
-	return text != "" && (text[0] == either || text[0] == or)
+	if text == "" {
+		return false
+	}
+	return text[0] == either || text[0] == or
 }

@@ -72,7 +72,8 @@ func (r *Row) gapOf(s *status.ServiceStatus) gap {
 
 // hasHadTimeToStart reports whether a lack of servers is an outage, rather than the normal wait for the first results.
 func hasHadTimeToStart(s *status.ServiceStatus) bool {
-	return s.Settled || s.View != nil && s.View.StartOverdue
+	isOverdue := s.View != nil && s.View.StartOverdue
+	return s.Settled || isOverdue
 }
 
 func hasProxyOutage(s *status.ServiceStatus) bool { return s.Proxy != nil && s.Proxy.Outage != "" }

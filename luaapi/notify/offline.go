@@ -146,7 +146,8 @@ func (o *offlinePages) add(r *report) {
 		// An earlier outage may still await its resolution. The notification log keeps that, but not one of isolation.
 		isOutage := c.problem.Scope == pairScope && !r.pair.before[c.problem.ID].Undelivered
 		isIsolation := c.problemName() == model.ProblemIsolated && !r.own.wasReported(c.problem.ID)
-		isPage := c.beginsCriticalProblem() && (isOutage || isIsolation)
+		mayBeDueToLink := isOutage || isIsolation
+		isPage := c.beginsCriticalProblem() && mayBeDueToLink
 		if isPage && o.pages[c.pageID()] == nil {
 			o.pages[c.pageID()] = &offlinePage{due: time.Now(), heldUntil: time.Now().Add(inquiryTime)}
 		}

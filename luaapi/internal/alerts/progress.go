@@ -81,7 +81,8 @@ func (p *progress) isAuthority(now time.Time) bool { return p.role == leader && 
 func (p *progress) isDue(interval time.Duration, now time.Time) bool {
 	isNextInterval := !now.Truncate(interval).Equal(p.lastRun.Truncate(interval))
 	mustRepeat := p.hasIgnoredFalse && p.status.isActive() && p.isAuthority(now)
-	return p.decides(now) && (isNextInterval || mustRepeat)
+	isWanted := isNextInterval || mustRepeat
+	return p.decides(now) && isWanted
 }
 
 // noteEdit makes a pending or firing alert due, because the edit may have corrected its function.

@@ -7,8 +7,8 @@
 --
 -- To change its rules, save this text as my_kubernetes.lua, and call require "my_kubernetes" { ... }.
 
-local parts = require "policy.parts"
-local table_of, text_of = parts.table_of, parts.text_of
+local common = require "policy.parts"
+local table_of, text_of = common.table_of, common.text_of
 
 local PAGE = 25 -- objects in one response; a slice can have 1,000 endpoints
 local MAX_BODY = 16 * 1024 * 1024
@@ -134,7 +134,7 @@ local function connect(o, attempt)
   if o.kubeconfig ~= "" then return from_kubeconfig(o.kubeconfig, text_of(o.context)) end
   if #o.server == 0 then return from_pod() end
   local request = { verify = o.verify, verify_name = o.verify_name }
-  parts.add_credentials(request, o)
+  common.add_credentials(request, o)
   return { server = o.server[attempt % #o.server + 1], request = request }
 end
 
@@ -526,12 +526,12 @@ end
 ---@param o luavs.KubernetesSourceFields
 ---@return string? mistake
 local function validate_credentials(o)
-  local mistake = parts.validate_token(o)
+  local mistake = common.validate_token(o)
   if mistake then return mistake end
   if #o.server > 0 then return nil end
 
   -- A kubeconfig file and a pod have their own credentials.
-  for _, name in ipairs(parts.HTTP_FIELDS) do
+  for _, name in ipairs(common.HTTP_FIELDS) do
     if o[name] ~= "" then return ("field %q: needs server"):format(name) end
   end
   if o.token or not o.verify then return "token and verify need server" end
@@ -571,7 +571,7 @@ return function(fields, reject)
   local mistake = validate_selection(o) or validate_access(o) or validate_credentials(o)
   if mistake and reject then return reject("source.kubernetes: " .. mistake) end
   if mistake then error("source.kubernetes: " .. mistake, 2) end
-  o.server = parts.without_nils(o.server) -- only now, so that what follows a nil cannot keep a policy from loading
+  o.server = common.without_nils(o.server) -- only now, so that what follows a nil cannot keep a policy from loading
 
   local attempt = -1
   return source.lua {
