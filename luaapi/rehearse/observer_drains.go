@@ -21,7 +21,7 @@ import (
 func (o *observer) noteDrain(L *lua.LState, service ipvs.ServiceKey, server netip.AddrPort) {
 	ctx := vm.Context(L)
 	caller, _ := vm.Caller(L)
-	isOfLibrary := caller != nil && strings.HasPrefix(caller.SourceName, "[")
+	isOfLibrary := caller != nil && strings.HasPrefix(caller.SourceName, host.LibraryPrefix)
 	if isOfLibrary || model.RunOf(ctx) == nil {
 		return
 	}

@@ -13,8 +13,19 @@ import (
 // longFailure is how long a failure and the recovery from it last, for a job that reacts only after some minutes.
 const longFailure = 5 * time.Minute
 
-// examineHintedFaults examines the long failures and the reboots, and the calls and waits that only they reach. It must
-// follow the main search. It drops its notes, which would fail a policy under --strict.
+// searchForHints follows a main search that has ended without an error. An error here, such as a scenario that takes
+// too much real time, is only a hint as well.
+func (s *Search) searchForHints() {
+	s.examineHintedFaults()
+	s.examineDrains()
+	if s.err != nil {
+		s.hint("the search of long failures, reboots and disturbed drains ended early: %v", s.err)
+		s.err = nil
+	}
+}
+
+// examineHintedFaults examines the long failures and the reboots, and the calls and waits that only they reach. It drops
+// its notes, which would fail a policy under --strict.
 func (s *Search) examineHintedFaults() {
 	later := *s
 	later.report = Report{Scenarios: s.report.Scenarios, Played: s.report.Played}
@@ -24,6 +35,9 @@ func (s *Search) examineHintedFaults() {
 	}
 	later.queue = append(later.longFailures(), s.reboots...)
 	later.examineQueue()
+	if len(later.queue) > 0 && later.report.Scenarios >= maxScenarios {
+		s.hint("the search reached its limit of %d scenarios before it had played all long failures and reboots", maxScenarios)
+	}
 
 	s.report.Scenarios, s.report.Played = later.report.Scenarios, later.report.Played
 	s.drains, s.err = later.drains, later.err

@@ -104,8 +104,9 @@ func (s *Search) Run() (Report, error) {
 	s.examineQueue()
 	s.report.Hint = graceHint(s.exposed, s.declared.ReloadGrace)
 	s.report.ReloadHint = s.reloadHint()
-	s.examineHintedFaults()
-	s.examineDrains()
+	if s.err == nil {
+		s.searchForHints()
+	}
 	return s.report, s.err
 }
 
