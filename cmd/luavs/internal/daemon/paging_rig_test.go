@@ -25,6 +25,7 @@ import (
 	"luavs/engine/logtest"
 	"luavs/engine/share"
 	"luavs/engine/share/sharetest"
+	"luavs/ipvs"
 	"luavs/luaapi/host"
 )
 
@@ -104,6 +105,17 @@ type pagingDirector struct {
 
 	// isUnplugged is true while the director has no link. It then reaches nothing, and takes that for a surge.
 	isUnplugged atomic.Bool
+
+	// connections is the counter that the kernel reports for any virtual server.
+	connections atomic.Uint64
+}
+
+func (d *pagingDirector) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
+	table, err := d.lanKernel.Table(keys...)
+	for i := range table {
+		table[i].Stats.Connections = d.connections.Load()
+	}
+	return table, err
 }
 
 // withPagingSite runs a test on a calm site whose first director is in charge. There are two directors if the

@@ -77,6 +77,9 @@ var exampleDetails = map[string]example{
 	"web-nat":          {service: "10.10.31.100:80", servers: "192.168.31.101:80 192.168.31.102:80"},
 }
 
+// examplesOfPairs need two directors. make drill disturbs the first on a real kernel, and package daemon the second.
+var examplesOfPairs = []string{"production", "traffic-report"}
+
 // farm is a policy with a gap for its policy function.
 const farm = `
 local a, b, c, sorry = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80", "192.168.0.9:80"
@@ -117,12 +120,12 @@ func allExamples(t *testing.T) (all []example) {
 		t.Fatalf("found the examples %v: %v", paths, err)
 	}
 	for _, path := range paths {
-		if strings.HasSuffix(path, "/production/policy.lua") {
-			continue // It needs two directors, and make drill disturbs it on a real kernel.
+		dir := filepath.Dir(path)
+		if slices.Contains(examplesOfPairs, filepath.Base(dir)) {
+			continue
 		}
 		text, err := os.ReadFile(path)
 		must(err)
-		dir := filepath.Dir(path)
 		e := exampleDetails[filepath.Base(dir)]
 		e.name, e.text, e.dir = filepath.Base(dir), string(text), dir
 		all = append(all, e)
