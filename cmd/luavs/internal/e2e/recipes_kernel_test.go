@@ -21,9 +21,9 @@ var (
 // readmeCooldown is enough for a rate to fall, and for the policy to act on that.
 const readmeCooldown = time.Minute
 
-// readmeRecipe also names the backup job, and moves it to a time at which it cannot disturb a story.
+// readmeRecipe also moves the backup job to a time at which it cannot disturb a story.
 func readmeRecipe(t *testing.T) recipe {
-	later := `"` + distantCron() + `", { name = "backup" }`
+	later := `"` + distantCron() + `"`
 	shown := recipeOnPage(t, "README.md", "connection_rate")
 	return shown.with(t, "> 500", "> 12", "< 100", "< 2", `"10s"`, `"3s"`, `"0 3 * * *"`, later)
 }
@@ -53,7 +53,8 @@ func TestKernelRecipeReadmeAlone(t *testing.T) {
 		expectSpareLeaves(s)
 
 		d.luavs.order("jobs", "--run", "backup")
-		s.clients.send(readmeMiddle, 5*time.Second).expect("web1", 100, 100)
+		s.expectSSH("192.168.0.2 backup")
+		s.clients.sendUntil(readmeMiddle, "web2")
 	})
 }
 
@@ -61,7 +62,7 @@ func TestKernelRecipeReadmeKeepsTheLastServer(t *testing.T) {
 	onBothDataPlanes(t, func(s *recipeSite) {
 		s.stop("web1")
 		d := s.runAlone(readmeRecipe(s.t))
-		d.says("refused", "jobs", "--run", "backup")
+		d.says("keep is 1", "jobs", "--run", "backup")
 		s.clients.send(readmeMiddle, 5*time.Second).expect("web2", 100, 100)
 
 		s.clients.sendUntil(readmeBusy, "web3")

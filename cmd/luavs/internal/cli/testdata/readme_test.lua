@@ -53,15 +53,40 @@ test("restarts that help for a while count towards the limit", function(t)
   t:expect_called("exec.run", {}, 3)
 end)
 
-test("the second server is out for an hour from 03:00", function(t)
+test("the spare server also leaves if the policy is reloaded often", function(t)
+  t:server("192.168.0.3:80"):answers { json = { workers = 8 } }
+  start(t)
+  t:server(web1):stats { connection_rate = 600 }
+  t:expect(web, { web1, web2, "192.168.0.3:80" }, { within = "30s" })
+  t:server(web1):stats { connection_rate = 50 }
+  for _ = 1, 5 do
+    t:wait "25s"
+    t:reload()
+  end
+  t:expect(web, { web1, web2 })
+end)
+
+test("the second server is backed up at 03:00, once its clients have left", function(t)
   t:clock("2026-06-07 02:58", "UTC")
   start(t)
+  t:answer("exec.run", { command = "backup" }, { after = "10m" })
+  t:server(web2):connections(3)
+  t:wait "3m"
+  t:expect_called("exec.run", { command = "backup" }, 0)
+  t:server(web2):connections(0)
   t:wait "1m"
-  t:expect(web, { web1, web2 })
-  t:wait "2m"
+  t:expect_called("exec.run", { command = "ssh 192.168.0.2 backup" }, 1)
   t:expect(web, { web1 })
-  t:wait "1h"
+  t:wait "10m"
   t:expect(web, { web1, web2 })
+end)
+
+test("a restart at 03:00 only delays the backup", function(t)
+  t:clock("2026-06-07 02:58", "UTC")
+  start(t)
+  t:restart "5m"
+  t:wait "1m"
+  t:expect_called("exec.run", { command = "backup" }, 1)
 end)
 
 test("a restart that fails without output reports its exit code", function(t)
