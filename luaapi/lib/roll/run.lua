@@ -130,6 +130,7 @@ function Run:update()
   refuse_during_stop(self)
   self.upcoming = nil
   for _, server in ipairs(machine) do require_drain(self, server) end
+  self.draining = nil -- from here on, the steps themselves may resume the machine, and update it again
   local refusal = Drains.confirm(machine, self.timeout) or self.rules.begin_update()
   if refusal then error("its update did not begin: " .. refusal, 0) end
 

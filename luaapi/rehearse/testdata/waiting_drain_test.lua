@@ -241,3 +241,20 @@ test("a roll stops if the part of a machine that has already drained is resumed"
   t:expect_called("exec.run", WORK, 0)
   t:expect_problem("job-failed", "its drain was ended before its update")
 end)
+
+test("the steps of a roll may resume a server, and then update it again", function(t)
+  site(t):connections(0)
+  t:edit("service = web,", [[service = web, steps = function(run)
+    local rs = run:machines()()[1]
+    assert(rs:drain { why = run.why, owner = run.owner })
+    while not run:is_drained(rs) do sleep "1s" end
+    for _ = 1, 2 do
+      run:update()
+      rs:resume { owner = run.owner }
+      sleep "30s"
+    end
+  end,]])
+  start(t, "roll")
+  t:wait "2m"
+  t:expect_called("exec.run", WORK, 2)
+end)
