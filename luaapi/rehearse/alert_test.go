@@ -41,10 +41,15 @@ func TestADailyAlertRunsAgain(t *testing.T) {
 			t:restart() t:wait "10m" runs(2)`,
 		"after an edit while it is firing": `
 			t:edit('== "failed"', '== "lost"') t:wait "3s" t:expect_no_problem() t:wait "10m" runs(2)`,
+		"not after an edit that leaves its function as it was": `
+			t:edit("alert ", "-- a comment\nlocal unrelated = 1\nalert ") t:wait "10m" runs(1)`,
+		"after an edit of a variable that it uses": `
+			t:edit('alert ', 'local bad = "failed" alert ') t:edit('== "failed"', '== bad') t:wait "3s" runs(2)
+			t:edit('bad = "failed"', 'bad = "lost"') t:wait "3s" t:expect_no_problem()`,
 		"after an edit just after a start": `
 			t:restart() t:wait "5s" t:edit('== "failed"', '== "lost"') t:wait "30s" t:expect_no_problem()`,
 		"after an edit while it is pending": `
-			t:file("/backup", "ok") t:edit("after = 0", 'after = "48h"') t:wait "3s"
+			t:file("/backup", "ok") t:edit("after = 0, function()", 'after = "48h", function() log.info "edited"') t:wait "3s"
 			t:file("/backup", "failed") t:restart() t:wait "1m" runs(3)
 			t:edit('== "failed"', '== "lost"') t:wait "3s" runs(4)`,
 		"neither after an edit nor after 30 seconds while it is inactive": `

@@ -105,17 +105,27 @@ func (s *Set) Restore() {
 	s.forgetDeleted()
 }
 
-// TakeOver continues the alerts of the version that this one replaces. Those change nothing afterwards. A reload
-// without an edit causes no extra run, because changing data can reload a policy all the time.
+// SetFingerprints records the code of each alert. Call it with the VM lock, after the whole file has run.
+func (s *Set) SetFingerprints(hasher *fingerprint.Hasher) {
+	for _, a := range s.declared {
+		a.fingerprint = hasher.Of(a.function)
+	}
+}
+
+// TakeOver continues the alerts of the version that this one replaces. Those change nothing afterwards. Only an edit of
+// an alert's own code causes an extra run, because a function may measure the time since its last one, and because
+// changing data can reload a policy all the time.
 func (s *Set) TakeOver(previous *Set, isEdited bool) {
 	for _, old := range previous.declared {
 		last := old.retire()
-		if isEdited {
+		a := s.find(old.name)
+		if a == nil {
+			continue
+		}
+		if isEdited && a.fingerprint != old.fingerprint {
 			last.noteEdit()
 		}
-		if a := s.find(old.name); a != nil {
-			a.resume(last)
-		}
+		a.resume(last)
 	}
 	// A deleted alert may have saved its status again since Restore.
 	s.forgetDeleted()
