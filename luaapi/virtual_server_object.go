@@ -278,7 +278,7 @@ func decideAgain(L *lua.LState, vs *virtualServer) int {
 	vm.Wait(L, func(ctx context.Context) {
 		err = vs.rt.Handle.Decide(ctx, vs.key)
 		if isNews {
-			vs.rt.storedValues().AnnounceDecision(ctx, vs.key.String(), group.Name)
+			vs.rt.announceDecision(vs.key)
 		}
 	})
 	if err != nil {

@@ -18,8 +18,10 @@ const decisionsPrefix = "luavs decide/"
 const announcementTTL = 30 * 24 * time.Hour
 
 // AnnounceDecision tells the other directors that the values are ready to be acted on in a virtual server,
-// whose name has no slash. In a cluster, it waits up to two seconds for etcd, which gets many changes in several batches,
-// and in any order.
+// whose name has no slash. It does not block, because its caller may be a health check.
+//
+// etcd gets many changes in several batches, and in any order. In a cluster, the announcement therefore follows once the
+// values have arrived, after two seconds, or when ctx ends.
 func (v *Values) AnnounceDecision(ctx context.Context, service, director string) {
 	v.mu.Lock()
 	records, topic, inCluster := v.records, v.topic, v.inCluster
@@ -27,11 +29,18 @@ func (v *Values) AnnounceDecision(ctx context.Context, service, director string)
 	if topic == "" {
 		return
 	}
-	if inCluster {
-		records.Sync(ctx)
+	announce := func() {
+		now := strconv.AppendInt(nil, time.Now().UnixMicro(), 10)
+		records.Put(share.Key{Topic: decisionsPrefix + topic, Name: service + "/" + director}, now, announcementTTL)
 	}
-	now := strconv.AppendInt(nil, time.Now().UnixMicro(), 10)
-	records.Put(share.Key{Topic: decisionsPrefix + topic, Name: service + "/" + director}, now, announcementTTL)
+	if !inCluster {
+		announce()
+		return
+	}
+	go func() {
+		records.Sync(ctx)
+		announce()
+	}()
 }
 
 // WatchDecisions has f called with the virtual server of each announcement of another director, until stop is called.

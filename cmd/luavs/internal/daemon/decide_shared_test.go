@@ -146,3 +146,20 @@ func TestDecideReachesTheOtherDirectorAfterAChoiceWasRestored(t *testing.T) {
 		}
 	})
 }
+
+// A health check may call vs:decide(), and must not time out because of etcd.
+func TestDecideDoesNotWaitForASlowEtcd(t *testing.T) {
+	withPagingSite(t, etcdShare, func(s *pagingSite) {
+		s.editAll(etcdShare + storedChoicePolicy)
+		advance(5 * time.Second)
+		s.etcd.Cut("lb1", true)
+		time.AfterFunc(time.Second, func() { s.etcd.Cut("lb1", false) })
+
+		s.directors[0].eval(`local began = time.now(); store.set("primary", "new"); db:decide()
+			assert(time.now() - began < 0.5, "decide has waited")`)
+
+		if got := s.whoLogged("db_new"); got != "lb1 lb2" {
+			s.Errorf("the choice was followed on %q, want lb1 and lb2", got)
+		}
+	})
+}
