@@ -119,7 +119,9 @@ func (d *Duty) Decide(run Run, now time.Time) Turn {
 		return d.decideWithoutClaims(run, charge, now)
 	}
 	isAway := func(p share.Peer) bool { return p.State != share.PeerAgrees && p.State != share.PeerBehind }
-	if !slices.ContainsFunc(group.Peers, isAway) && !charge.IsOffline {
+	// After a short loss of the link, a peer still seems to agree, although it may have taken over meanwhile.
+	isUnheard := func(p share.Peer) bool { return isAway(p) || p.Heard.Before(d.offlineAt) }
+	if !slices.ContainsFunc(group.Peers, isUnheard) && !charge.IsOffline {
 		d.inTouchAt = now
 	}
 	// A master that has died just before the run could claim nothing, so the start counts as a contact. That does not hold

@@ -93,6 +93,20 @@ func TestABackupThatWasUnpluggedMakesNoRunUp(t *testing.T) {
 	})
 }
 
+func TestADirectorThatReturnsAsMasterFirstHearsTheOther(t *testing.T) {
+	withBackup(t, "0.16.0", func(t *testing.T, b *backup) {
+		b.network.Cut(peers[1].Addr(), true)
+		b.expect(t, time.Millisecond, model.Charge{IsOffline: true}, Wait)
+		go b.master.ClaimRun(t.Context(), b.run.Due)
+
+		preempted := model.Charge{IsHere: true, Since: time.Now()}
+		b.expect(t, time.Second/2, preempted, Wait)
+
+		b.network.Cut(peers[1].Addr(), false)
+		b.expect(t, 12*time.Second, preempted, Leave)
+	})
+}
+
 func TestAnUnpluggedBackupReportsNoMissedRun(t *testing.T) {
 	withBackup(t, "0.16.0", func(t *testing.T, b *backup) {
 		b.network.Cut(peers[1].Addr(), true)

@@ -216,3 +216,24 @@ func TestAFrequentJobWithOnceKeepsItsPaceThroughFailovers(t *testing.T) {
 		})
 	}
 }
+
+// The backup takes over at about the time of the run, and may be deposed again while its claim is on the way.
+func TestAFlapOfThePreferredMasterNeitherRepeatsARunNorHidesItsLoss(t *testing.T) {
+	servertest.Slow(t)
+	site := strings.Replace(pairVRRP, "id = 51,", `id = 51, prefer = "10.0.0.2", peers = { "10.0.0.2", "10.0.0.3" },`, 1) + pairShare
+	for back := 200 * time.Millisecond; back < 3*time.Second; back += 400 * time.Millisecond {
+		t.Run(back.String(), func(t *testing.T) {
+			withPagingSite(t, pairVRRP+pairShare, func(s *pagingSite) {
+				s.editAll(site + fmt.Sprintf(nightlyJob, "", ""))
+
+				s.play("-4s unplug:1 " + back.String() + " plug:1 3m")
+
+				ran := strings.Fields(s.whoLogged("ran"))
+				isReported := slices.ContainsFunc(s.directors, (*pagingDirector).hasJobProblem)
+				if len(ran) > 1 || isReported != (len(ran) == 0) {
+					s.Errorf("it ran on %q, and a loss is reported: %v; want one run or a report", ran, isReported)
+				}
+			})
+		})
+	}
+}
