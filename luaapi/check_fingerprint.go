@@ -61,18 +61,14 @@ func withoutFunction(t *lua.LTable) *lua.LTable {
 	return settings
 }
 
-// setScriptFingerprints sets the fingerprints of the alerts, and of the checks that run the policy's own Lua code. It must
-// be called after the whole file has run, because a function may use variables that are assigned further down.
+// setScriptFingerprints sets the fingerprints of the checks that run the policy's own Lua code. It must be called after
+// the whole file has run, because a function may use variables that are assigned further down.
 func (ld *loader) setScriptFingerprints(ctx context.Context) error {
-	if !ld.rt.needsFingerprints() && ld.rt.alerts.IsEmpty() {
+	if !ld.rt.needsFingerprints() {
 		return nil
 	}
 	return ld.rt.VM.Do(ctx, func(*lua.LState) error {
 		hasher := fingerprint.New(ld.predefined, ld.modules.loaded)
-		ld.rt.alerts.SetFingerprints(hasher)
-		if !ld.rt.needsFingerprints() {
-			return nil
-		}
 		for _, c := range ld.checks.created {
 			c.setScriptFingerprint(hasher)
 		}

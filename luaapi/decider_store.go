@@ -9,15 +9,6 @@ import (
 	"luavs/ipvs"
 )
 
-// announceDecisions sets [runtime.announceDecision]. An announcement may outlast the call of vs:decide(), but not stop.
-func (rt *runtime) announceDecisions() (stop func()) {
-	ctx, stop := context.WithCancel(context.Background())
-	rt.announceDecision = func(key ipvs.ServiceKey) {
-		rt.storedValues().AnnounceDecision(ctx, key.String(), rt.Candidate.Group.Name)
-	}
-	return stop
-}
-
 // followSharedStore repeats the decisions that rest on outdated stored values: that of a virtual server for which another
 // director calls vs:decide(), and all when this one becomes master. A write alone repeats nothing, because its author may
 // have more to do first.

@@ -51,11 +51,9 @@ func (ld *loader) buildPolicy() *Policy {
 	closers := slices.Concat(ld.checks.closers(), rt.sources.Closers())
 	stopForwarding := rt.forwardFailovers(ld.notifiers)
 	stopFollowing := rt.followSharedStore()
-	stopAnnouncing := rt.announceDecisions()
 	p.closeDeclarations = sync.OnceFunc(func() {
 		stopForwarding()
 		stopFollowing()
-		stopAnnouncing()
 		for _, c := range closers {
 			// The policy is being discarded, so nothing could be done about an error.
 			c.Close()

@@ -18,10 +18,8 @@ const decisionsPrefix = "luavs decide/"
 const announcementTTL = 30 * 24 * time.Hour
 
 // AnnounceDecision tells the other directors that the values are ready to be acted on in a virtual server,
-// whose name has no slash. It does not block, because its caller may be a health check.
-//
-// etcd gets many changes in several batches, and in any order. In a cluster, the announcement therefore follows once the
-// values have arrived, after two seconds, or when ctx ends.
+// whose name has no slash. In a cluster, it waits up to two seconds for etcd, which gets many changes in several batches,
+// and in any order.
 func (v *Values) AnnounceDecision(ctx context.Context, service, director string) {
 	v.mu.Lock()
 	records, topic, inCluster := v.records, v.topic, v.inCluster
@@ -29,18 +27,11 @@ func (v *Values) AnnounceDecision(ctx context.Context, service, director string)
 	if topic == "" {
 		return
 	}
-	announce := func() {
-		now := strconv.AppendInt(nil, time.Now().UnixMicro(), 10)
-		records.Put(share.Key{Topic: decisionsPrefix + topic, Name: service + "/" + director}, now, announcementTTL)
-	}
-	if !inCluster {
-		announce()
-		return
-	}
-	go func() {
+	if inCluster {
 		records.Sync(ctx)
-		announce()
-	}()
+	}
+	now := strconv.AppendInt(nil, time.Now().UnixMicro(), 10)
+	records.Put(share.Key{Topic: decisionsPrefix + topic, Name: service + "/" + director}, now, announcementTTL)
 }
 
 // WatchDecisions has f called with the virtual server of each announcement of another director, until stop is called.

@@ -43,9 +43,9 @@ func TestADailyAlertRunsAgain(t *testing.T) {
 			t:edit('== "failed"', '== "lost"') t:wait "3s" t:expect_no_problem() t:wait "10m" runs(2)`,
 		"not after an edit that leaves its function as it was": `
 			t:edit("alert ", "-- a comment\nlocal unrelated = 1\nalert ") t:wait "10m" runs(1)`,
-		"after an edit of a variable that it uses": `
-			t:edit('alert ', 'local bad = "failed" alert ') t:edit('== "failed"', '== bad') t:wait "3s" runs(2)
-			t:edit('bad = "failed"', 'bad = "lost"') t:wait "3s" t:expect_no_problem()`,
+		"not because a variable that it uses differs at each load": `
+			t:edit("alert ", "local since = time.now() alert ") t:edit("return ", "return since and ") t:wait "3s" runs(2)
+			t:edit("alert ", "-- a comment\nalert ") t:wait "10m" runs(2)`,
 		"after an edit just after a start": `
 			t:restart() t:wait "5s" t:edit('== "failed"', '== "lost"') t:wait "30s" t:expect_no_problem()`,
 		"after an edit while it is pending": `

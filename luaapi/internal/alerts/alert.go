@@ -29,9 +29,6 @@ type alert struct {
 	function *lua.LFunction
 	severity model.Severity
 
-	// fingerprint identifies the function, with the functions and variables that it uses.
-	fingerprint string
-
 	// These are the Lua fields every and after.
 	interval, wait time.Duration
 

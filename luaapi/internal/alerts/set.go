@@ -105,24 +105,16 @@ func (s *Set) Restore() {
 	s.forgetDeleted()
 }
 
-// SetFingerprints records the code of each alert. Call it with the VM lock, after the whole file has run.
-func (s *Set) SetFingerprints(hasher *fingerprint.Hasher) {
-	for _, a := range s.declared {
-		a.fingerprint = hasher.Of(a.function)
-	}
-}
-
 // TakeOver continues the alerts of the version that this one replaces. Those change nothing afterwards. Only an edit of
-// an alert's own code causes an extra run, because a function may measure the time since its last one, and because
-// changing data can reload a policy all the time.
-func (s *Set) TakeOver(previous *Set, isEdited bool) {
+// an alert's own function causes an extra run, because a function may measure the time since its last one.
+func (s *Set) TakeOver(previous *Set) {
 	for _, old := range previous.declared {
 		last := old.retire()
 		a := s.find(old.name)
 		if a == nil {
 			continue
 		}
-		if isEdited && a.fingerprint != old.fingerprint {
+		if fingerprint.OfCode(a.function) != fingerprint.OfCode(old.function) {
 			last.noteEdit()
 		}
 		a.resume(last)
