@@ -4,8 +4,11 @@
 -- luavs run --allow-exec --allow-address 10.0.0.1 examples/traffic-report
 --
 -- Each director counts only its own traffic, and its counters can begin again at 0. So each adds their increases to
--- a record of its own, and the report sums the records. A power failure, or a crash of the proxy, loses the last
--- ten seconds. Traffic that IPVS forwards while LuaVS is stopped counts for the day on which LuaVS starts again.
+-- a record of its own, and the report sums the records. The limits are:
+--
+-- - A power failure, a crash of the proxy, or a pulled cable that lasts over midnight loses the last ten seconds.
+-- - In a split brain at midnight, each director mails what it knows.
+-- - Traffic that IPVS forwards while LuaVS is stopped counts for the day on which LuaVS starts again.
 
 local address  = "10.0.0.1:80"
 local zone     = "local"
