@@ -9,6 +9,14 @@ import (
 	"luavs/ipvs"
 )
 
+// announceDecision passes a call of vs:decide() to the other directors. It works in the background, because etcd may be
+// slow, and the caller may be a health check. Nothing cancels it, or it could arrive before the stored values.
+func (rt *runtime) announceDecision(key ipvs.ServiceKey) {
+	rt.announcements.Go(func() {
+		rt.storedValues().AnnounceDecision(context.Background(), key.String(), rt.Candidate.Group.Name)
+	})
+}
+
 // followSharedStore repeats the decisions that rest on outdated stored values: that of a virtual server for which another
 // director calls vs:decide(), and all when this one becomes master. A write alone repeats nothing, because its author may
 // have more to do first.

@@ -171,6 +171,7 @@ func (p *Policy) Close(ctx context.Context) error {
 	if err := p.rt.VM.Close(ctx); err != nil {
 		return err
 	}
+	p.rt.announcements.Wait() // for two seconds at most
 	return p.rt.Work.Wait(ctx)
 }
 

@@ -274,13 +274,11 @@ func decideAgain(L *lua.LState, vs *virtualServer) int {
 	// A decision that a policy function has asked for stays here, or two directors could call each other for ever.
 	mayTravel := group.IsDeclared() && !work.IsOfPolicyFunction(vm.Context(L))
 	isNews := mayTravel && vs.rt.storeReads.NoteDecide(vs.key)
+	if isNews {
+		vs.rt.announceDecision(vs.key)
+	}
 	var err error
-	vm.Wait(L, func(ctx context.Context) {
-		err = vs.rt.Handle.Decide(ctx, vs.key)
-		if isNews {
-			vs.rt.announceDecision(vs.key)
-		}
-	})
+	vm.Wait(L, func(ctx context.Context) { err = vs.rt.Handle.Decide(ctx, vs.key) })
 	if err != nil {
 		L.RaiseError("virtual_server %v: decide: %v", vs.key, err)
 	}
