@@ -62,7 +62,7 @@ func TestKernelRecipeReadmeKeepsTheLastServer(t *testing.T) {
 	onBothDataPlanes(t, func(s *recipeSite) {
 		s.stop("web1")
 		d := s.runAlone(readmeRecipe(s.t))
-		d.says("keep is 1", "jobs", "--run", "backup")
+		d.says("only 0 of the other servers", "jobs", "--run", "backup")
 		s.clients.send(readmeMiddle, 5*time.Second).expect("web2", 100, 100)
 
 		s.clients.sendUntil(readmeBusy, "web3")
