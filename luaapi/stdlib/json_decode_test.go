@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
 )
@@ -43,11 +44,24 @@ func compareWithReference(t *testing.T, L *lua.LState, text string, maxItems int
 	c := codecOf(L)
 	v, err := c.parse(L, text, maxItems)
 	got := describeDecoded(c, v, err)
-	v, err = referenceParse(c, L, text, maxItems)
-	if want := describeDecoded(c, v, err); got != want {
+	v, referenceErr := referenceParse(c, L, text, maxItems)
+	isRejectedByBoth := err != nil && referenceErr != nil
+	if isRejectedByBoth && hasWideSyntaxError(text) {
+		return got
+	}
+	if want := describeDecoded(c, v, referenceErr); got != want {
 		t.Fatalf("%q with at most %d values:\n got %s\nwant %s", text, maxItems, got, want)
 	}
 	return got
+}
+
+// hasWideSyntaxError reports whether the first syntax error of a text spans several bytes. From Go 1.27 on, its position is
+// the last of them. The reference then reads the others as part of a token, and may name another of the text's errors.
+func hasWideSyntaxError(text string) bool {
+	text = strings.TrimPrefix(text, byteOrderMark)
+	validLength, err := findSyntaxError(text)
+	isInsideCharacter := validLength < len(text) && !utf8.RuneStart(text[validLength])
+	return isInsideCharacter || strings.Contains(err.Error(), "invalid escape sequence")
 }
 
 // jsonOriginals are the texts that the comparison mutates. Several are just beside a limit.
@@ -107,6 +121,7 @@ func FuzzJSONAgainstTheReference(f *testing.F) {
 	for _, text := range jsonOriginals {
 		f.Add(text, uint8(200))
 	}
+	f.Add(`["\ud"\u0000"]`, uint8(200))
 	L := lua.NewState()
 	defer L.Close()
 	f.Fuzz(func(t *testing.T, text string, maxItems uint8) { compareWithReference(t, L, text, int(maxItems)) })
