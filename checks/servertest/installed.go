@@ -16,6 +16,7 @@ func programs() map[string]string {
 		"catatonit":           "/usr/bin/catatonit",
 		"chromium":            "/usr/bin/chromium",
 		"chrony":              "/usr/sbin/chronyd",
+		"crun":                "/usr/bin/crun",
 		"curl":                "/usr/bin/curl",
 		"bash":                "/bin/bash",
 		"dbus":                "/lib/systemd/system/dbus.service",

@@ -32,7 +32,7 @@ podman() {
 // docs/how-to/deploy.md says. A drain must outlast the container.
 func TestExtendedContainer(t *testing.T) {
 	servertest.Extended(t)
-	servertest.Installed(t, "busybox-static", "catatonit", "podman")
+	servertest.Installed(t, "busybox-static", "catatonit", "crun", "podman") // runc cannot run without cgroups
 	servertest.AsRoot(t)
 	build := docs.Snippet(t, "how-to/deploy.md", "container-build")
 	run := docs.Snippet(t, "how-to/deploy.md", "container-proxy")
