@@ -15,13 +15,17 @@ import (
 // declaresServers matches a complete policy, as opposed to a part that the reader adds to one.
 var declaresServers = regexp.MustCompile(`\bvirtual_server\b|\bmonitor "`)
 
-// pagesToCopyFrom returns the README, the tutorial, the guide and the how-to pages, by name.
-func pagesToCopyFrom(t *testing.T) map[string]string {
+func readReadme(t *testing.T) string {
 	readme, err := os.ReadFile("../../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages := map[string]string{"README": string(readme)}
+	return string(readme)
+}
+
+// pagesToCopyFrom returns the README, the tutorial, the guide and the how-to pages, by name.
+func pagesToCopyFrom(t *testing.T) map[string]string {
+	pages := map[string]string{"README": readReadme(t)}
 	for _, name := range docs.Pages() {
 		if name == "tutorial.md" || name == "guide.md" || strings.HasPrefix(name, "how-to/") {
 			pages[name] = docs.Page(t, name)

@@ -15,16 +15,12 @@ import (
 
 func TestTheLastPolicyOfTheReadmePassesItsTests(t *testing.T) {
 	servertest.Slow(t)
-	readme, err := os.ReadFile("../../../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	tests, err := os.ReadFile("testdata/readme_test.lua")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	policies := docs.Blocks(string(readme), "lua")
+	policies := docs.Blocks(readReadme(t), "lua")
 	checktest.Write(t, filepath.Join(dir, "readme.lua"), []byte(policies[len(policies)-1]))
 	checktest.Write(t, filepath.Join(dir, "readme_test.lua"), tests)
 

@@ -10,6 +10,14 @@ local function start(t)
   t:expect(web, { web1, web2 }, { within = "10s" })
 end
 
+---Starts a site that is so busy that the spare joins.
+local function start_busy(t)
+  t:server("192.168.0.3:80"):answers { json = { workers = 8 } }
+  start(t)
+  t:server(web1):stats { connection_rate = 600 }
+  t:expect(web, { web1, web2, "192.168.0.3:80" }, { within = "30s" })
+end
+
 test("a server without workers is removed, and restarted three times in an hour", function(t)
   start(t)
   t:server(web1):answers { json = { workers = 0 } }
@@ -32,10 +40,7 @@ test("the sorry server takes the clients while all others are down", function(t)
 end)
 
 test("the spare server is in rotation while the site is busy", function(t)
-  t:server("192.168.0.3:80"):answers { json = { workers = 8 } }
-  start(t)
-  t:server(web1):stats { connection_rate = 600 }
-  t:expect(web, { web1, web2, "192.168.0.3:80" }, { within = "30s" })
+  start_busy(t)
   t:server(web1):stats { connection_rate = 50 }
   t:wait "50s"
   t:expect(web, { web1, web2, "192.168.0.3:80" })
@@ -54,10 +59,7 @@ test("restarts that help for a while count towards the limit", function(t)
 end)
 
 test("the spare server also leaves if the policy is reloaded often", function(t)
-  t:server("192.168.0.3:80"):answers { json = { workers = 8 } }
-  start(t)
-  t:server(web1):stats { connection_rate = 600 }
-  t:expect(web, { web1, web2, "192.168.0.3:80" }, { within = "30s" })
+  start_busy(t)
   t:server(web1):stats { connection_rate = 50 }
   for _ = 1, 5 do
     t:wait "25s"
