@@ -1,5 +1,5 @@
 -- Mails the traffic of each day, with totals that stay right through reloads, restarts, reboots and failovers.
--- Both directors of a pair get this file. On a single director, delete vrrp and share.
+-- Both directors of a pair get this file, and a secret; see docs/how-to/failover.md. A single one needs neither vrrp nor share.
 --
 -- luavs run --allow-exec --allow-address 10.0.0.1 examples/traffic-report
 --
