@@ -9,6 +9,7 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/internal/commands"
 	"luavs/engine/internal/marks"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/plan"
@@ -47,6 +48,7 @@ func (o Order) wholeServiceResults(applied []commandTarget) (changed []Ordered) 
 func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bool) {
 	result = Ordered{Service: t.Service, Name: t.Name, Server: allServersName}
 	var current *status.ServiceStatus
+	var guests []string
 	// The command has been carried out, so its result is read even if the caller has given up. With this context, read
 	// cannot fail; if the loop has stopped, current stays nil.
 	t.loop.read(context.Background(), func() {
@@ -58,6 +60,7 @@ func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bo
 		if o.Do == DoClose {
 			result.Hint = s.closureHint(current.View)
 			result.noteConnections(s, t.entryBefore)
+			guests = s.undeclaredGuests()
 		}
 	})
 	if current == nil {
@@ -76,7 +79,7 @@ func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bo
 	result.State = health.StateMaintenance
 	result.Reason = t.Name + " is " + outlook.ClosureText(current)
 	if o.Do == DoClose {
-		result.Warning = closureWarnings(current, t.marks.Of(model.OwnerClosure))
+		result.Warning = closureWarnings(current, guests, t.marks.Of(model.OwnerClosure))
 	}
 	return result, !current.View.Deciding
 }
@@ -108,8 +111,22 @@ func (o *Ordered) noteConnections(s *service, before *ipvs.Entry) {
 	}
 }
 
+// undeclaredGuests returns the addresses in rotation that are neither real servers nor a declared sorry server or page.
+// A closure cannot keep them out, although they may be the site itself, as the servers of a monitor are.
+func (s *service) undeclaredGuests() (addrs []string) {
+	for _, member := range s.members {
+		isMember := func(d ipvs.Destination) bool { return d.Addr == member.Addr }
+		isSorry := slices.ContainsFunc(s.decl.Adds, isMember) || rotation.IsSorryPage(s.decl, member.Addr)
+		isGuest := s.roster.Find(member.Addr) == nil
+		if hasWeight(member) && isGuest && !isSorry {
+			addrs = append(addrs, member.Addr.String())
+		}
+	}
+	return addrs
+}
+
 // closureWarnings returns what an operator should know who has closed a service, and perhaps replaced an earlier closure.
-func closureWarnings(s *status.ServiceStatus, replaced model.Mark) string {
+func closureWarnings(s *status.ServiceStatus, guests []string, replaced model.Mark) string {
 	var lines []string
 	isRefused := !slices.ContainsFunc(s.View.Serving(), hasWeight)
 	switch {
@@ -118,6 +135,9 @@ func closureWarnings(s *status.ServiceStatus, replaced model.Mark) string {
 	case isRefused && !s.View.Deciding:
 		lines = append(lines, "clients of "+s.Name+" will be refused; "+
 			"to show a maintenance page, declare it as sorry_server or sorry_page, and not among the backups")
+	case len(guests) > 0 && !s.View.Deciding:
+		lines = append(lines, "the policy function of "+s.Name+" still selects "+shortList(guests)+
+			"; unless that is your maintenance page, make the function test vs.closed")
 	}
 	if s.Closure.Expires.IsZero() {
 		lines = append(lines, "this closure has no end, so it counts as an outage after an hour; to prevent that, add --for")

@@ -273,3 +273,27 @@ func TestAClusterSharesAClosure(t *testing.T) {
 		}
 	})
 }
+
+// A closure keeps out only real servers, so the operator must learn of the others, such as those of a monitor.
+func TestAClosureWarnsOfServersThatThePolicyFunctionStillSelects(t *testing.T) {
+	for _, isSorryServer := range []bool{false, true} {
+		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+			guests := []ipvs.Destination{tabletest.Dest("9=1")}
+			config := farms(1)
+			config.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) { return guests, nil })
+			if isSorryServer {
+				config.Services[0].Adds = guests
+			}
+			mustLoad(t, e, config)
+			advance(time.Second)
+
+			changed, err := e.Order(t.Context(), closeWeb)
+
+			must(t, err)
+			warns := strings.Contains(changed[0].Warning, "still selects "+tabletest.RIP(9).String())
+			if warns == isSorryServer {
+				t.Errorf("with a declared sorry server (%t), the result is %+v", isSorryServer, changed[0])
+			}
+		})
+	}
+}
