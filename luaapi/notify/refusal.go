@@ -30,15 +30,24 @@ func (r refusals) only(changes []change) refusals {
 }
 
 // inTurn sorts changes by their last refusal, beginning with those that had none. The changes of one alert keep their
-// order.
+// order, and so do notes.
 func (r refusals) inTurn(changes []change) []change {
-	byKey := map[string]time.Time{}
+	byQueue := map[string]time.Time{}
 	for id, at := range r {
-		if at.After(byKey[id.key]) {
-			byKey[id.key] = at
+		if at.After(byQueue[queueOf(id)]) {
+			byQueue[queueOf(id)] = at
 		}
 	}
-	return slices.SortedStableFunc(slices.Values(changes), func(a, b change) int { return byKey[a.Key].Compare(byKey[b.Key]) })
+	refusedAt := func(c change) time.Time { return byQueue[queueOf(c.id())] }
+	return slices.SortedStableFunc(slices.Values(changes), func(a, b change) int { return refusedAt(a).Compare(refusedAt(b)) })
+}
+
+// queueOf names the changes that take their turn together. All notes do, because a later one may supersede an earlier.
+func queueOf(id changeID) string {
+	if id.kind == kindNote {
+		return kindNote
+	}
+	return id.key
 }
 
 // mayBeRefusal reports whether other messages may get through although one has failed with an error.

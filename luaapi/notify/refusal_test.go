@@ -137,3 +137,35 @@ func TestAPageFollowsTheFirstMessageThatGetsThrough(t *testing.T) {
 		wantContains(t, string(r.mustHaveAccepted(11)[1].Severity), string(critical))
 	})
 }
+
+// The receiver would otherwise be left with "on", although the policy has last said "off".
+func TestNotesKeepTheirOrderWhenTheReceiverReturns(t *testing.T) {
+	for name, refusal := range refusalErrors {
+		t.Run(name, func(t *testing.T) {
+			withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
+				r.failWith(refusal)
+				r.notifier.Add("on")
+				r.runUntil(time.Minute)
+				r.acceptAll()
+				r.notifier.Add("off")
+				r.runUntil(atLength)
+
+				wantContains(t, r.mustHaveAccepted(2)[1].Text, "off")
+			})
+		})
+	}
+}
+
+func TestARefusedNoteBlocksNoAlert(t *testing.T) {
+	withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
+		const noService = ""
+		r.refuse(refusalErrors["notify.call"], noService)
+		r.setOpen(serverDown("shop", 1))
+		r.notifier.Add("on")
+		r.runUntil(time.Minute)
+		r.endProblems()
+		r.runUntil(atLength)
+
+		wantContains(t, r.mustHaveAccepted(2)[1].Kind, kindResolved)
+	})
+}
