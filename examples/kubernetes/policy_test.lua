@@ -35,10 +35,11 @@ test("the pods of a deleted Service get no clients", function(t)
   t:expect("web", {}, { within = "1m" })
 end)
 
-test("a wrong name of the Service is reported", function(t)
+test("a wrong name of the Service is logged", function(t)
   t:answer("http.get", { url = "192.168.0.1" }, { body = '{ "metadata": { "resourceVersion": "7" }, "items": [] }' })
   t:answer("http.get", { url = "watch=true" }, { body = "" })
   t:load "policy.lua"
   t:wait "1m"
   t:expect_logged "there is no IPv4 EndpointSlice for default/web"
+  t:expect_no_problem "source-failed" -- with allow_empty, the Service may be absent on purpose
 end)
