@@ -99,7 +99,8 @@ func (d *delivery) noteRefusal(c change, err error) (continues bool) {
 	isClear := isClearRefusal(err)
 	d.admitsNews = isClear || d.delivered
 	if wasRefused {
-		return d.delivered
+		// A message that was never sent has not used up the receiver's attempt in this round.
+		return d.delivered || isUnsent(err)
 	}
 	return isClear
 }

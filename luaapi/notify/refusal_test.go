@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -167,5 +168,22 @@ func TestARefusedNoteBlocksNoAlert(t *testing.T) {
 		r.runUntil(atLength)
 
 		wantContains(t, r.mustHaveAccepted(2)[1].Kind, kindResolved)
+	})
+}
+
+func TestANoteThatTheBodyFunctionFailsAtBlocksNoLaterNote(t *testing.T) {
+	withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
+		r.respond = func(_ context.Context, m notification) error {
+			if strings.Contains(m.Text, "malformed") {
+				return refusalErrors["body function"]
+			}
+			return nil
+		}
+		r.notifier.Add("malformed")
+		r.runUntil(time.Minute)
+		r.notifier.Add("backup done")
+		r.runUntil(atLength)
+
+		wantContains(t, r.mustHaveAccepted(1)[0].Text, "backup done")
 	})
 }
