@@ -189,13 +189,14 @@ func linesOfGuests(s *status.ServiceStatus, notes noteWriter) (lines []ServerLin
 	for _, srv := range s.AllServers() {
 		hasLine[srv.Addr] = true
 	}
+	lacksServers := lacksOwnServers(s)
 	for _, m := range s.Members {
 		isIdle := m.Weight == 0 && m.Active == 0
 		if !m.Guest || isIdle || hasLine[m.Addr] {
 			continue
 		}
-		l := ServerLine{Name: guestName(s, m, notes.isServed), Addr: m.Addr, Guest: true, Active: m.Active}
-		l.State, l.Condition, l.Serving = "serving", Warn, true
+		l := ServerLine{Addr: m.Addr, State: "serving", Serving: true, Guest: true, Active: m.Active}
+		l.Name, l.Condition = describeGuest(s, m, lacksServers)
 		if m.Weight == 0 {
 			l.State, l.Condition, l.Serving = health.StateDraining.String(), Hand, false
 		}
@@ -215,17 +216,26 @@ func linesOfGuests(s *status.ServiceStatus, notes noteWriter) (lines []ServerLin
 
 const sorryPageName = "sorry page"
 
-// guestName calls a guest a sorry server only if it stands in for the real servers, since a policy can add any address.
-func guestName(s *status.ServiceStatus, m status.MemberStatus, isServed bool) string {
+// describeGuest calls a guest a sorry server only if it stands in for the real servers, since a policy can add any address.
+func describeGuest(s *status.ServiceStatus, m status.MemberStatus, lacksServers bool) (name string, _ Condition) {
 	switch {
 	case m.SorryPage:
-		return sorryPageName
+		return sorryPageName, Warn
 	case isFormerServer(s, m):
-		return "former server"
-	case isServed:
-		return "unlisted"
+		return "former server", Warn
+	case lacksServers:
+		return "sorry", Warn
 	}
-	return "sorry"
+	return "unlisted", ""
+}
+
+// lacksOwnServers reports whether no real server that is up gets clients. A virtual server may have none by design, so
+// then only its quorum can tell.
+func lacksOwnServers(s *status.ServiceStatus) bool {
+	if len(s.Servers) == 0 {
+		return s.Quorum == model.QuorumLost
+	}
+	return !slices.ContainsFunc(s.Servers, func(srv status.ServerStatus) bool { return srv.Serving && isUp(&srv) })
 }
 
 func clientsText(s *status.ServiceStatus, l *ServerLine) string {

@@ -78,10 +78,16 @@ func TestARemovedServerHasALineWhileItDrains(t *testing.T) {
 }
 
 func TestAGuestIsASorryServerOnlyInPlaceOfTheOthers(t *testing.T) {
-	for letters, want := range map[string]string{"xS": "sorry", ".S": "unlisted"} {
+	for letters, want := range map[string]string{
+		"xS": "sorry warn",
+		"SQ": "sorry warn", // Its source lists no server.
+		".S": "unlisted ",
+		"uS": "unlisted ",
+		"S":  "unlisted ", // Its policy function selects the servers of a monitor.
+	} {
 		s := machines(letters).Policies[0].Services[0]
 		s.BackupOf = "vrrp site"
-		if l := LinesOf(&s, now)[1]; l.Name != want || l.Clients != "ready" {
+		if l := LinesOf(&s, now)[len(s.Servers)]; l.Name+" "+string(l.Condition) != want || l.Clients != "ready" {
 			t.Errorf("%s: %+v", letters, l)
 		}
 	}
