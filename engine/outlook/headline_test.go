@@ -157,6 +157,16 @@ func TestOnlyPassingChecksProveThatClientsAreServed(t *testing.T) {
 	}
 }
 
+// A key that is limited to some virtual servers sees no VIPs.
+func TestABackupWithHiddenVIPsDoesNotSayThatClientsAreServed(t *testing.T) {
+	s := machines(".x")
+	s.Policies[0].Services[0].BackupOf = "vrrp site"
+
+	if h := viewOfAll(t, s).Outlook.Headline; h.Text != "1 of 2 servers up" {
+		t.Errorf("got %+v", h)
+	}
+}
+
 func TestAnOutageSaysOnlyWhatIsKnownOfClients(t *testing.T) {
 	failingOpen := machines("XX", "XX", ".")
 	for i := range 2 {
