@@ -51,14 +51,22 @@ func Reopened(all Server) (pending string, err error) {
 	if !all.IsListed() {
 		return "", errServiceGone
 	}
-	works := func(srv status.ServerStatus) bool { return srv.Serving && !srv.Failed }
 	switch s := all.Service; {
 	case s.Closure != nil:
 		return "", errors.New("it is " + terminal.Line(outlook.ClosureText(s)))
-	case !slices.ContainsFunc(s.Servers, works):
+	case !hasWorkingServer(s):
 		return "no healthy real server is in rotation", nil
 	case s.Quorum == model.QuorumLost:
 		return "too few servers are up", nil
 	}
 	return "", nil
+}
+
+// hasWorkingServer reports whether a real server that has not failed gets clients. A virtual server without real servers
+// has only the addresses that its policy function selects.
+func hasWorkingServer(s *status.ServiceStatus) bool {
+	if len(s.Servers) == 0 {
+		return slices.ContainsFunc(s.Members, func(m status.MemberStatus) bool { return m.Weight > 0 && !m.SorryPage })
+	}
+	return slices.ContainsFunc(s.Servers, func(srv status.ServerStatus) bool { return srv.Serving && !srv.Failed })
 }
