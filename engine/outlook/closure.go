@@ -43,19 +43,20 @@ func ClosureText(s *status.ServiceStatus) string {
 	if !s.Settled || isDeciding || s.Foreign {
 		return text
 	}
-	return text + "; " + substituteText(s)
+	outcome, addr := outcomeOfClosure(s)
+	return strings.TrimSpace(text + "; clients " + string(outcome) + " " + addr)
 }
 
-// substituteText says what the clients of a closed virtual server get.
-func substituteText(s *status.ServiceStatus) string {
-	serving := slices.DeleteFunc(slices.Clone(s.Members), func(m status.MemberStatus) bool { return m.Weight == 0 })
+// outcomeOfClosure says what the clients of a closed virtual server get, with the address if that is a sorry server.
+func outcomeOfClosure(s *status.ServiceStatus) (_ outcome, addr string) {
+	at := slices.IndexFunc(s.Members, func(m status.MemberStatus) bool { return m.Weight > 0 })
 	switch {
-	case len(serving) == 0:
-		return "clients are refused"
-	case serving[0].SorryPage:
-		return "clients get the sorry page"
+	case at < 0:
+		return areRefused, ""
+	case s.Members[at].SorryPage:
+		return getSorryPage, ""
 	}
-	return "clients get the sorry server " + serving[0].Addr
+	return getSorryServer, s.Members[at].Addr
 }
 
 // overdueEvidence explains the outage of a virtual server whose closure may have been forgotten.
@@ -64,9 +65,26 @@ func overdueEvidence(s *status.ServiceStatus) string {
 	return ClosureText(s) + "; run luavs reopen " + name + ", or set an end with luavs close " + name + " --for 1h"
 }
 
+// closureFacts are what the words of a row say of a closure.
+type closureFacts struct {
+	// current is nil unless the virtual server is closed, and outcome is what its clients get meanwhile.
+	current *model.Closure
+	outcome outcome
+
+	// isReopening is true if the summary says so.
+	isReopening bool
+
+	// otherSummary is what the summary would be without the closure.
+	otherSummary string
+}
+
 // noteClosure makes the summary of a row say that its virtual server is closed, unless it has worse to say.
 func (r *Row) noteClosure(s *status.ServiceStatus) {
 	r.Closure = ClosureText(s)
+	r.closure = closureFacts{current: s.Closure, otherSummary: r.Summary}
+	if s.Closure != nil {
+		r.closure.outcome, _ = outcomeOfClosure(s)
+	}
 	isQuiet := r.Condition == Hand || r.Condition == Well
 	switch {
 	case s.Closure != nil && isQuiet:
@@ -75,6 +93,7 @@ func (r *Row) noteClosure(s *status.ServiceStatus) {
 		r.Summary = closedSummary + ", and " + r.Summary
 	case s.Reopening && isQuiet:
 		r.Condition, r.Summary = Hand, reopeningSummary
+		r.closure.isReopening = true
 	}
 }
 

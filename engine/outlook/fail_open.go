@@ -19,7 +19,8 @@ func isFailingOpen(s *status.ServiceStatus) bool { return s.FailingOpen && !isRe
 // hasHealthyMajority reports whether healthy servers have the quorum and most of the clients. A few busy servers that
 // stay in rotation with them are no outage.
 func (r *Row) hasHealthyMajority(s *status.ServiceStatus) bool {
-	return slices.ContainsFunc(s.Servers, isKnownToServe) && r.outage(s) == "" && !failsHalfOfClients(s)
+	outage, _ := r.outage(s)
+	return slices.ContainsFunc(s.Servers, isKnownToServe) && outage == "" && !failsHalfOfClients(s)
 }
 
 // failingOpenEffect begins with what is wrong with the servers, because that is what the operator has to repair.

@@ -1,7 +1,6 @@
 package outlook
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -12,11 +11,11 @@ import (
 func closureTitles(rows []Row, now time.Time) []string {
 	var closures clauses
 	for _, r := range rows {
-		switch c := r.closure; {
+		switch c := r.closure.current; {
 		case c != nil:
 			author := authorOf(model.Mark{By: c.By, Owner: c.Owner})
 			closures.add(r.Name, closedSummary+" "+authorText(author, c.Expires, now))
-		case r.Summary == reopeningSummary:
+		case r.closure.isReopening:
 			closures.add(r.Name, reopeningSummary)
 		}
 	}
@@ -27,8 +26,8 @@ func closureTitles(rows []Row, now time.Time) []string {
 func closedClientsText(rows []Row) string {
 	var outcomes clauses
 	for _, r := range rows {
-		if r.closure != nil {
-			outcomes.add(r.Name, outcomeOfClosure(r.Lines))
+		if isClosed(r) {
+			outcomes.add(r.Name, string(r.closure.outcome))
 		}
 	}
 	return outcomesText(outcomes)
@@ -38,15 +37,4 @@ func outcomesText(outcomes clauses) string {
 	return "Clients of " + strings.Join(outcomes.texts("virtual server"), "; those of ")
 }
 
-func outcomeOfClosure(lines []ServerLine) string {
-	at := slices.IndexFunc(lines, func(l ServerLine) bool { return l.Serving })
-	switch {
-	case at < 0:
-		return "are refused"
-	case lines[at].Name == sorryPageName:
-		return "get the sorry page"
-	}
-	return "get the sorry server"
-}
-
-func isClosed(r Row) bool { return r.closure != nil }
+func isClosed(r Row) bool { return r.closure.current != nil }

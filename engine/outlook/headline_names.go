@@ -56,7 +56,7 @@ func troubleTitles(rows []Row, d Domain) []string {
 	for _, r := range rows {
 		hasOwnProblem := slices.ContainsFunc(r.Problems, func(g ProblemGroup) bool { return !g.InLines })
 		if hasOwnProblem {
-			services.add(r.Name, strings.TrimPrefix(r.Summary, closedSummary+", and "))
+			services.add(r.Name, r.closure.otherSummary)
 		}
 	}
 	return append(servers.texts("server"), services.texts("virtual server")...)

@@ -214,13 +214,11 @@ func linesOfGuests(s *status.ServiceStatus, notes noteWriter) (lines []ServerLin
 	return lines
 }
 
-const sorryPageName = "sorry page"
-
 // describeGuest calls a guest a sorry server only if it stands in for the real servers, since a policy can add any address.
 func describeGuest(s *status.ServiceStatus, m status.MemberStatus, lacksServers bool) (name string, _ Condition) {
 	switch {
 	case m.SorryPage:
-		return sorryPageName, Warn
+		return "sorry page", Warn
 	case isFormerServer(s, m):
 		return "former server", Warn
 	case lacksServers:

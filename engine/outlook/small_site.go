@@ -27,7 +27,7 @@ func (site *smallSite) add(r *Row, s *status.ServiceStatus, now time.Time) {
 		site.rows = nil
 		return
 	}
-	r.Lines, r.closure = LinesOf(s, now), s.Closure
+	r.Lines = LinesOf(s, now)
 	for i, g := range r.Problems {
 		isUnshown := func(p model.Problem) bool { return p.Name == g.Name && !isInLines(p, r.Lines) }
 		r.Problems[i].InLines = !slices.ContainsFunc(r.Open, isUnshown)
