@@ -121,5 +121,5 @@ func (c *closedRows) add(r Row) {
 func (c *closedRows) verdict() verdict {
 	title := journal.List(c.names, c.count) + " " + agree(closedSummary, c.count)
 	text := "C" + strings.TrimPrefix(strings.Join(c.texts, ". Also "), "c")
-	return verdict{condition: Hand, title: title, text: text, isAboutRows: true}
+	return verdict{condition: Hand, title: title, text: text, topic: aboutRows}
 }

@@ -46,7 +46,7 @@ func (o *Outlook) noteStop(stop *status.Stopping) {
 	waiting := "Waiting for " + cmp.Or(check.ShortList(stop.WaitsFor, maxReasons, ", "), "its shutdown to complete")
 	if o.Condition == Well || o.Condition == Hand {
 		o.Title, o.Text = title, waiting
-		o.isAboutRows = false
+		o.topic = aboutDirector
 		return
 	}
 	o.Text = strings.TrimSpace(title + ". " + waiting + ". " + o.Text)
