@@ -22,9 +22,9 @@ const (
 )
 
 // layOutServers gives the names all the width that they need. Addresses are shown if that leaves room for the reasons.
-func layOutServers(v *status.ServiceStatus, domain outlook.Domain, now time.Time, columns int) serverLayout {
+func layOutServers(v *status.ServiceStatus, servers []outlook.ServerLine, domain outlook.Domain, now time.Time, columns int) serverLayout {
 	name, address, state := terminal.Width(v.Name), 0, terminal.Width("STATE")
-	for _, srv := range outlook.LinesOf(v, now)[:len(v.Servers)] {
+	for _, srv := range servers {
 		name, state = max(name, terminal.Width(domain.Trim(srv.Name))), max(state, terminal.Width(stateText(srv, now)))
 		if srv.Addr != srv.Name {
 			address = max(address, terminal.Width(srv.Addr))
@@ -61,14 +61,14 @@ func stateText(l outlook.ServerLine, now time.Time) string {
 // servers returns a heading and one line for each real server, with the details of the selected one.
 func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
 	domain := s.view.Outlook.Domain
-	layout := layOutServers(v, domain, s.view.Now, columns)
+	sorted := *v
+	sorted.Servers = urgency.WorstFirst(v.Servers)
+	words := outlook.LinesOf(&sorted, s.view.Now)
+	layout := layOutServers(v, words[:len(v.Servers)], domain, s.view.Now, columns)
 	all := []line{{text: "  " + layout.row(v.Name, "ADDRESS", "STATE", "WEIGHT", "CONNS", "REASON"), style: bold}}
 	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, v.Problem, columns)...)
 	_, selected := s.choices()
 	lastReason := ""
-	sorted := *v
-	sorted.Servers = urgency.WorstFirst(v.Servers)
-	words := outlook.LinesOf(&sorted, s.view.Now)
 	for i, srv := range sorted.Servers {
 		reason := cmp.Or(words[i].Note, srv.Reason)
 		kind := srv.StateText()
