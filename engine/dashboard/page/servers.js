@@ -3,8 +3,8 @@
 
 // The states from the worst to the best, each with its shape.
 const STATE_SHAPES = {
-  down: "down", suspect: "warn", unchecked: "warn", degraded: "warn", maintenance: "maintenance", draining: "draining", drained: "draining",
-  unknown: "unknown", "no checks": "unknown", standby: "standby", up: "up",
+  down: "down", suspect: "warn", unchecked: "warn", degraded: "warn", maintenance: "maintenance", closed: "maintenance",
+  draining: "draining", drained: "draining", unknown: "unknown", "no checks": "unknown", standby: "standby", up: "up",
 };
 
 const MAX_GUESTS = 5; // how many destinations that are no listed servers are named
@@ -69,12 +69,18 @@ function sorted(servers) {
   return servers.toSorted((a, b) => direction * compare(value(a), value(b)) || collator.compare(a.name, b.name));
 }
 
+// shownState returns the word for a state, which is more exact for two of them.
+function shownState(s, state) {
+  if (state === "up" && s.no_checks) return "no checks";
+  return state === "maintenance" && isOfClosure(s.mark) ? "closed" : state;
+}
+
 function serverTable({ service, details, now, outlook }, shown) {
   const servers = service.servers.map((s) => {
     const { state, reason, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
     const clients = service.monitor ? "–" : s.serving ? "yes" : "no";
     const brief = details.notes?.[s.addr] ?? reason;
-    return { ...s, reason, brief, clients, shortName: withoutDomain(s.name, outlook), shown: state === "up" && s.no_checks ? "no checks" : state, labels, outages, downtime_seconds };
+    return { ...s, reason, brief, clients, shortName: withoutDomain(s.name, outlook), shown: shownState(s, state), labels, outages, downtime_seconds };
   });
   const heading = ([name, column]) => el("th",
     { scope: "col", class: classOf(column), "aria-sort": name === sorting.column && (isDescending() ? "descending" : "ascending") },
