@@ -32,6 +32,7 @@ func TestDashboardClosesAndReopensAVirtualServer(t *testing.T) {
 	// No resume ends a closure, but the details can take a server out for longer than that.
 	b.enter(httpCard+"h2 a", "")
 	b.shows("side", "It is closed by maria until 20")
+	b.showsTexts("#servers td.state", "closed closed closed")
 	b.enter(`#servers [data-server="127.77.1.3:80"]`, "")
 	b.enter("[name=why]", "bad disk")
 	b.shows("servers", "bad disk")
