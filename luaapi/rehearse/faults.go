@@ -21,6 +21,9 @@ type FaultSearch struct {
 	// AllowedOut has the servers that may stay out: by name, by address, or by the reason of their drain.
 	AllowedOut []string
 
+	// IsStrict is true if the caller fails a result that has gaps.
+	IsStrict bool
+
 	// Limit is the real time that each scenario may take.
 	Limit time.Duration
 
@@ -42,35 +45,25 @@ type Advice struct {
 	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty.
 	ReloadHint string
 
-	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain, a long failure or a reboot.
+	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain, a long failure or a reboot, or
+	// only because jobs wait for a VRRP master.
 	ScenarioHints string
 
 	// Mocks is a Lua test with the mocks that would let the search go further, or empty.
 	Mocks string
 }
 
-// Run calls report for each fault as soon as it is found, with a Lua test that reproduces it in the directory of the
+// Run calls report for each fault as soon as it is certain, with a Lua test that reproduces it in the directory of the
 // policy. If there is no fault, or if the search could not be completed, it calls report once more, without a test.
 func (s FaultSearch) Run(report func(r Result, test string)) {
 	began := time.Now()
-	mocks, gaps, err := s.collectMocks()
-	search := faultsearch.Search{
-		Policy: filepath.Base(s.Policy), Mocks: mocks, AllowedOut: s.AllowedOut, Play: s.play, Progress: s.Progress,
-		Found: func(f faultsearch.Finding) {
-			report(Result{File: s.Policy, Name: f.Title, Err: errors.New(f.Text), Timeline: f.Timeline, Played: f.Played, Took: time.Since(began)}, f.Test)
-		},
-	}
-	if search.Progress == nil {
-		search.Progress = func(int) {}
-	}
-	var found faultsearch.Report
-	if err == nil {
-		found, err = search.Run()
-	}
+	found, err := s.searchInBothOrders(func(f faultsearch.Finding) {
+		report(Result{File: s.Policy, Name: f.Title, Err: errors.New(f.Text), Timeline: f.Timeline, Played: f.Played, Took: time.Since(began)}, f.Test)
+	})
 
-	advice := Advice{Hint: found.Hint, ReloadHint: found.ReloadHint, Mocks: found.MissingMocks.Test(search.Policy)}
+	advice := Advice{Hint: found.Hint, ReloadHint: found.ReloadHint, Mocks: found.MissingMocks.Test(filepath.Base(s.Policy))}
 	advice.ScenarioHints = strings.Join(found.ScenarioHints, "\n")
-	last := Result{File: s.Policy, Err: err, Gaps: append(gaps, found.Notes...), Played: found.Played, Took: time.Since(began)}
+	last := Result{File: s.Policy, Err: err, Gaps: found.Notes, Played: found.Played, Took: time.Since(began)}
 	switch {
 	case err != nil:
 		last.Name = "the search for faults could not be completed"
@@ -86,10 +79,28 @@ func (s FaultSearch) Run(report func(r Result, test string)) {
 	}
 }
 
+// search runs one search, and notes in election whether the policy has one.
+func (s FaultSearch) search(election *firstElection, publish func(faultsearch.Finding)) (faultsearch.Report, error) {
+	mocks, gaps, err := s.collectMocks(*election)
+	if err != nil {
+		return faultsearch.Report{}, err
+	}
+	search := faultsearch.Search{
+		Policy: filepath.Base(s.Policy), Mocks: mocks, AllowedOut: s.AllowedOut, Progress: s.Progress, Found: publish,
+		Play: func(name, text string) (faultsearch.Outcome, error) { return s.play(name, text, election) },
+	}
+	if search.Progress == nil {
+		search.Progress = func(int) {}
+	}
+	found, err := search.Run()
+	found.Notes = append(gaps, found.Notes...)
+	return found, err
+}
+
 func (s FaultSearch) testPath() string { return strings.TrimSuffix(s.Policy, ".lua") + "_test.lua" }
 
 // collectMocks runs the tests of the policy, if it has any, and returns their mocks. Whether they pass does not matter.
-func (s FaultSearch) collectMocks() (mocks faultsearch.Mocks, gaps []string, err error) {
+func (s FaultSearch) collectMocks(election firstElection) (mocks faultsearch.Mocks, gaps []string, err error) {
 	suite, err := Open(s.testPath(), s.Limit)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -101,34 +112,49 @@ func (s FaultSearch) collectMocks() (mocks faultsearch.Mocks, gaps []string, err
 	}
 
 	for _, name := range suite.Names {
-		played := &test{}
-		collected := &recorder{}
-		result := suite.run(name, func(t *test) { played, t.recorder = t, collected })
-		if errors.Is(result.Err, ErrTooLong) {
-			return nil, nil, fmt.Errorf("collecting the mocks of the test %q: %w", name, ErrTooLong)
+		found, err := s.mocksOfTest(suite, name, election)
+		if err != nil {
+			return nil, nil, err
 		}
-		if played.policy == filepath.Clean(s.Policy) {
-			mocks.Add(slices.DeleteFunc(collected.mocks, played.isNeedlessTrackMock)...)
-		}
+		mocks.Add(found...)
 	}
 	return mocks, nil, nil
 }
 
+// mocksOfTest runs a test, and returns its mocks. One that needs early jobs reaches all of them only in a second run.
+func (s FaultSearch) mocksOfTest(suite *Suite, name string, election firstElection) ([]faultsearch.Mock, error) {
+	played := &test{}
+	collected := &recorder{}
+	result := suite.run(name, func(t *test) { played, t.recorder, t.firstElection = t, collected, election })
+	if errors.Is(result.Err, ErrTooLong) {
+		return nil, fmt.Errorf("collecting the mocks of the test %q: %w", name, ErrTooLong)
+	}
+	if played.policy != filepath.Clean(s.Policy) {
+		return nil, nil
+	}
+	mocks := slices.DeleteFunc(collected.mocks, played.isNeedlessTrackMock)
+	if result.Err == nil || !played.firstElection.isAwaited() {
+		return mocks, nil
+	}
+	early, err := s.mocksOfTest(suite, name, firstElection{isIgnored: true})
+	return append(mocks, early...), err
+}
+
 // play runs a test as if the user had saved it, so that a printed test cannot differ from what the search has seen.
-func (s FaultSearch) play(name, text string) (faultsearch.Outcome, error) {
+func (s FaultSearch) play(name, text string, election *firstElection) (faultsearch.Outcome, error) {
 	suite := &Suite{Path: s.testPath(), text: []byte(text), limit: s.Limit}
-	var watched *observer
+	var played *test
 	result := suite.run(name, func(t *test) {
-		watched = newObserver(&t.timeline)
-		t.observer = watched
+		played, t.observer, t.firstElection = t, newObserver(&t.timeline), *election
 	})
 	if errors.Is(result.Err, ErrTooLong) {
 		return faultsearch.Outcome{}, ErrTooLong
 	}
-	if watched == nil {
+	if played == nil {
 		return faultsearch.Outcome{}, result.Err
 	}
-	outcome := watched.outcome
+	*election = played.firstElection
+	outcome := played.observer.outcome
 	outcome.Err, outcome.Gaps, outcome.Timeline, outcome.Played = result.Err, result.Gaps, result.Timeline, result.Played
 	if !outcome.IsLoaded {
 		outcome.Err = withoutPosition(outcome.Err)

@@ -3,6 +3,7 @@ package faultsearch
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"luavs/luaapi/shrink"
@@ -19,6 +20,12 @@ type Finding struct {
 	// Timeline and Played are those of that test.
 	Timeline []string
 	Played   time.Duration
+}
+
+// Summary returns the first line of the text, which names the fault without the advice.
+func (f Finding) Summary() string {
+	summary, _, _ := strings.Cut(f.Text, "\n")
+	return summary
 }
 
 // finding reduces a scenario to what its fault needs. Each reduction is played before it is accepted.

@@ -29,10 +29,7 @@ func (s *Search) searchForHints() {
 func (s *Search) examineHintedFaults() {
 	later := *s
 	later.report = Report{Scenarios: s.report.Scenarios, Played: s.report.Played}
-	later.Found = func(f Finding) {
-		fault, _, _ := strings.Cut(f.Text, "\n")
-		s.hint("if %s: %s", f.Title, fault)
-	}
+	later.Found = func(f Finding) { s.hint("if %s: %s", f.Title, f.Summary()) }
 	later.queue = append(later.longFailures(), s.reboots...)
 	later.examineQueue()
 	if len(later.queue) > 0 && later.report.Scenarios >= maxScenarios {
