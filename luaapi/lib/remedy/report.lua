@@ -118,6 +118,8 @@ function Report:give_up(case, alarm)
   if case.problem_alarm == alarm then return end
   self:clear_problem(case)
   case.problem_alarm = alarm
+  case.problem_key = loader.event_key(alarm.ev)
+  case.is_changed = true
   local advice = retry_at and ("The remedy starts over at %s. luavs events shows what it has tried."):format(retry_at)
   self:set_problem(alarm, "the remedy " .. given_up_text(case.gave_up_after), advice)
 end
@@ -128,6 +130,7 @@ function Report:end_giving_up(case)
   if case.gave_up then
     case.gave_up = nil
     case.gave_up_after = nil
+    case.problem_key = nil
     case.is_changed = true
   end
   self:clear_problem(case)

@@ -50,6 +50,7 @@ function Saved:write(case, searches)
     gone_as = case.gone_as,
     gave_up = case.gave_up,
     gave_up_after = case.gave_up_after,
+    problem_key = case.problem_key,
     events = events,
     expires = case.expires,
   }
@@ -84,6 +85,7 @@ function Saved:restore(case)
   case.gone_as = saved.gone_as
   case.gave_up = saved.gave_up
   case.gave_up_after = saved.gave_up_after
+  case.problem_key = saved.problem_key
   case.expires = saved.expires
   case.saved_at = os.time()
 end

@@ -3,6 +3,7 @@
 package library_test
 
 import (
+	"bytes"
 	"fmt"
 	"net/netip"
 	"regexp"
@@ -206,6 +207,39 @@ func TestGivingUpStaysTrueAfterAnEdit(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestGivingUpKeepsItsSubjectAfterAnUpgrade(t *testing.T) {
+	servertest.Slow(t)
+	// The machine fails first in shop, although the other virtual server has the lesser address.
+	const shop = `
+shop = virtual_server "10.0.0.2:80" { name = "shop", check = asked, real_server "192.168.0.1:81", real_server "192.168.0.2:81" }
+health["192.168.0.1:81"] = false`
+	policy := remedyPolicy(`name = "a", per = "machine", max = 1,`, "") + shop
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(100 * time.Second)
+		l.FailChecks("192.168.0.1:80")
+		l.Advance(30 * time.Second)
+
+		// This is how 0.16.0 has saved the case.
+		values := l.Env().Store.Values(l.Env().Name)
+		for _, name := range values.Names("") {
+			saved, _ := values.Get(name)
+			values.Set(name, bytes.ReplaceAll(saved, []byte("problem_key"), []byte("unknown")), time.Time{})
+		}
+		l.Load(policy + firstFails)
+		l.Advance(30 * time.Second)
+
+		var subjects []string
+		for _, service := range l.PolicyStatus().Services {
+			for _, p := range service.Open {
+				if p.Name == model.ProblemRemedyGaveUp {
+					subjects = append(subjects, p.Addr)
+				}
+			}
+		}
+		l.Expect("subjects", strings.Join(subjects, " "), "192.168.0.1:81")
+	})
 }
 
 // An API key for one virtual server can read its history.
