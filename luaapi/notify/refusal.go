@@ -102,5 +102,6 @@ func (d *delivery) noteRefusal(c change, err error) (continues bool) {
 		// A message that was never sent has not used up the receiver's attempt in this round.
 		return d.delivered || isUnsent(err)
 	}
-	return isClear
+	// A note gets a second attempt before a later one may overtake it.
+	return isClear && c.Kind != kindNote
 }

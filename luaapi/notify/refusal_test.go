@@ -187,3 +187,21 @@ func TestANoteThatTheBodyFunctionFailsAtBlocksNoLaterNote(t *testing.T) {
 		wantContains(t, r.mustHaveAccepted(1)[0].Text, "backup done")
 	})
 }
+
+func TestANoteThatFailsOnceIsNotOvertaken(t *testing.T) {
+	for name, refusal := range refusalErrors {
+		t.Run(name, func(t *testing.T) {
+			withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
+				r.respond = func(context.Context, notification) error {
+					r.acceptAll()
+					return refusal
+				}
+				r.notifier.Add("on")
+				r.notifier.Add("off")
+				r.runUntil(atLength)
+
+				wantContains(t, r.mustHaveAccepted(2)[1].Text, "off")
+			})
+		})
+	}
+}
