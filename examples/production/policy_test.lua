@@ -221,7 +221,7 @@ end)
 
 test("a closed site pages nobody and is not repaired, even if its machines are switched off", function(t)
   start(t)
-  t:close("10.0.0.1", { duration = "10m" })
+  for _, service in ipairs(services) do t:close(service, { duration = "10m" }) end
   for _, name in ipairs(servers) do t:server(name):dies() end
   t:wait "8m"
   for _, name in ipairs(servers) do t:server(name):recovers() end
