@@ -32,6 +32,24 @@ func (r *rig) runsOnce(lastSuccess time.Time) {
 	})
 }
 
+// failInFiles lets each director run shop/policy.lua and blog/policy.lua in a directory of its own, with a notifier that
+// covers both. A job fails in the files of the given sites.
+func (s *site) failInFiles(sites ...string) {
+	for _, r := range s.lb {
+		r.notifier.coverage.services = []string{allPolicies}
+		r.editList(func(list *model.ProblemList) {
+			pathOf := func(site string) string { return filepath.Join("/etc", list.Director, site, "policy.lua") }
+			list.Policies = map[string]bool{pathOf("shop"): true, pathOf("blog"): true}
+			list.Open = nil
+			for _, site := range sites {
+				p := jobFailed()
+				p.Policy = pathOf(site)
+				list.Open = append(list.Open, p)
+			}
+		})
+	}
+}
+
 func (s *site) wantSameKey(a, b []alert) {
 	s.t.Helper()
 	if a[0].Key != b[0].Key {
@@ -165,6 +183,18 @@ var jointScripts = map[string]func(*site){
 		s.expect(atLength)
 		s.setOpen()
 		s.expect(atLength, "lb2 resolved function-failed")
+	},
+	"files of one name have alerts of their own, in whichever directory a director keeps them": func(s *site) {
+		s.failInFiles("blog")
+		first := s.expect(atLength, "lb1 problem job-failed")
+		s.failInFiles("blog", "shop")
+		second := s.expect(atLength, "lb1 problem job-failed")
+		s.elect(1)
+		s.expect(atLength)
+		s.failInFiles("shop")
+		s.wantSameKey(first, s.expect(atLength, "lb2 resolved job-failed"))
+		s.failInFiles()
+		s.wantSameKey(second, s.expect(atLength, "lb2 resolved job-failed"))
 	},
 	"a director's own certificate is its own problem": func(s *site) {
 		s.setOpen(model.NewProblem(model.ProblemCertificateExpiring, "soon").About("the certificate api.crt"))
