@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -121,6 +122,89 @@ func TestAReceiverThatIsDownGetsOneAttemptInEachRound(t *testing.T) {
 					t.Errorf("got attempts at %v, want %d at first and then one at a time", attempts, tt.inFirstRound)
 				}
 			})
+		})
+	}
+}
+
+// overloadErrors has the responses that may concern one message, or be a rate limit for all.
+var overloadErrors = map[string]error{
+	"502": &statusError{status: http.StatusBadGateway},
+	"429": &statusError{status: http.StatusTooManyRequests},
+}
+
+func TestAPageThatKeepsFailingBlocksNoOtherPage(t *testing.T) {
+	for name, overload := range overloadErrors {
+		t.Run(name, func(t *testing.T) {
+			withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
+				r.refuse(overload, "api")
+				r.setOpen(outagesOf("api")...)
+				r.runUntil(atLength)
+
+				r.setOpen(outagesOf("api", "cart")...)
+				r.runUntil(atLength + time.Minute)
+
+				wantContains(t, r.mustHaveAccepted(1)[0].Service, "cart")
+			})
+		})
+	}
+}
+
+func TestAPageGetsTheNextSlotOfARateLimit(t *testing.T) {
+	for name, overload := range overloadErrors {
+		t.Run(name, func(t *testing.T) {
+			withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
+				r.setOpen(outagesOf("api", "auth")...)
+				r.runUntil(time.Minute)
+				r.failWith(overload)
+				r.setOpen(append(serversDown(3), serviceDown("shop"))...)
+				r.runUntil(atLength)
+
+				r.acceptAll()
+				r.runUntil(2 * atLength)
+
+				next := r.mustHaveAccepted(8)[2]
+				if !next.beginsCriticalProblem() {
+					t.Errorf("got %q first, want the page", next.Text)
+				}
+			})
+		})
+	}
+}
+
+func TestTurnsKeepTheOrderOfAProblemAndOfNotes(t *testing.T) {
+	for period := 2; period <= 4; period++ {
+		withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
+			r.failWith(overloadErrors["502"])
+			r.setOpen(outagesOf("api", "auth")...)
+			r.notifier.Add("step 1")
+			r.notifier.Add("step 2")
+			r.runUntil(time.Minute)
+			r.endProblems()
+			r.runUntil(atLength)
+
+			attempts := 0
+			r.respond = func(context.Context, notification) error {
+				attempts++
+				if attempts%period != 0 {
+					return overloadErrors["502"]
+				}
+				return nil
+			}
+			r.runUntil(2 * time.Hour)
+
+			got := map[string][]string{}
+			for _, m := range r.accepted {
+				entry := m.Kind
+				if m.Kind == kindNote {
+					entry = m.Text
+				}
+				got[m.Service] = append(got[m.Service], entry)
+			}
+			outage := []string{kindProblem, kindResolved}
+			want := map[string][]string{"api": outage, "auth": outage, "": {"step 1", "step 2"}}
+			if !maps.EqualFunc(got, want, slices.Equal) {
+				t.Errorf("with one success in %d attempts: got %q, want %q", period, got, want)
+			}
 		})
 	}
 }
