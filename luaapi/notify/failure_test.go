@@ -252,7 +252,7 @@ func TestRetryAfterIsANumberOrADateAndAnHourAtMost(t *testing.T) {
 			{dateIn(2 * time.Hour), time.Hour},
 		}
 		for _, tt := range tests {
-			if got := parseRetryAfter(tt.header); got != tt.want {
+			if got := parseRetryAfter(tt.header, time.Second); got != tt.want {
 				t.Errorf("%q: got %v, want %v", tt.header, got, tt.want)
 			}
 		}

@@ -70,7 +70,10 @@ func testWithLoopbackServer(t *testing.T, declaration string) error {
 	mux.HandleFunc("/502", func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "bad gateway", http.StatusBadGateway)
 	})
-	mux.HandleFunc("/busy", func(w http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("/busy/", func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("discord") {
+			w.Header().Set("X-RateLimit-Reset-After", "1")
+		}
 		w.Header().Set("Retry-After", "120")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
@@ -246,18 +249,27 @@ func TestAResponseThatQuotesTheRequestIsShortenedAndRedacted(t *testing.T) {
 }
 
 func TestTheErrorOfAResponseCarriesItsRetryAfter(t *testing.T) {
-	for _, declaration := range []string{
-		`notify.webhook { url = url .. "/busy" }`,
-		`notify.call { function(m) return http.post(url .. "/busy", { json = m }) end }`,
+	for path, want := range map[string]time.Duration{
+		"/busy/":                             2 * time.Minute,
+		"/busy/api/webhooks/1":               2 * time.Minute,
+		"/busy/api/v10/webhooks/1?discord=1": 2 * time.Minute,
+		"/busy/api/webhooks/1?discord=1":     120 * time.Millisecond,
 	} {
-		err := testWithLoopbackServer(t, declaration)
+		for _, format := range []string{
+			`notify.webhook { url = url .. %q }`,
+			`notify.call { function(m) return http.post(url .. %q, { json = m }) end }`,
+		} {
+			declaration := fmt.Sprintf(format, path)
 
-		response, ok := errors.AsType[*statusError](err)
-		if !ok {
-			t.Fatalf("%s: got the error %v, want a statusError", declaration, err)
-		}
-		if want := 2 * time.Minute; response.retryAfter != want {
-			t.Errorf("%s: got the delay %v, want %v", declaration, response.retryAfter, want)
+			err := testWithLoopbackServer(t, declaration)
+
+			response, ok := errors.AsType[*statusError](err)
+			if !ok {
+				t.Fatalf("%s: got the error %v, want a statusError", declaration, err)
+			}
+			if response.retryAfter != want {
+				t.Errorf("%s: got the delay %v, want %v", declaration, response.retryAfter, want)
+			}
 		}
 	}
 }
