@@ -58,6 +58,7 @@ const neighbour = `virtual_server "10.0.0.1:81" { real_server "192.168.2.1:81", 
 var mishaps = []mishap{
 	{what: "a boot lacks the token", problem: model.ProblemCheckBroken, needs: using(checkToken).on(single), strike: bootWith(lacksToken)},
 	{what: "the preferred director boots without the token", problem: model.ProblemCheckBroken, needs: using(checkToken, preferred).on(pair), strike: bootWith(lacksToken)},
+	{what: "a boot without the token makes a director ineligible", problem: model.ProblemVIPUnfit, needs: using(checkToken, preferred).on(pair), strike: bootWith(lacksToken)},
 	{
 		what: "the master loses its servers, and another virtual server is down everywhere", problem: model.ProblemVIPUnfit,
 		needs: using(brokenNeighbour, preferred).on(pair).from(fromPolicy), strike: cutOffFromServers,
@@ -152,8 +153,21 @@ func (w *world) endure(m *mishap, d *director) {
 		defer end()
 	}
 	w.pass(settleTime + m.lasts)
+	if m.problem.Kind().Joint && d.mayBeStandby() {
+		w.pass(standbyLag)
+	}
 	w.judge()
 	w.locked(func() { w.mishap = nil })
+}
+
+// standbyLag is how much later than usual a standby may report a joint problem. It first leaves that to the director in
+// charge for a minute. The rest of settleTime is then enough to find the problem only if the checks have a lucky phase.
+const standbyLag = 10 * time.Second
+
+// mayBeStandby reports whether another director may be in charge. The world does not know the leader of a cluster.
+func (d *director) mayBeStandby() (may bool) {
+	d.world.locked(func() { may = d.world.site.topology == cluster || !d.getsClients() })
+	return may
 }
 
 // appendToPolicies edits the files, and waits until the directors have noticed that.
