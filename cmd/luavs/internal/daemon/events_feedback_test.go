@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
+	"luavs/cmd/luavs/internal/hosttest"
 )
 
 // feedbackPrelude gives each director a service, which the check app tests. A restart takes it down for a time.
@@ -123,10 +124,10 @@ func TestHandlersThatActComeToRest(t *testing.T) {
 }
 
 func (s feedbackSite) play(t *testing.T, takes time.Duration, waits bool) {
-	boot := func(kernel *lanKernel, priority int) *eventRig {
-		return kernel.boot(t, fmt.Sprintf(feedbackPrelude, takes, waits, priority)+s.policy)
+	boot := func(kernel *hosttest.LANKernel, priority int) *eventRig {
+		return bootOn(t, kernel, fmt.Sprintf(feedbackPrelude, takes, waits, priority)+s.policy)
 	}
-	firstKernel, secondKernel := newLAN()
+	firstKernel, secondKernel := hosttest.NewLAN()
 	first := boot(firstKernel, 101)
 	defer first.stop()
 	directors := []*eventRig{first}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
+	"luavs/cmd/luavs/internal/hosttest"
 	"luavs/engine"
 )
 
@@ -112,11 +113,11 @@ func TestResumeRepeatsMasterOnlyIfItHasNoOtherMeaning(t *testing.T) {
 	  on = { master = function() tell "start" end, unfit = function() end },
 	}`
 	synctest.Test(t, func(t *testing.T) {
-		firstKernel, secondKernel := newLAN()
-		r := firstKernel.boot(t, site)
+		firstKernel, secondKernel := hosttest.NewLAN()
+		r := bootOn(t, firstKernel, site)
 		defer r.stop()
 		advance(10 * time.Second)
-		peer := secondKernel.boot(t, site)
+		peer := bootOn(t, secondKernel, site)
 		advance(10 * time.Second)
 		peer.stop()
 		for _, pause := range []time.Duration{time.Minute, time.Minute, 6 * time.Minute, time.Minute} {

@@ -37,7 +37,7 @@ type eventRig struct {
 	stop   func()
 
 	// lan connects the kernel to another director. It may be nil.
-	lan *lanKernel
+	lan *hosttest.LANKernel
 
 	// flushes gives the next start the flag --on-exit flush.
 	flushes bool
@@ -68,6 +68,14 @@ func withEventRig(t *testing.T, name, policy string, test func(*eventRig)) {
 			test(r)
 		})
 	})
+}
+
+// bootOn starts a daemon on a kernel that has a peer. The caller must stop it.
+func bootOn(t *testing.T, kernel *hosttest.LANKernel, policy string) *eventRig {
+	r := &eventRig{T: t, policyDir: t.TempDir(), stateDir: t.TempDir(), kernel: kernel.Memory, lan: kernel}
+	r.write(sitePolicy, policy)
+	r.start()
+	return r
 }
 
 func (r *eventRig) start() {

@@ -33,7 +33,7 @@ type pausingDirector struct {
 	config  Config
 	network share.Options
 	world   *host.World
-	kernel  *lanKernel
+	kernel  *hosttest.LANKernel
 	admin   *admin.Server
 	stop    func()
 }
@@ -59,8 +59,8 @@ func (s pausingSite) run(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				etcd, peers := sharetest.NewMemory(), sharetest.NewNetwork()
-				firstKernel, secondKernel := newLAN()
-				start := func(name, ip, version, stateDir string, kernel *lanKernel) *pausingDirector {
+				firstKernel, secondKernel := hosttest.NewLAN()
+				start := func(name, ip, version, stateDir string, kernel *hosttest.LANKernel) *pausingDirector {
 					dir := t.TempDir()
 					policy := filepath.Join(dir, "web.lua")
 					must(t, os.WriteFile(policy, []byte(strings.ReplaceAll(shares, "DIR", dir)+s.policy), 0o600))

@@ -1,26 +1,26 @@
-package daemon
+package hosttest
 
 import (
 	"maps"
 	"net/netip"
 	"slices"
 	"sync"
-	"testing"
 	"time"
 
 	"luavs/ipvs"
 )
 
-// A lanKernel is a simulated kernel with a link to one peer, so that two daemons hold real elections in virtual time.
+// A LANKernel is a simulated kernel with a link to one peer, so that two daemons hold real elections in virtual time.
 // Package vrrp recognises it by its methods.
-type lanKernel struct {
+type LANKernel struct {
 	*ipvs.Memory
-	peer             *lanKernel
+	peer             *LANKernel
 	changed, arrived chan struct{}
 
-	mu        sync.Mutex
-	addresses map[netip.Prefix]time.Time
-	inbox     []lanAdvert
+	mu          sync.Mutex
+	addresses   map[netip.Prefix]time.Time
+	inbox       []lanAdvert
+	isUnplugged bool
 }
 
 type lanAdvert struct {
@@ -33,15 +33,15 @@ type lanAdvert struct {
 // instant in which that was sent. Both would then repeat themselves for ever, while virtual time stands still.
 const lanLatency = time.Millisecond
 
-// newLAN returns the connected kernels of 10.0.0.2 and 10.0.0.3.
-func newLAN() (first, second *lanKernel) {
+// NewLAN returns the connected kernels of 10.0.0.2 and 10.0.0.3.
+func NewLAN() (first, second *LANKernel) {
 	first, second = newLANKernel("10.0.0.2/24"), newLANKernel("10.0.0.3/24")
 	first.peer, second.peer = second, first
 	return first, second
 }
 
-func newLANKernel(address string) *lanKernel {
-	return &lanKernel{
+func newLANKernel(address string) *LANKernel {
+	return &LANKernel{
 		Memory:    ipvs.NewMemory(),
 		changed:   make(chan struct{}, 1),
 		arrived:   make(chan struct{}, 1),
@@ -49,16 +49,27 @@ func newLANKernel(address string) *lanKernel {
 	}
 }
 
-// boot starts a daemon on this kernel. The caller must stop it.
-func (k *lanKernel) boot(t *testing.T, policy string) *eventRig {
-	r := &eventRig{T: t, policyDir: t.TempDir(), stateDir: t.TempDir(), kernel: k.Memory, lan: k}
-	r.write(sitePolicy, policy)
-	r.start()
-	return r
+// DropAdverts discards the adverts that have not been read, as a new socket does.
+func (k *LANKernel) DropAdverts() {
+	k.update(k.arrived, func() { k.inbox = nil })
+}
+
+// SetLink plugs the cable in or pulls it. Adverts that have not been read are lost.
+func (k *LANKernel) SetLink(isUp bool) {
+	k.update(k.changed, func() {
+		k.isUnplugged = !isUp
+		k.inbox = nil
+	})
+}
+
+func (k *LANKernel) HasLink() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return !k.isUnplugged
 }
 
 // update makes a change under the lock, and wakes the reader of a channel.
-func (k *lanKernel) update(wake chan<- struct{}, change func()) {
+func (k *LANKernel) update(wake chan<- struct{}, change func()) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	change()
@@ -68,21 +79,21 @@ func (k *lanKernel) update(wake chan<- struct{}, change func()) {
 	}
 }
 
-func (k *lanKernel) Addresses() map[netip.Prefix]time.Time {
+func (k *LANKernel) Addresses() map[netip.Prefix]time.Time {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return maps.Clone(k.addresses)
 }
 
-func (k *lanKernel) AddAddress(address netip.Prefix, _ time.Duration) {
+func (k *LANKernel) AddAddress(address netip.Prefix, _ time.Duration) {
 	k.update(k.changed, func() { k.addresses[address] = time.Now() })
 }
 
-func (k *lanKernel) RemoveAddress(address netip.Prefix) {
+func (k *LANKernel) RemoveAddress(address netip.Prefix) {
 	k.update(k.changed, func() { delete(k.addresses, address) })
 }
 
-func (k *lanKernel) SendAdvert(from, to netip.Addr, body []byte) {
+func (k *LANKernel) SendAdvert(from, to netip.Addr, body []byte) {
 	peer := k.peer
 	peer.mu.Lock()
 	defer peer.mu.Unlock()
@@ -90,7 +101,7 @@ func (k *lanKernel) SendAdvert(from, to netip.Addr, body []byte) {
 	time.AfterFunc(lanLatency, func() { peer.update(peer.arrived, func() {}) })
 }
 
-func (k *lanKernel) ReceiveAdvert() (from, to netip.Addr, body []byte) {
+func (k *LANKernel) ReceiveAdvert() (from, to netip.Addr, body []byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.inbox) == 0 || time.Now().Before(k.inbox[0].arrival) {
@@ -101,5 +112,5 @@ func (k *lanKernel) ReceiveAdvert() (from, to netip.Addr, body []byte) {
 	return oldest.from, oldest.to, oldest.body
 }
 
-func (k *lanKernel) AddressesChanged() <-chan struct{} { return k.changed }
-func (k *lanKernel) AdvertArrived() <-chan struct{}    { return k.arrived }
+func (k *LANKernel) AddressesChanged() <-chan struct{} { return k.changed }
+func (k *LANKernel) AdvertArrived() <-chan struct{}    { return k.arrived }
