@@ -84,6 +84,57 @@ func TestKeepRefusesAClosureInAllPolicies(t *testing.T) {
 	})
 }
 
+// webAndShop returns two policies with one virtual server each.
+func webAndShop() (web, shop model.Config) {
+	web, shop = farms(1), farms(2)
+	shop.Name, shop.Services[0].Name = "shop", "shop"
+	return web, shop
+}
+
+func TestARefusedOrderForSeveralVirtualServersClosesNone(t *testing.T) {
+	for want, o := range map[string]Order{
+		`unknown virtual server "shpo"`: {Do: DoClose, Services: &[]string{"web", "shpo"}},
+		`unknown virtual server "shop"`: {Do: DoClose, Services: &[]string{"web", "shop"}, Within: &[]string{"web"}},
+		"keep is 1":                     {Do: DoClose, Services: &[]string{"web", "shop"}},
+		"want the name":                 {Do: DoClose, Services: &[]string{"web", ""}},
+		"or a list of them":             {Do: DoClose, Services: &[]string{}},
+		"only one of":                   {Do: DoClose, Service: "web", Services: &[]string{"web"}},
+		"only close and reopen":         {Do: DoDrain, Server: "a", Services: &[]string{"web"}},
+	} {
+		kernel := ipvs.NewMemory()
+		withEngine(t, kernel, func(t *testing.T, e *Engine) {
+			web, shop := webAndShop()
+			shop.Services[0].Keep = model.Reserve{Amount: 1}
+			mustLoad(t, e, web, shop)
+			advance(time.Second)
+			before := kernel.String()
+
+			_, err := e.Order(t.Context(), o)
+			advance(time.Minute)
+
+			if !strings.Contains(errorText(err), want) || kernel.String() != before {
+				t.Errorf("want the error %q and no change, but got %v and the table\n%v", want, err, kernel)
+			}
+		})
+	}
+}
+
+func TestReopenChangesNothingIfAWindowClosesOneOfItsNames(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		web, shop := webAndShop()
+		shop.Windows = []*model.Window{{Name: "night", Starts: model.Once(time.Now()), Duration: time.Hour, Close: true}}
+		mustLoad(t, e, web, shop)
+		advance(time.Minute)
+		mustOrder(t, e, closeWeb)
+
+		_, err := e.Order(t.Context(), Order{Do: DoReopen, Services: &[]string{"web", "shop"}})
+
+		if !strings.Contains(errorText(err), "closed by window night") || strings.Contains(closureEvents(e), "reopen") {
+			t.Errorf("got the error %v and the events %q", err, closureEvents(e))
+		}
+	})
+}
+
 func TestAClosureCountsTheConnectionsOfItsServers(t *testing.T) {
 	for deadline, want := range map[string]struct{ active, cutOff uint32 }{"0s": {0, 5}, "1m": {5, 0}} {
 		kernel := ipvs.NewMemory()

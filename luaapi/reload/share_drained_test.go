@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine"
+	"luavs/engine/share"
+	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
@@ -16,10 +19,25 @@ import (
 // the progress is unknown, if it is.
 func (d *director) expectDrainOfFirst(wait time.Duration, pending, unknown string) {
 	d.Helper()
+	d.expectProgress(d.firstServiceAfter(wait).Servers[0].ClusterDrain, pending, unknown)
+}
+
+// expectDrainOfClosure is like expectDrainOfFirst, but for all servers of a closed virtual server.
+func (d *director) expectDrainOfClosure(wait time.Duration, pending, unknown string) {
+	d.Helper()
+	d.expectProgress(d.firstServiceAfter(wait).ClusterDrain, pending, unknown)
+}
+
+func (d *director) firstServiceAfter(wait time.Duration) status.ServiceStatus {
+	d.Helper()
 	time.Sleep(wait)
-	status, err := d.set.engine.Status(d.Context())
+	all, err := d.set.engine.Status(d.Context())
 	must(d, err)
-	got := status.Policies[0].Services[0].Servers[0].ClusterDrain
+	return all.Policies[0].Services[0]
+}
+
+func (d *director) expectProgress(got *share.DrainProgress, pending, unknown string) {
+	d.Helper()
 	if got == nil {
 		d.Fatalf("director %s shows no progress", d.name)
 	}
@@ -107,4 +125,41 @@ func TestShareDrainDoesNotWaitForADirectorWithoutTheServer(t *testing.T) {
 		s.lb[0].expectDrainOfFirst(time.Minute, "", "")
 		s.expectNoWrites()
 	})
+}
+
+var closeWeb = engine.Order{Do: engine.DoClose, Service: "10.0.0.1:80"}
+
+func TestShareClosureWaitsForAServerThatOnlyAnotherDirectorHas(t *testing.T) {
+	onSite(t, 2, uncheckedWeb, func(s *site) {
+		s.lb[0].load(edit(uncheckedWeb, `real_server "10.1.0.1:80", `, ""))
+		s.lb[1].connectToFirst(5)
+		s.lb[0].command(closeWeb)
+		s.lb[0].expectDrainOfClosure(time.Minute, "1", "")
+
+		s.lb[1].connectToFirst(0)
+		s.lb[0].expectDrainOfClosure(5*time.Second, "", "")
+		s.expectNoWrites()
+	})
+}
+
+func TestShareClosureIgnoresTheReportOnAnEarlierClosure(t *testing.T) {
+	onSite(t, 2, uncheckedWeb, func(s *site) {
+		s.lb[0].command(closeWeb)
+		s.lb[0].expectDrainOfClosure(5*time.Second, "", "")
+
+		s.etcd.Cut("1", true)
+		s.lb[0].command(engine.Order{Do: engine.DoReopen, Service: closeWeb.Service})
+		s.lb[0].command(closeWeb)
+		s.lb[0].expectDrainOfClosure(3*time.Second, "1", "")
+	})
+}
+
+func TestShareClosureIsUnknownWithAnOlderDirector(t *testing.T) {
+	for _, version := range []string{"0.16.0", "0.17.0"} {
+		onSite(t, 2, idleWeb, func(s *site) {
+			s.writeToEtcd("directors/old", `{"version":"`+version+`","observers":3,"down_if":2,"greets":1000,"reports_drains":true}`)
+			s.lb[0].command(closeWeb)
+			s.lb[0].expectDrainOfClosure(time.Minute, "old", "old runs a release that does not report closures")
+		})
+	}
 }

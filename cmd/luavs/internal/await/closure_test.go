@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"luavs/engine/model"
+	"luavs/engine/share"
 	"luavs/engine/status"
 )
 
@@ -26,6 +27,30 @@ func TestAVirtualServerWithoutRealServersIsReopenedOnceItServes(t *testing.T) {
 
 		if err != nil || (pending != "") != c.isPending {
 			t.Errorf("%s: got %q, %v", name, pending, err)
+		}
+	}
+}
+
+func TestWhatAClosureWaitsForOnAllDirectors(t *testing.T) {
+	const unknown = "error: cannot know whether all directors have drained it: "
+	for _, tt := range []struct {
+		inCluster bool
+		progress  *share.DrainProgress
+		want      string
+	}{
+		{false, nil, ""},
+		{true, &share.DrainProgress{}, ""},
+		{true, &share.DrainProgress{Pending: []string{"lb2"}}, "the removal continues on lb2"},
+		{true, &share.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
+		{true, nil, unknown + "this daemon is too old to report that; upgrade it"},
+	} {
+		reading := Reading{}
+		reading.AddWholeService(&status.ServiceStatus{Closure: &model.Closure{}, ClusterDrain: tt.progress}, nil, tt.inCluster)
+
+		got := resultText(ClosedEverywhere(reading[Key{Addr: AllServers}]))
+
+		if got != tt.want {
+			t.Errorf("%+v: got %q, want %q", tt.progress, got, tt.want)
 		}
 	}
 }

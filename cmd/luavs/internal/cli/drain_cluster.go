@@ -5,20 +5,27 @@ import (
 	"strings"
 
 	"luavs/cmd/luavs/internal/terminal"
+	"luavs/engine/share"
 	"luavs/engine/status"
 )
 
-// printClusterDrains prints the servers whose drain has not finished on all directors.
+// printClusterDrains prints the drains that have not finished on all directors.
 func printClusterDrains(w io.Writer, s status.ServiceStatus) {
+	if s.ClusterDrain != nil {
+		printClusterDrain(w, "all servers", s.ClusterDrain)
+	}
 	for _, srv := range s.Servers {
-		if srv.ClusterDrain == nil {
-			continue
+		if srv.ClusterDrain != nil {
+			printClusterDrain(w, srv.Addr, srv.ClusterDrain)
 		}
-		if pending := srv.ClusterDrain.Pending; len(pending) > 0 {
-			terminal.Fprintf(w, "  drain of %s is still in progress on %s\n", srv.Addr, strings.Join(pending, ", "))
-		}
-		if unknown := srv.ClusterDrain.Unknown; len(unknown) > 0 {
-			terminal.Fprintf(w, "  drain of %s is unconfirmed: %s\n", srv.Addr, strings.Join(unknown, "; "))
-		}
+	}
+}
+
+func printClusterDrain(w io.Writer, subject string, progress *share.DrainProgress) {
+	if len(progress.Pending) > 0 {
+		terminal.Fprintf(w, "  drain of %s is still in progress on %s\n", subject, strings.Join(progress.Pending, ", "))
+	}
+	if len(progress.Unknown) > 0 {
+		terminal.Fprintf(w, "  drain of %s is unconfirmed: %s\n", subject, strings.Join(progress.Unknown, "; "))
 	}
 }

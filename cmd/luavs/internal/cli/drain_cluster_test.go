@@ -40,3 +40,13 @@ func TestTheStatusShowsTheDrainsOfOtherDirectors(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStatusShowsWhereAClosureIsStillDraining(t *testing.T) {
+	var shown strings.Builder
+
+	printClusterDrains(&shown, status.ServiceStatus{ClusterDrain: &share.DrainProgress{Pending: []string{"lb2"}}})
+
+	if want := "  drain of all servers is still in progress on lb2\n"; shown.String() != want {
+		t.Errorf("the status shows %q, want %q", &shown, want)
+	}
+}

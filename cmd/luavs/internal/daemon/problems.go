@@ -90,6 +90,9 @@ func commandText(o engine.Order) string {
 	if o.Do == engine.DoClose || o.Do == engine.DoReopen {
 		words = append(words, o.Service)
 	}
+	if o.Services != nil {
+		words = append(words, *o.Services...)
+	}
 	if o.Servers != nil {
 		words = append(words, *o.Servers...)
 	}

@@ -68,6 +68,8 @@ var unreached = map[goal]string{
 	{commandOption, "Within"}: "It only refuses commands.",
 	{commandOption, "Repeat"}: "It only changes the reply.",
 
+	{commandOption, "Services"}: "Only close and reopen take it.",
+
 	{rotationRule, "VRRP pin"}:         noPin,
 	unprovoked(model.ProblemPinFailed): noPin,
 
