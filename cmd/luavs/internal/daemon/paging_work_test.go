@@ -102,8 +102,12 @@ func TestTheSurvivorReportsAServerThatAnUnfinishedJobHasLeftOut(t *testing.T) {
 		backup   = `rs:drain "backup"; sleep "3m"; rs:resume()`
 		failing  = `rs:drain "backup"; error "disk full"`
 		retiring = `rs:drain "retired"`
+
+		migration = `web:close "migration"; sleep "3m"; web:reopen()`
+		closing   = `web:close "night"`
 	)
 	resume := func(d *pagingDirector) { d.order(engine.Order{Do: engine.DoResume, Server: "web2"}) }
+	reopen := func(d *pagingDirector) { d.order(engine.Order{Do: engine.DoReopen, Service: "web"}) }
 	dismiss := (*pagingDirector).dismiss
 	for _, tt := range []struct {
 		name, share, job, steps string
@@ -120,6 +124,9 @@ func TestTheSurvivorReportsAServerThatAnUnfinishedJobHasLeftOut(t *testing.T) {
 		{"the job goes on after a yield", sharingPair, backup, "10s yield:1", nil},
 		{"the backup loses share during the job", sharingPair, backup, "10s unshare:2 4m reshare:2", nil},
 		{"a follower loses etcd during the job", etcdShare, backup, "10s unshare:2 4m reshare:2", nil},
+		{"the master dies during a closure", sharingPair, migration, "10s crash:1", reopen},
+		{"the master dies during a closure and returns", sharingPair, migration, "10s crash:1 2m start:1", dismiss},
+		{"the job has closed the site on purpose", sharingPair, closing, "10s crash:1", nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			withPagingSite(t, tt.share, func(s *pagingSite) {

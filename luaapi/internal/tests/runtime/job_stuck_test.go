@@ -134,3 +134,15 @@ every("25m", { name = "guard" }, function() web.servers[1]:drain() end)`
 		l.ExpectIn("after an hour", leftOutWarnings(l), stuckWarning)
 	})
 }
+
+func TestAStuckJobThatHasClosedTheSiteIsReportedUntilThatIsDismissed(t *testing.T) {
+	withRestartJob(t, "10m", `web:close() hang()`, func(l *policytest.Live) {
+		l.Advance(65 * time.Minute)
+		l.ExpectIn("after an hour", leftOutWarnings(l), "job restart has kept it closed for over an hour")
+
+		dismissed, err := l.Engine.DismissWarnings(l.Context(), "")
+
+		l.ExpectIn("dismissed", fmt.Sprint(dismissed, err), "it stays closed; job restart")
+		l.Expect("afterwards", leftOutWarnings(l), "")
+	})
+}
