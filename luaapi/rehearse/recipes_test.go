@@ -1,8 +1,10 @@
 package rehearse
 
 import (
+	"path/filepath"
 	"testing"
 
+	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 	"luavs/docs"
 )
@@ -123,4 +125,23 @@ func TestNoKubernetesNodesAreNoWarningWithAllowEmpty(t *testing.T) {
 		t:load "p.lua" t:wait "5m"
 		t:expect_called("http.get", { url = "/nodes" })
 		t:expect_no_problem()`)
+}
+
+func TestThePageIsShownWhileTheDatabaseIsDown(t *testing.T) {
+	policy := policyWithTests(t, "web", docs.Snippet(t, "how-to/common-setups.md", "database-down"), `test("it", function(t)
+		t:load "web.lua" t:wait "1m"
+		local A, B, db = "192.168.0.1:80", "192.168.0.2:80", t:server "192.168.0.5"
+		t:expect("web", { A, B })
+		db:refuses() t:expect("web", { "sorry page" }, { within = "15s" })
+		t:restart() t:wait "1m" t:expect("web", { "sorry page" })
+		db:recovers() t:expect("web", { A, B }, { within = "15s" })
+		t:server(A):refuses() t:expect("web", { B }, { within = "15s" })
+	end)`)
+	checktest.Write(t, filepath.Join(filepath.Dir(policy), "sorry.html"), []byte("Sorry."))
+
+	result := runFile(t, FaultSearch{Policy: policy}.testPath())[0]
+
+	if result.Err != nil {
+		t.Error(result.Report(false))
+	}
 }

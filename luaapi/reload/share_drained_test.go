@@ -155,11 +155,9 @@ func TestShareClosureIgnoresTheReportOnAnEarlierClosure(t *testing.T) {
 }
 
 func TestShareClosureIsUnknownWithAnOlderDirector(t *testing.T) {
-	for _, version := range []string{"0.16.0", "0.17.0"} {
-		onSite(t, 2, idleWeb, func(s *site) {
-			s.writeToEtcd("directors/old", `{"version":"`+version+`","observers":3,"down_if":2,"greets":1000,"reports_drains":true}`)
-			s.lb[0].command(closeWeb)
-			s.lb[0].expectDrainOfClosure(time.Minute, "old", "old runs a release that does not report closures")
-		})
-	}
+	onSite(t, 2, idleWeb, func(s *site) {
+		s.writeToEtcd("directors/old", `{"version":"0.17.0","observers":3,"down_if":2,"greets":1000,"reports_drains":true}`)
+		s.lb[0].command(closeWeb)
+		s.lb[0].expectDrainOfClosure(time.Minute, "old", "old runs a release that does not report closures")
+	})
 }

@@ -15,7 +15,7 @@ end
 cron("0 0 29 2 *", { name = "migrate" }, function() migrate() end)
 cron("0 0 29 2 *", { name = "timed" }, function() migrate { duration = "30m" } end)
 
-on("drained", function() migrate() end)
+on("drained", function() if store.get "handles" then migrate() end end)
 on("down", remedy { function()
   if store.get "began" then return end
   store.set("began", true)

@@ -22,6 +22,7 @@ test("a site that an interrupted job has closed is reported until it is reopened
 end)
 
 test("so is one that an interrupted handler has closed", function(t)
+  t:store("handles", true)
   restart_during(t, function() t:server("web1"):drain "work" end)
   t:expect_problem("server-left-out", "left closed")
 end)
@@ -29,9 +30,9 @@ end)
 test("the warning of a failed job lasts until a later run ends normally", function(t)
   t:store("fails", true)
   start(t)
-  t:expect_error "disk full"
   t:run("migrate", { wait = false })
   t:wait "11m"
+  t:expect_error "disk full"
   t:expect_problem("server-left-out", "disk full")
   t:store("fails", false)
   t:store("stays closed", true)
