@@ -96,8 +96,8 @@ func TestARefusedOrderForSeveralVirtualServersClosesNone(t *testing.T) {
 		`unknown virtual server "shpo"`: {Do: DoClose, Services: &[]string{"web", "shpo"}},
 		`unknown virtual server "shop"`: {Do: DoClose, Services: &[]string{"web", "shop"}, Within: &[]string{"web"}},
 		"keep is 1":                     {Do: DoClose, Services: &[]string{"web", "shop"}},
-		"want the name":                 {Do: DoClose, Services: &[]string{"web", ""}},
-		"or a list of them":             {Do: DoClose, Services: &[]string{}},
+		"services: want":                {Do: DoClose, Services: &[]string{"web", ""}},
+		"one or more names":             {Do: DoClose, Services: &[]string{}},
 		"only one of":                   {Do: DoClose, Service: "web", Services: &[]string{"web"}},
 		"only close and reopen":         {Do: DoDrain, Server: "a", Services: &[]string{"web"}},
 	} {

@@ -127,7 +127,7 @@ func TestShareDrainDoesNotWaitForADirectorWithoutTheServer(t *testing.T) {
 	})
 }
 
-var closeWeb = engine.Order{Do: engine.DoClose, Service: "10.0.0.1:80"}
+var closeWeb = engine.Order{Do: engine.DoClose, Service: "10.0.0.1:80", Deadline: "1h"}
 
 func TestShareClosureWaitsForAServerThatOnlyAnotherDirectorHas(t *testing.T) {
 	onSite(t, 2, uncheckedWeb, func(s *site) {
