@@ -70,7 +70,7 @@ func (e *Engine) activate(ctx context.Context, loops loopSet, c model.Config) er
 		return err
 	}
 	e.owners.declare(l, c.Services)
-	l.checked, l.vips = checkedVirtualServers(c.Services), c.VIPs
+	l.vips = c.VIPs
 	return nil
 }
 

@@ -36,6 +36,9 @@ func TestADirectorOffersWhatItsChecksFind(t *testing.T) {
 		if got := dutyOf(t, serviceIn(trend, 1)).Ability; got != want {
 			t.Errorf("%s: got %s, want %s", trend, got, want)
 		}
+		if got := dutyOf(t, serviceIn(trend, 1), closeSite1()).Ability; got != want {
+			t.Errorf("%s and closed: got %s, want %s", trend, got, want)
+		}
 	}
 }
 
