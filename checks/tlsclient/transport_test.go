@@ -49,6 +49,18 @@ func TestARefusedTunnelNamesTheProxy(t *testing.T) {
 	}
 }
 
+// senders has the ways to send a request whose connection ends with it.
+var senders = map[string]func(*http.Transport, *http.Request) (*http.Response, error){
+	"through a client": func(base *http.Transport, r *http.Request) (*http.Response, error) {
+		return tlsclient.NewClient(tlsclient.TLSSettings{}).Transport(base).RoundTrip(r)
+	},
+	// On a busy machine, net/http may learn of the end only from the connection. Here it always does.
+	"if the connection ends first": func(base *http.Transport, r *http.Request) (*http.Response, error) {
+		ctx := context.WithoutCancel(tlsclient.ForRequest(r.Context()))
+		return base.RoundTrip(r.WithContext(ctx))
+	},
+}
+
 func TestASetUpThatHangsEndsWithItsRequest(t *testing.T) {
 	tests := []struct {
 		name, url, proxy string
@@ -63,47 +75,48 @@ func TestASetUpThatHangsEndsWithItsRequest(t *testing.T) {
 		{name: "SOCKS", url: "http://server", proxy: "socks5"},
 	}
 	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				ended := make(chan struct{})
-				dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-					if tt.isSilent {
-						defer close(ended)
-						<-ctx.Done()
-						return nil, ctx.Err()
-					}
-					near, far := net.Pipe()
-					go func() {
-						defer close(ended)
-						if tt.reply != "" {
-							far.Read(make([]byte, 4096))
-							io.WriteString(far, tt.reply)
+		for how, send := range senders {
+			t.Run(tt.name+"/"+how, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					ended := make(chan struct{})
+					dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+						if tt.isSilent {
+							defer close(ended)
+							<-ctx.Done()
+							return nil, ctx.Err()
 						}
-						io.Copy(io.Discard, far)
-					}()
-					return near, nil
-				}
-				var proxy *url.URL
-				if tt.proxy != "" {
-					proxy = &url.URL{Scheme: tt.proxy, Host: "proxy"}
-				}
-				transport := tlsclient.NewClient(tlsclient.TLSSettings{}).Transport(tlsclient.NewHTTPTransport(dial, proxy))
-				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-				defer cancel()
+						near, far := net.Pipe()
+						go func() {
+							defer close(ended)
+							if tt.reply != "" {
+								far.Read(make([]byte, 4096))
+								io.WriteString(far, tt.reply)
+							}
+							io.Copy(io.Discard, far)
+						}()
+						return near, nil
+					}
+					var proxy *url.URL
+					if tt.proxy != "" {
+						proxy = &url.URL{Scheme: tt.proxy, Host: "proxy"}
+					}
+					ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+					defer cancel()
 
-				_, err := transport.RoundTrip(httptest.NewRequestWithContext(ctx, "GET", tt.url, nil))
-				synctest.Wait()
+					_, err := send(tlsclient.NewHTTPTransport(dial, proxy), httptest.NewRequestWithContext(ctx, "GET", tt.url, nil))
+					synctest.Wait()
 
-				if !errors.Is(err, context.DeadlineExceeded) {
-					t.Errorf("got %v, want the request's own timeout", err)
-				}
-				select {
-				case <-ended:
-				default:
-					t.Error("the connection has outlived its request")
-				}
+					if !errors.Is(err, context.DeadlineExceeded) {
+						t.Errorf("got %v, want the request's own timeout", err)
+					}
+					select {
+					case <-ended:
+					default:
+						t.Error("the connection has outlived its request")
+					}
+				})
 			})
-		})
+		}
 	}
 }
 
