@@ -21,6 +21,7 @@ const stallFactor = 100
 // instructions and reads the clocks once every checkEvery, so short runs make no system call.
 type budget struct {
 	limit      time.Duration // how long the task may hold the VM lock in one go
+	slowdown   time.Duration // the CPU time is divided by this before it counts as used
 	untilCheck int           // instructions until the next check
 	postponed  int           // more instructions until then; the thread is prepared before them
 	counting   bool          // the goroutine is locked to its thread, whose processor time counts
@@ -78,7 +79,7 @@ func (b *budget) pause() {
 // is no reason to end a task: one call adds no more than the limit to the real time.
 func (b *budget) count(t time.Duration) {
 	own := read(unix.CLOCK_THREAD_CPUTIME_ID)
-	b.used += own - b.own
+	b.used += (own - b.own) / b.slowdown
 	b.total.Add(int64(own - b.own))
 	b.stalled += min(t-b.real, b.limit)
 	b.real, b.own = t, own

@@ -274,6 +274,30 @@ func TestWorkOfABindingCountsAgainstTheBudget(t *testing.T) {
 	}
 }
 
+func TestTheBudgetOfATaskAllowsForTheRaceDetector(t *testing.T) {
+	const limit, step = 20 * time.Millisecond, 2 * time.Millisecond
+	v, _ := printer(t, Options{Limits: Limits{Budget: limit}})
+	var worked time.Duration
+	v.State().Register("work", func(L *lua.LState) int {
+		began := read(unix.CLOCK_THREAD_CPUTIME_ID)
+		for read(unix.CLOCK_THREAD_CPUTIME_ID)-began < step {
+		}
+		worked += step
+		Work(L, 1_000_000)
+		return 0
+	})
+	if err := v.RunMain(t.Context(), compile(t, "function spin() while true do work() end end")); err != nil {
+		t.Fatal(err)
+	}
+
+	err := call(t.Context(), v, "spin")
+
+	const want = limit * raceSlowdown
+	if !errors.Is(err, ErrBudget) || worked < want/2 || worked > 2*want {
+		t.Errorf("got %v after %v of work, want ErrBudget after %v", err, worked, want)
+	}
+}
+
 // Others keep all processors busy, so that the script takes much longer than it works.
 func TestOnlyTheScriptsOwnProcessorTimeCounts(t *testing.T) {
 	v, _ := printer(t, Options{LoadBudget: 60 * time.Millisecond})
