@@ -17,11 +17,14 @@ VULNDB       := https://vuln.go.dev
 # make dist builds with this Go, which the go command fetches. go.mod has the oldest one that works.
 DIST_GO := 1.27.3
 
-# $(call tagged,TAG) lists the test files with a build tag, and $(call packages,FILES) the packages of files.
-tagged   = $(shell grep -rl --include='*_test.go' '^//go:build [()]*$(1)' .)
+# $(call tagged,TAG) lists the test files with a build tag, and $(call matching,REGEXP,FILES) the files with a match.
+# $(call packages,FILES) lists the packages of files, and $(call tests,FILES,PREFIX) is a pattern for their tests.
+tagged   = $(shell grep -rlE --include='*_test.go' '^//go:build (.*[^![:alnum:]])?$(1)' .)
+matching = $(shell grep -lE '$(1)' $(2))
 packages = $(sort $(patsubst %/,%,$(dir $(1))))
+tests    = ^($(shell grep -hoP '^func \K$(2)\w+' $(1) | paste -sd '|'))$$
 
-# Tests whose names begin with TestExtended run only in make test-all, or with ALL=1. Kernel tests are left out by
+# Tests whose names begin with TestExtended run only with ALL=1, which make test-all sets. Kernel tests are left out by
 # their names, and the others skip themselves.
 SKIP = $(if $(ALL),,TestExtended)
 export LUAVS_TEST_EXTENDED = $(ALL)
@@ -70,9 +73,10 @@ help:
 run: build ## show LuaVS at work on this machine, with two web servers
 	@examples/quickstart/run.sh
 
-test: root ## install what is missing, then lint and test (as root on Debian or Ubuntu)
-	@.ci/stages setup 'race lint unit kernel'
-	@echo "make test passed. Before a release, also run make test-all."
+# The simulations have a step of their own. They would take the CPUs from the tests that wait for real timers.
+test: root setup ## install what is missing, then lint and test (as root on Debian or Ubuntu)
+	@.ci/stages 'race lint unit kernel' simulations
+	@echo "make test passed. Before a release, also run make test-all and make test-release."
 
 # These packages check the repository and the promises of earlier releases, so they are left to make test.
 NOT_QUICK := luavs/cmd/luavs/released luavs/cmd/luavs/internal/repotest
@@ -195,8 +199,8 @@ dist: go-found ## make both packages and a static binary for amd64 and arm64 in 
 	done
 	@cd $(DIST) && sha256sum luavs[-_]* >SHA256SUMS
 
-##@ Single stages of make test and make test-all
-.PHONY: root setup lint cross vulnerabilities race unit kernel fuzz
+##@ Single stages of make test, make test-all and make test-release
+.PHONY: root setup lint cross vulnerabilities race unit simulations kernel race-all builds fuzz
 
 root:
 	@test "$$(id -u)" = 0 || { echo "test: as root, because it installs packages and opens privileged sockets"; exit 1; }
@@ -222,46 +226,69 @@ cross: ## build the system calls that differ by processor for arm64
 vulnerabilities: ## look for calls of functions with known vulnerabilities
 	@.ci/vulnerabilities -db=$(VULNDB) ./...
 
-# Each package with tests runs once: under the race detector if it starts goroutines or guards against them. The tests in
+# Each test runs in one stage: in make race if its package starts goroutines or guards against them. The tests in
 # BUILDING mostly run a luavs that they build without the detector, and would compile it at the same time as make lint.
-BUILDING   = ./cmd/luavs/released ./examples
+BUILDING   = ./cmd/luavs/released ./cmd/luavs/internal/repotest ./examples
 GOROUTINES = ^\s*go [[:alnum:].]+[(]|\.Go[(]|AfterFunc|Mutex|atomic\.|policytest\.
 TESTED     = $(shell PATH='$(PATH)' go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}' ./...)
-CONCURRENT = $(call packages,$(shell grep -lE '$(GOROUTINES)' $(TESTED:=/*.go)))
-RACED      = $(if $(ALL),$(TESTED),$(filter-out $(BUILDING),$(CONCURRENT)))
+RACED      = $(filter-out $(BUILDING),$(call packages,$(call matching,$(GOROUTINES),$(TESTED:=/*.go)) $(UNRACED)))
 PLAIN      = $(filter-out $(RACED),$(TESTED))
 
-# Test files that the detector would make wrong have the build constraint !race; those that it would make very slow,
-# such as long simulations, have !race || extended.
-UNRACED_FILES = $(filter $(RACED:=/%),$(call tagged,!race))
-UNRACED_TESTS = $(shell grep -hoP '^func \KTest\w+' $(UNRACED_FILES) | paste -sd '|')
+# Test files that the detector would make wrong have the build constraint !race; those that it would make very slow
+# have !race || extended. They count as simulations, unless they wait for a real server or daemon.
+UNRACED     = $(filter-out $(call tagged,soak),$(call tagged,!race))
+REAL_CLOCK  = $(call matching,servertest\.(Installed|AsRoot|Await|Patience|Port)|recorded\.[A-Z],$(UNRACED))
+SIMULATIONS = $(filter-out $(REAL_CLOCK),$(UNRACED))
+
+# These files have the other extended tests of the raced packages, which run without the detector too.
+EXTENDED = $(filter-out $(UNRACED) $(call tagged,kernel),$(call matching,^func TestExtended,$(RACED:=/*_test.go)))
+
+# These extended tests compile LuaVS anew, with another Go or from the commit of a release.
+BUILDS = ^TestExtended(Dist|.*ARealRelease)
 
 # Without this GORACE, each luavs that a test starts would wait for a second at its end.
-race: ## the tests of the packages with goroutines, under the race detector (ALL=1: of all packages)
-	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(if $(ALL),-tags extended) $(RACED)
+RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race
 
-# The simulations go first. They use one CPU for minutes, and would otherwise leave the others idle at the end.
-unit: ## the tests that make race leaves out
-	@$(GO_TEST) -run '^($(UNRACED_TESTS))$$' $(call packages,$(UNRACED_FILES))
-	@$(if $(PLAIN),$(GO_TEST) $(PLAIN))
+race: ## the tests of the packages with goroutines, under the race detector
+	@$(RACE_TEST) -skip ^TestExtended $(RACED)
+
+unit: ## the tests that make race and make simulations leave out (ALL=1: with the extended ones)
+	@$(GO_TEST) -skip '$(BUILDS)' $(PLAIN); status=$$?; \
+	$(GO_TEST) -run '$(call tests,$(REAL_CLOCK),Test)$(if $(ALL),|$(call tests,$(EXTENDED),TestExtended))' \
+		$(call packages,$(REAL_CLOCK) $(if $(ALL),$(EXTENDED))) && exit $$status
+
+simulations: ## the long tests in virtual time (ALL=1: with the extended ones)
+	@$(GO_TEST) -run '$(call tests,$(SIMULATIONS),Test)' $(call packages,$(SIMULATIONS))
 
 # The limit is by the clock of a guest, which skips idle time. By that clock, all tests together take over an hour.
 KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=10800 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
 
 kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
-	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(filter-out $(E2E),$(call packages,$(call tagged,kernel)))
-	@LUAVS_KERNELS=$$(nproc) $(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(E2E)
+	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(filter-out $(E2E),$(call packages,$(call tagged,kernel))); status=$$?; \
+	LUAVS_KERNELS=$$(nproc) $(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(E2E) && exit $$status
+
+race-all builds: export ALL := 1
+
+race-all: ## the race detector on the other packages too, on the simulations and on the extended tests
+	@$(RACE_TEST) -tags extended $(filter-out $(BUILDING),$(TESTED))
+
+builds: ## the tests that run make dist, or compile an earlier release
+	@$(GO_TEST) -run '$(BUILDS)' $(BUILDING)
 
 fuzz: ## each fuzz target with FUZZ_AMOUNT inputs (or a time: FUZZ_AMOUNT=10m)
 	@.ci/fuzz $(FUZZ_AMOUNT)
 
 ##@ Longer tests
-.PHONY: test-all test-boot test-nftables lua51 editor mutate soak chaos kills drill
+.PHONY: test-all test-release test-boot test-nftables lua51 editor mutate soak chaos kills drill
 
-test-all: export ALL := 1
-test-all: root ## make test and all that it leaves out: packaging, fuzzing, variations on the kernel
-	@.ci/stages setup 'race lint unit kernel cross vulnerabilities fuzz'
+test-all test-release: export ALL := 1
+
+test-all: root setup ## make test with the extended tests: packaging, more real programs, variations on the kernel
+	@.ci/stages 'race lint unit kernel' 'simulations cross'
 	@.ci/registries report
+
+test-release: root setup ## what a release needs after make test-all: the full race run, make dist, old releases, vulnerabilities, fuzzing
+	@.ci/stages 'race-all builds vulnerabilities fuzz'
 
 test-boot: root ## install the Debian package on Linux 6.12 with systemd in QEMU, reboot, and send traffic (as root on Debian)
 	@.ci/setup boot

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// stagesMakefile has a target whose output is that of go test with one failure among passing tests, and one
-// that cannot run.
+// stagesMakefile has a target whose output is that of go test with one failure among passing tests, one that cannot
+// run, and one with many packages.
 const stagesMakefile = `
 first:
 	@echo PASS
@@ -19,10 +19,13 @@ second:
 	@exit 1
 third:
 	@echo 'SKIP: there is no database'
+fourth:
+	@printf 'ok  \texample/cached\t(cached)\nok  \texample/slow\t125.3s\n'
+	@for n in 1 2 3 4 5 6 7 8 9; do printf 'ok  \texample/quick%s\t0.%ss\n' $$n $$n; done
 `
 
-// runStages runs one step of .ci/stages in a directory with stagesMakefile, and returns the output.
-func runStages(t *testing.T, step string) (string, error) {
+// runStages runs steps of .ci/stages in a directory with stagesMakefile, and returns the output.
+func runStages(t *testing.T, steps ...string) (string, error) {
 	t.Helper()
 	scripts, err := filepath.Abs("../../../../.ci")
 	if err != nil {
@@ -35,7 +38,7 @@ func runStages(t *testing.T, step string) (string, error) {
 	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(stagesMakefile), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command(filepath.Join(dir, ".ci", "stages"), step).CombinedOutput()
+	out, err := exec.Command(filepath.Join(dir, ".ci", "stages"), steps...).CombinedOutput()
 	return string(out), err
 }
 
@@ -48,6 +51,33 @@ func TestStagesEndWithTheFailedTests(t *testing.T) {
 	const want = "second: --- FAIL: TestDrain (1.00s)\nsecond: FAIL\texample/e2e\t2.0s\n"
 	if !strings.HasSuffix(out, want) {
 		t.Errorf("got\n%s\nwant it to end with\n%s", out, want)
+	}
+}
+
+func TestEveryStageRunsAfterAFailure(t *testing.T) {
+	out, err := runStages(t, "second", "first third fourth")
+
+	if err == nil {
+		t.Error("the stages succeeded, want a failure")
+	}
+	for _, want := range []string{`second: +FAILED`, `first: +passed`, `third: +SKIP`, `fourth: +passed`, `together: +FAILED`} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("got\n%s\nwant a match for %s", out, want)
+		}
+	}
+}
+
+func TestStagesNameTheTenSlowestPackages(t *testing.T) {
+	out, _ := runStages(t, "second fourth")
+
+	want := regexp.MustCompile(`The slowest packages:
+ +2:05  example/slow \(fourth\)
+ +0:02  example/e2e \(second\)
+( +0:00  example/quick\d \(fourth\)
+){8}
+`)
+	if !want.MatchString(out) {
+		t.Errorf("got\n%s\nwant a match for\n%s", out, want)
 	}
 }
 
