@@ -27,7 +27,7 @@ func marked(indent, kind, text string) line {
 	switch kind {
 	case "bad", "down", "quorum_lost", "isolated", "unfit", "problem":
 		mark, style = "x", red
-	case "warn", "suspect", "degraded", "unchecked", "refused", "rejected", "failed", "drift", "left", "abstains":
+	case "warn", "suspect", "degraded", "unchecked", "refused", "rejected", "failed", "drift", "left", "abstains", "replaced":
 		mark, style = "!", yellow
 	case "hand", "draining", "drained":
 		mark, style = "v", cyan

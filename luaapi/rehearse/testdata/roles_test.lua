@@ -175,3 +175,46 @@ test("a split brain is reported only if it lasts", function(t)
   t:wait "18s"
   t:expect_called("http.post", {}, 1)
 end)
+
+local function start_with_chat(t, fields)
+  t:answer("http.post", {}, { status = 200 })
+  start(t, 'on("down"', 'notify.webhook { url = "http://192.168.0.9/chat", ' .. fields .. ' }\non("down"')
+end
+
+for _, fields in ipairs { "", "batch = 1" } do
+  test("the message about a failed primary names the new one " .. fields, function(t)
+    start_with_chat(t, fields)
+    t:server("192.168.0.1:5432"):refuses()
+    t:server("192.168.0.2:5432"):answers { text = "primary" }
+    t:wait "5m"
+    t:expect_called("http.post", { url = "chat", body = "pg2 is the primary" }, 1)
+  end)
+
+  for old_primary, response in pairs { ["stays dead"] = false, ["is a replica again"] = "replica" } do
+    test(("the end of an outage names the primary if the old one %s %s"):format(old_primary, fields), function(t)
+      start_with_chat(t, fields)
+      t:server("192.168.0.1:5432"):refuses()
+      t:wait "5m"
+      t:expect_called("http.post", { url = "chat", body = "is the primary" }, 0)
+      if response then answer(t, response) end
+      t:wait "5m"
+      t:server("192.168.0.2:5432"):answers { text = "primary" }
+      t:wait "5m"
+      t:expect_called("http.post", { url = "chat", body = "writes serves its clients again, with pg2 as the primary" }, 1)
+    end)
+  end
+end
+
+test("planned switchovers send no message", function(t)
+  start_with_chat(t, 'services = "writes"')
+  local old, new = "192.168.0.1:5432", "192.168.0.2:5432"
+  for _ = 1, 10 do
+    t:server(old):refuses()
+    t:server(new):answers { text = "primary" }
+    t:wait(ONE_CHECK)
+    t:server(old):answers { text = "replica" }
+    t:wait(MANY_CHECKS)
+    old, new = new, old
+  end
+  t:expect_called("http.post", { url = "chat" }, 0)
+end)

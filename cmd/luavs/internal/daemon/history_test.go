@@ -52,6 +52,47 @@ func TestTheOutageOfAStandbyBeginsWithItsFailure(t *testing.T) {
 	})
 }
 
+// After a promotion, a failing primary counts as a standby for a few checks, because it may be restarting as one.
+func TestAFormerPrimaryBecomesAStandbyOnlyWhenItSaysSo(t *testing.T) {
+	for name, tt := range map[string]struct {
+		refusals string
+		want     []journal.Kind
+	}{
+		"dead":                   {"math.huge", []journal.Kind{journal.Replaced, journal.Down}},
+		"restarted as a replica": {"1", []journal.Kind{journal.Replaced, journal.Standby}},
+		"demoted":                {"0", []journal.Kind{journal.Standby}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			provoke(t, model.ProblemServerDown, func(r *rig, setBroken func(bool)) {
+				r.load(`
+					local refusals = ` + tt.refusals + `
+					shop { policy = policy.primary {}, check = check.lua { every = "2s", function(rs)
+					  if rs.name == "web2" then return broken() or "standby" end
+					  if not broken() then return true end
+					  refusals = refusals - 1
+					  if refusals >= 0 then return false, "connection refused", "refused" end
+					  return "standby"
+					end } }`)
+				advance(time.Minute)
+				before := r.engine.Journal().Find(journal.Query{}).Revision
+
+				setBroken(true)
+				advance(time.Minute)
+
+				var got []journal.Kind
+				for _, e := range r.engine.Journal().Find(journal.Query{After: before, Server: "web1"}).Entries {
+					if slices.Contains([]journal.Kind{journal.Replaced, journal.Standby, journal.Down}, e.Kind) {
+						got = append(got, e.Kind)
+					}
+				}
+				if !slices.Equal(got, tt.want) {
+					r.Errorf("got the events %q, want %q", got, tt.want)
+				}
+			})
+		})
+	}
+}
+
 // An entry of the event history says what it has changed in the kernel. A command that changed nothing must not be
 // credited with the effect of the next one.
 func TestAChangeOfTheTableIsRecordedOnlyWithTheCommandThatCausedIt(t *testing.T) {
