@@ -5,6 +5,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 )
 
@@ -19,13 +20,26 @@ func (n *Notifier) NoteFailover(c vrrp.Change) {
 	if !isCovered || !isNoteworthy || isIgnored {
 		return
 	}
-	note := checks.Printable(fmt.Sprintf("%s is %s: %s", c.Of, c.Kind, c.Reason), maxSummary)
+	state := "master"
+	if c.Kind == journal.Unfit {
+		state = "ineligible"
+	}
+	note := checks.Printable(fmt.Sprintf("%s is %s: %s", c.Of, state, n.peerNames().In(c.Reason)), maxSummary)
 	n.Add(note)
 	if c.Kind == journal.Unfit {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.unfitNotes[c.Of] = note
 	}
+}
+
+// peerNames returns those of the last survey. It takes no lock, so a watcher of the VIPs may call it.
+func (n *Notifier) peerNames() model.PeerNames {
+	list := n.host.Handle.Problems()
+	if list == nil {
+		return nil
+	}
+	return list.PeerNames
 }
 
 // retractUnfitNote drops the note that this director has become ineligible for a VIP, unless it was sent already.

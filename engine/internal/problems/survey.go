@@ -29,9 +29,10 @@ type Survey struct {
 	// passes it on to notifiers, in [model.ProblemList].
 	Startups map[model.ProblemKey]model.Startup
 
-	// Rows and OnceJobs are passed on likewise.
-	Rows     map[string]model.RowSummary
-	OnceJobs map[model.ProblemKey]time.Time
+	// Rows, OnceJobs and PeerNames are passed on likewise.
+	Rows      map[string]model.RowSummary
+	OnceJobs  map[model.ProblemKey]time.Time
+	PeerNames model.PeerNames
 
 	// Silences has the kinds of problem that policies do not want reported. Present already omits those. The tracker
 	// needs them to tell a problem that was silenced from one that was fixed.

@@ -101,6 +101,7 @@ func (t *Tracker) newList(survey Survey, now time.Time) model.ProblemList {
 		Startups:  survey.Startups,
 		Rows:      survey.Rows,
 		OnceJobs:  survey.OnceJobs,
+		PeerNames: survey.PeerNames,
 		Undecided: undecided,
 		Dismissed: t.stillDismissed(survey.Silences),
 		Diagnosed: !survey.Diagnosing,

@@ -6,5 +6,5 @@ test("a lone director that is not fit keeps a vrrp, and withdraws an announce", 
   t:wait "1m"
   t:expect_logged "web unfit as master: one is down"
   t:expect_logged "203.0.113.10/32 backup as backup: one is down"
-  t:expect_called("notify.mail", { text = "vrrp web is unfit: one is down" }, 1)
+  t:expect_called("notify.mail", { text = "vrrp web is ineligible: one is down" }, 1)
 end)

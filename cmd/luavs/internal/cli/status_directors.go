@@ -59,7 +59,7 @@ func votesText(srv status.ServerStatus) (text string) {
 
 func printVIPs(w *page, all []vrrp.Status, problems []model.Problem, now time.Time) {
 	for _, vip := range all {
-		terminal.Fprintln(w, outlook.VIPText(vip, now))
+		terminal.Fprintln(w, w.peers.In(outlook.VIPText(vip, now)))
 		for _, a := range vip.Addresses {
 			terminal.Fprintln(w, " ", a.String())
 		}

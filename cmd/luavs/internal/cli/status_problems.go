@@ -39,6 +39,9 @@ func printProblem(w *page, indent string, p model.Problem, text string, now time
 	if w.glance.shows(p) {
 		return
 	}
+	if p.VIP != "" {
+		text = w.peers.In(text)
+	}
 	lines := []string{text}
 	if p.Name == model.ProblemPolicyRejected {
 		lines = strings.Split(text, "\n") // one for each error

@@ -13,6 +13,7 @@ import (
 	"luavs/engine/admin"
 	"luavs/engine/dashboard"
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/share"
@@ -83,12 +84,17 @@ func TestDashboardShowsAPair(t *testing.T) {
 		current.Store(&s)
 	}
 	show(func(*status.Status) {})
+	failover := journal.Entry{
+		Kind: journal.Master, Reason: "no advertisement from 10.0.0.3 for 3s", Count: 1, Subjects: []journal.Subject{{Name: "vrrp site"}},
+	}
 	b := newBrowser(t)
 	b.openViews(func(_ context.Context, q outlook.Query) (outlook.View, error) {
-		return outlook.Look(status.StreamOf(*current.Load()), nil, q)
+		return outlook.Look(status.StreamOf(*current.Load()), []journal.Entry{failover}, q)
 	})
 
 	b.showsTexts(".director :is(b, small, .role)", "lb1 (here) master 5m holds 10.0.0.1 lb2 backup ready to take over, in sync")
+	b.shows("recent", "vrrp site is master: no advertisement from lb2 for 3s")
+	b.until(`document.querySelector("#recent use").getAttribute("href") === "#standby"`)
 	b.showsTexts(".state b", "primary standby up up")
 	b.showsTexts(".work", "gets clients no clientshealthy replica 25% of clients 75% of clients")
 	b.enter(".pool h2 a", "")
