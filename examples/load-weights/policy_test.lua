@@ -1,7 +1,7 @@
 -- web1 is mostly idle, web2 is saturated, and web3 has no data.
 local function start(t)
   t:answer("http.get", { url = "/api/v1/query" }, { json = { status = "success", data = { resultType = "vector", result = {
-    { metric = { instance = "192.168.0.1:9100" }, value = { 0, "0.8" } },
+    { metric = { instance = "192.168.0.1:9100" }, value = { 0, "0.83" } },
     { metric = { instance = "192.168.0.2:9100" }, value = { 0, "0" } },
   } } } })
   t:load "policy.lua"
