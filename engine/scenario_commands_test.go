@@ -33,6 +33,7 @@ var scenarioCommands = map[string]func(s *scenario, args []string) error{
 	"break":       (*scenario).breakKernel,
 	"repair":      (*scenario).repairKernel,
 	"connections": (*scenario).setConnections,
+	"rate":        (*scenario).setRate,
 	"sysctl":      (*scenario).setSysctl,
 	"page-ports":  (*scenario).setPagePorts,
 

@@ -35,6 +35,9 @@ type faultyKernel struct {
 	// changes counts the requested changes since the last call of takeChanges.
 	changes int
 
+	// rate is the number of new connections a second that each service reports.
+	rate uint64
+
 	// added has the destinations of each service, in the order of their latest addition.
 	added map[ipvs.ServiceKey][]netip.AddrPort
 }
@@ -56,7 +59,11 @@ func (k *faultyKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
 	if k.faults.isUnreadable {
 		return nil, errors.New("the kernel has no IPVS")
 	}
-	return k.Memory.Table(keys...)
+	table, err := k.Memory.Table(keys...)
+	for i := range table {
+		table[i].Stats.ConnectionRate = k.rate
+	}
+	return table, err
 }
 
 func (k *faultyKernel) Apply(changes []ipvs.Change) []error {
@@ -235,6 +242,14 @@ func (s *scenario) setConnections(args []string) error {
 	}
 	active, inactive := s.number(args[2]), s.number(args[3])
 	return s.kernel.SetConnections(key, addr, uint32(active), uint32(inactive))
+}
+
+// setRate implements "rate N", after which each service reports N new connections a second.
+func (s *scenario) setRate(args []string) error {
+	s.kernel.mu.Lock()
+	defer s.kernel.mu.Unlock()
+	s.kernel.rate = uint64(s.number(args[0]))
+	return nil
 }
 
 // setSysctl implements "sysctl NAME VALUE".

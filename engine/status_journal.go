@@ -61,11 +61,15 @@ func (l *eventLog) journalEvent(e event) {
 
 // journalReaction tells the event history that the reaction to a service's recent events is complete, unless a decision
 // or the creation of the service is still pending. The history then stops attaching changes of the table to those
-// events. A change that max_change or the kernel delays gets an entry of its own, because others may come first.
+// events. A change that is delayed, as by max_change, gets an entry of its own, because others may come first.
 func (l *loop) journalReaction(s *service) {
 	isPending := s.deciding || l.saved.waiting[s.key()]
-	if !isPending {
-		l.events.journal.Reacted(s.subject(nil))
+	if isPending {
+		return
+	}
+	l.events.journal.Reacted(s.subject(nil))
+	// A step of a slow start stays out of the history even if it is written later.
+	if !l.paces.waits(s) {
 		delete(l.events.ramping, s.key())
 	}
 }

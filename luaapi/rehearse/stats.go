@@ -61,6 +61,10 @@ func (k *kernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
 	return table, err
 }
 
+// KeepsRound tells the engine not to delay new weights under wrr. No client passes through this kernel, and the weights
+// that a test expects must not depend on the rates that it has set.
+func (k *kernel) KeepsRound() {}
+
 func (k *kernel) statsOf(server netip.AddrPort) (ipvs.Stats, bool) {
 	for _, addr := range []netip.AddrPort{server, netip.AddrPortFrom(server.Addr(), 0)} {
 		if stats, ok := k.stats.Load(addr); ok {

@@ -8,6 +8,7 @@ import (
 	"luavs/engine/internal/why"
 	"luavs/engine/model"
 	"luavs/engine/plan"
+	"luavs/ipvs"
 )
 
 // Notes are what the engine knows of a virtual server that its view does not show. They are never modified.
@@ -23,6 +24,9 @@ type Notes struct {
 
 	// LastResorts has the servers whose drain waits until another can take over.
 	LastResorts why.ByServer
+
+	// Lagging is the kernel's entry while new weights wait, and otherwise nil.
+	Lagging *ipvs.Entry
 
 	// ReturnsClients is true if persistence sends known clients to a destination with weight 0.
 	ReturnsClients bool
@@ -53,6 +57,7 @@ func (n Notes) ofRotation(view *model.ServiceView, srv *model.ServerView) why.Li
 		all.Add(n.LastResorts[addr])
 		all.Add(n.NotSuspended[addr])
 		all.Add(o.threshold(srv))
+		all.Add(n.delayedWeight(view, addr))
 		return all
 	}
 	if srv.State == health.StateDown {

@@ -55,6 +55,7 @@ var (
 	UnusableZero = Reason{"unusable-zero", "", "it is up"}
 	Finishing    = Reason{"finishing", "", "its connections finish, or are cut off"}
 	Postponed    = Reason{"max-change", "", "a later step of max_change has room for it"}
+	WeightDelay  = Reason{"weight-delay", "", "wrr, which restarts at each change, has served a few rounds, or 30 seconds have passed"}
 	Rejected     = Reason{"kernel-rejected", "", "the data plane accepts the change"}
 	Pinned       = Reason{"vrrp-pin", "", "this director becomes master"}
 	AtThreshold  = Reason{"upper-threshold", "it has reached upper_threshold, so the scheduler passes it over", "its connections fall below lower_threshold"}

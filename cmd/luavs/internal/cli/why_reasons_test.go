@@ -242,6 +242,12 @@ var situations = []situation{
 	},
 	{name: "sticky clients", policy: `web { persistence = "10m" }`, act: ordering(engine.Order{Do: engine.DoWeight, Weight: new(0)}), want: "Rule persistence"},
 	{
+		name:   "new weight waits",
+		policy: `web { check = function() return true, "loaded", age() > 110 and "70%" or age() > 100 and "90%" or nil end }`,
+		act:    func(d *stagedDirector) error { d.connectionRate.Store(1); return nil },
+		want:   "with weight 7 | IPVS still has weight 9 | Rule weight-delay applies until wrr",
+	},
+	{
 		name:   "kernel rejects it",
 		policy: `web { check = function(rs) return rs.name ~= "web1" or age() > 70 end }`,
 		act:    func(d *stagedDirector) error { d.isRejecting.Store(true); return nil },
@@ -285,7 +291,8 @@ func TestWhyNamesTheRule(t *testing.T) {
 // A stagedDirector is a simulated daemon together with its kernel.
 type stagedDirector struct {
 	*ipvs.Memory
-	isRejecting atomic.Bool
+	isRejecting    atomic.Bool
+	connectionRate atomic.Uint64
 
 	ctx    context.Context
 	server *admin.Server
@@ -336,6 +343,14 @@ func (d *stagedDirector) Apply(changes []ipvs.Change) []error {
 		return slices.Repeat([]error{syscall.ENOMEM}, len(changes))
 	}
 	return d.Memory.Apply(changes)
+}
+
+func (d *stagedDirector) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
+	table, err := d.Memory.Table(keys...)
+	for i := range table {
+		table[i].Stats.ConnectionRate = d.connectionRate.Load()
+	}
+	return table, err
 }
 
 func (d *stagedDirector) breakPolicy() error {

@@ -70,6 +70,8 @@ var unreached = map[goal]string{
 
 	{commandOption, "Services"}: "Only close and reopen take it.",
 
+	{rotationRule, "pace of weights"}: "The simulated kernel has no rate of connections, so this is left to the kernel tests.",
+
 	{rotationRule, "VRRP pin"}:         noPin,
 	unprovoked(model.ProblemPinFailed): noPin,
 
