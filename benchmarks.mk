@@ -2,7 +2,7 @@
 # and their methods.
 
 ##@ Benchmarks
-.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-schedulers bench-share bench-switchover
+.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-schedulers bench-share bench-switchover bench-weights
 
 # These report times by the clock of the guest, which must not make its CPU seem faster than it is.
 bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switchover: export LUAVS_KERNEL_SPEED := 1
@@ -53,3 +53,7 @@ bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then fa
 
 bench-switchover: ## the gap in writes when Redis or PostgreSQL switches over, with both data planes, beside HAProxy; CLOCK=real
 	LUAVS_KERNEL_CLOCK=$(CLOCK) LUAVS_KERNEL_TIMEOUT=1800 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelSwitchoverGap -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
+
+bench-weights: ## how far servers are off their share of connections under wrr while weights change; ROWS=canary, PEER=another/luavs
+	LUAVS_KERNEL_TIMEOUT=3600 go test -count=1 -v -timeout 1h -tags kernel,soak -run 'KernelWeightDeviations/$(ROWS)' -exec '"$(KERNELEXEC)"' $(E2E) \
+		-weights.program '$(abspath $(PEER))' | grep -E '^(\| |ok|FAIL)|--- FAIL'
