@@ -10,7 +10,7 @@
 //	test_object.go, server_object.go, expect.go    what a test can say
 //	run_job.go, expect_status.go   jobs, problems and metrics
 //	fixtures.go, stats.go   files, stored values and traffic that a test sets up
-//	daemon.go, kernel.go    the engine with its policies, and the table
+//	daemon.go, kernel*.go   the engine with its policies, and the table
 //	watchers.go             sources that push their lists
 //	probes.go               checks and sources that ask the world
 //	world.go, call.go, network.go   servers, and answers to calls

@@ -167,7 +167,7 @@ func neverEmpty(L *lua.LState, t *test) int {
 	if err == nil && !t.kernel.serves(key) {
 		err = fmt.Errorf("%s has no server in rotation now; after t:load, its checks need a t:wait", s.Name)
 	}
-	t.kernel.neverEmpty.Store(key, s.Name)
+	t.kernel.forbidEmpty(key, s.Name)
 	return raise(L, "t:never_empty", err)
 }
 
@@ -184,7 +184,7 @@ func hasServed(L *lua.LState, t *test) int {
 	if err != nil {
 		L.RaiseError("%s: %s has no server %q; want a name, or an address and port", what, s.Name, server)
 	}
-	_, hasEntered := t.kernel.entered.Load(place{key, addr})
+	hasEntered := t.kernel.rotation.hasEntered(place{key, addr})
 	L.Push(lua.LBool(hasEntered))
 	return 1
 }

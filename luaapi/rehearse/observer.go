@@ -285,11 +285,11 @@ func (o *observer) finish(t *test) {
 		out.Outdated = o.outdatedDecisions(t)
 		o.markUnfinishedDrains()
 		out.LeftAt = map[string]time.Duration{}
-		for server, at := range t.kernel.left.Range {
-			out.LeftAt[server.(place).String()] = o.offset(at.(time.Time))
+		for server, at := range t.kernel.rotation.departures() {
+			out.LeftAt[server.String()] = o.offset(at)
 		}
 		for _, service := range p.Config().Services {
-			for _, e := range t.kernel.entriesInto(service.Spec.ServiceKey) {
+			for _, e := range t.kernel.rotation.entriesInto(service.Spec.ServiceKey) {
 				out.Effects = append(out.Effects, faultsearch.Effect{At: o.offset(e.at), Service: service.Name, Server: e.addr.String()})
 			}
 		}

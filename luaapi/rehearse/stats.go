@@ -1,6 +1,7 @@
 package rehearse
 
 import (
+	"maps"
 	"math"
 	"net/netip"
 
@@ -29,16 +30,19 @@ func setStats(L *lua.LState, s simulated) int {
 		*field = uint64(f.Int(name, 0, 0, math.MaxInt))
 	}
 	f.Raise()
-	for addr := range s.kernel.stats.Range {
-		if s.is(addr.(netip.AddrPort)) { // a call for a whole host overrides earlier ones for its ports
-			s.kernel.stats.Delete(addr)
-		}
-	}
-	for _, addr := range s.addrs {
-		s.kernel.stats.Store(addr, stats)
-	}
+	s.kernel.replaceStats(s, stats)
 	s.add("test: %s has new traffic statistics", s.name)
 	return 0
+}
+
+// replaceStats sets the statistics of a server. Those of a whole host override earlier ones for its ports.
+func (k *kernel) replaceStats(s simulated, stats ipvs.Stats) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	maps.DeleteFunc(k.stats, func(addr netip.AddrPort, _ ipvs.Stats) bool { return s.is(addr) })
+	for _, addr := range s.addrs {
+		k.stats[addr] = stats
+	}
 }
 
 // Table adds the statistics that the test has set. Those of a service are the sum over its destinations.
@@ -66,9 +70,12 @@ func (k *kernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
 func (k *kernel) KeepsRound() {}
 
 func (k *kernel) statsOf(server netip.AddrPort) (ipvs.Stats, bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	for _, addr := range []netip.AddrPort{server, netip.AddrPortFrom(server.Addr(), 0)} {
-		if stats, ok := k.stats.Load(addr); ok {
-			return stats.(ipvs.Stats), true
+		stats, isSet := k.stats[addr]
+		if isSet {
+			return stats, true
 		}
 	}
 	return ipvs.Stats{}, false
