@@ -2,52 +2,31 @@ package state
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 )
 
-func TestARecordOfLuaVSIsListedOnlyByItsFullPrefix(t *testing.T) {
-	const service = "virtual_server tcp 10.0.0.1:80"
-	records := []struct{ prefix, rest string }{
-		{WindowPrefix, "night"},
-		{"luavs roll/", service},
-		{"remedy/1/", "192.168.0.1:80"},
-		{"remedy/1+2/", "[2001:db8::1]:80"},
-		{"remedy/1+late/", "::1"},
-		{"remedy/2/", "virtual_server fwmark 7 inet"},
-		{"remedy once/12/", "policy"},
-		{"remedy/named a/b/", "vip web"},
-		{"notify.mail 0123abcd ", "1"},
-		{"notify.alertmanager 0123abcd ", "1+2 problems of lb1 alerts"},
-		{"policy.primary ", service},
-		{"policy.blue_green ", "serving " + service},
-		{"keepalived.hooks ", service + " quorum"},
-		{"keepalived.scripts ", "INSTANCE web"},
-	}
-	for _, record := range records {
-		name := record.prefix + record.rest
-		values := Volatile().Values("a.lua")
-		must(t, values.Set(name, []byte("1"), noExpiry))
-
-		for length := range len(name) {
-			isListed := len(values.VisibleNames(name[:length])) > 0
-			if want := length >= len(record.prefix); isListed != want {
-				t.Errorf("%q is listed under %q: got %v, want %v", name, name[:length], isListed, want)
-			}
-		}
-	}
-}
-
-func TestANameThatOnlyResemblesARecordStaysVisible(t *testing.T) {
-	names := []string{
-		"keepalived.scripts ran", "luavs version", "notify.last", "notify.mail sent", "policy.primary changes",
-		"remedy/1/count", "remedy/192.168.0.1:80", "remedy/count", "remedy/web/192.168.0.1:80",
-	}
+// The state is read before any policy is loaded, so records always exist before their declaration.
+func TestRecordsThatAreDeclaredLaterTakeNoRoomFromThePolicy(t *testing.T) {
+	const prefix = "record/"
+	large := []byte(strconv.Quote(strings.Repeat("x", MaxValue/2)))
 	values := Volatile().Values("a.lua")
-	for _, name := range names {
-		must(t, values.Set(name, []byte("1"), noExpiry))
+	for n := 0; values.Set(prefix+strconv.Itoa(n), large, noExpiry) == nil; n++ {
 	}
 
-	if got := values.VisibleNames(""); !slices.Equal(got, names) {
-		t.Errorf("got %q, want %q", got, names)
+	values.DeclareRecords(func(name string) string {
+		if strings.HasPrefix(name, prefix) {
+			return prefix
+		}
+		return ""
+	})
+
+	must(t, values.Set("of the policy", large, noExpiry))
+	if got := values.VisibleNames(""); !slices.Equal(got, []string{"of the policy"}) {
+		t.Errorf("the policy sees %q", got)
+	}
+	if values.Set(prefix+"another", large, noExpiry) == nil {
+		t.Error("the records have exceeded their own room")
 	}
 }
