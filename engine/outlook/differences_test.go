@@ -30,6 +30,7 @@ func TestAHintNamesEachDifference(t *testing.T) {
 		{share.Difference{Kind: share.DiffersInService, Services: db, IsHere: true}, "unlike lb2, this director lacks db;", false, false},
 		{share.Difference{Kind: share.DiffersInVIP, Services: db}, "lb2 lacks the VIP of db;", true, false},
 		{share.Difference{Kind: share.DiffersInAbility, Services: db}, "lb2 cannot serve db;", true, false},
+		{share.Difference{Kind: share.DiffersInAbility, Services: db, Obstacle: "x is 0"}, "lb2 cannot serve db (x is 0);", true, false},
 		{share.Difference{Kind: share.DiffersInServers, Services: db}, "lb2 lists other servers for db;", false, false},
 		{share.Difference{Kind: share.DiffersInID, VIP: "10.0.0.1", ID: 51, PeerID: 52}, "lb2 has the id 52 for 10.0.0.1, and this director has 51;", false, true},
 		{share.Difference{Kind: share.DiffersInNotifier}, "lb2 has no notifier;", false, true},

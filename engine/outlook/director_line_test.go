@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"fmt"
+	"net/netip"
 	"testing"
 
 	"luavs/engine/share"
@@ -37,6 +38,27 @@ func TestLinesOfAPair(t *testing.T) {
 			if !g.InLines {
 				t.Errorf("%s: %s would appear twice", want, g.Name)
 			}
+		}
+	}
+}
+
+func TestTheLineOfThePeerNamesOnlyVIPsThatItDeclares(t *testing.T) {
+	for _, test := range []struct {
+		added    string
+		peerVIPs []string
+		want     string
+	}{
+		{"10.0.0.10/32", []string{"10.0.0.1"}, "holds 10.0.0.1, in sync"},
+		{"10.0.0.10/32", []string{"10.0.0.1", "10.0.0.10"}, "holds 10.0.0.1, 10.0.0.10, in sync"},
+		{"10.0.0.10/32", nil, "holds 10.0.0.1, 10.0.0.10, in sync"},
+		{"fe80::1/64", []string{"10.0.0.1"}, "holds 10.0.0.1, fe80::1, in sync"},
+	} {
+		s := asPair(machines("."), asBackup)
+		s.VIPs[0].Addresses = append(s.VIPs[0].Addresses, vrrp.Address{Prefix: netip.MustParsePrefix(test.added)})
+		s.Share.PeerVIPs = test.peerVIPs
+
+		if got := viewOfAll(t, s).Outlook.Pair[1].Note; got != test.want {
+			t.Errorf("with %s here and %q there, got %q, want %q", test.added, test.peerVIPs, got, test.want)
 		}
 	}
 }

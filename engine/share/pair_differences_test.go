@@ -44,9 +44,10 @@ func withDB(change func(*share.Duty)) func(*site) {
 func withoutDB(s *site) { delete(s.Services, "db") }
 
 var (
-	failingDB  = withDB(func(d *share.Duty) { d.Ability = share.AbilityFails })
-	startingDB = withDB(func(d *share.Duty) { d.Ability, d.Servers, d.ServersOrSelf = share.AbilityUndecided, 0, 0 })
-	silencedDB = withDB(func(d *share.Duty) { d.IsExempt = true })
+	failingDB    = withDB(func(d *share.Duty) { d.Ability = share.AbilityFails })
+	startingDB   = withDB(func(d *share.Duty) { d.Ability, d.Servers, d.ServersOrSelf = share.AbilityUndecided, 0, 0 })
+	obstructedDB = withDB(func(d *share.Duty) { d.Obstacle = "forwarding is off" })
+	silencedDB   = withDB(func(d *share.Duty) { d.IsExempt = true })
 )
 
 type sites map[*director]site
@@ -67,6 +68,9 @@ func (d *director) differences() string {
 	var all []string
 	for _, diff := range d.Status().Differences {
 		text := fmt.Sprint(diff.Kind, " ", diff.Services)
+		if diff.Obstacle != "" {
+			text += " as " + diff.Obstacle
+		}
 		if diff.IsHere {
 			text += " here"
 		}
@@ -100,6 +104,9 @@ func TestWhatPeersCountAsADifference(t *testing.T) {
 		"a simulated vrrp":       {newSite(), newSite(simulated), "vip [db web]", "vip [db web] here"},
 		"a VIP added by hand":    {newSite(local), newSite(unelected), "vip [db]", "vip [db] here"},
 		"an unreachable farm":    {newSite(), newSite(failingDB), "ability [db]", "ability [db] here"},
+		"an obstacle":            {newSite(), newSite(obstructedDB), "ability [db] as forwarding is off", "ability [db] as forwarding is off here"},
+		"an obstacle on both":    {newSite(obstructedDB), newSite(obstructedDB), "", ""},
+		"that and a lost farm":   {newSite(obstructedDB), newSite(obstructedDB, failingDB), "ability [db]", "ability [db] here"},
 		"other servers":          {newSite(), newSite(otherServers), "servers [db]", "servers [db]"},
 		"another id":             {newSite(), newSite(func(s *site) { s.routers[0].ID++ }), "id []", "id []"},
 		"one notifier":           {newSite(func(s *site) { s.HasNotifier = true }), newSite(), "notifier []", "notifier [] here"},
@@ -118,7 +125,7 @@ func TestWhatPeersCountAsADifference(t *testing.T) {
 			sites{lb1: test.first, lb2: test.second}.run(90 * time.Second)
 			c.expect(name+" on lb1", lb1.differences(), test.onFirst)
 			c.expect(name+" on lb2", lb2.differences(), test.onSecond)
-			c.expect(name+" is incomplete", lb1.takeover().IsIncomplete, strings.HasSuffix(test.onSecond, "] here") && !test.first.HasNotifier)
+			c.expect(name+" is incomplete", lb1.takeover().IsIncomplete, strings.HasSuffix(test.onSecond, " here") && !test.first.HasNotifier)
 		})
 	}
 }
@@ -197,5 +204,47 @@ func TestAnOutageThatOneDirectorNoticesLaterIsNoDifference(t *testing.T) {
 				c.expect("differences", lb1.differences()+lb2.differences(), "")
 			}
 		}
+	})
+}
+
+func TestASurvivorKnowsWhatItLacksUntilThatIsRepaired(t *testing.T) {
+	servertest.Slow(t)
+	onSecondVRRP := func(s *site) {
+		s.routers = append(s.routers, router(dbVIP, share.ReadinessReady, ""))
+		withDB(func(d *share.Duty) { d.VIP = dbVIP })(s)
+	}
+	withoutVIP := withDB(func(d *share.Duty) { d.VIP = "" })
+	for name, test := range map[string]struct {
+		master, survivor site
+		want             string
+	}{
+		"a virtual server": {newSite(), newSite(withoutDB), "service [db] here"},
+		"its VIP":          {newSite(onSecondVRRP), newSite(withoutVIP), "vip [db] here"},
+		"a setting":        {newSite(), newSite(obstructedDB), "ability [db] as forwarding is off here"},
+		// Its own checks report that.
+		"its servers": {newSite(), newSite(failingDB), ""},
+	} {
+		withPeers(t, func(c *cluster) {
+			lb1, lb2 := c.joinTwo()
+			sites{lb1: test.master, lb2: test.survivor}.run(90 * time.Second)
+			lb1.stop()
+
+			sites{lb2: test.survivor}.run(2 * deployment)
+			c.expect("without "+name, lb2.differences(), test.want)
+
+			sites{lb2: test.master}.run(reportEvery)
+			c.expect("with "+name, lb2.differences(), "")
+		})
+	}
+}
+
+func TestTheStatusHasTheVIPsThatThePeerDeclares(t *testing.T) {
+	withPeers(t, func(c *cluster) {
+		lb1, lb2 := c.joinTwo()
+		lb1.ReportVIPs(map[string]share.VIPState{webVIP: share.VIPHeld})
+		lb2.ReportVIPs(map[string]share.VIPState{webVIP: share.VIPUnknown, dbVIP: share.VIPUnknown})
+		time.Sleep(reportEvery)
+
+		c.expect("the VIPs of lb1", strings.Join(lb2.Status().PeerVIPs, " "), webVIP)
 	})
 }

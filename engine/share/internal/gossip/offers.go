@@ -17,6 +17,10 @@ type Offer struct {
 
 	Ability Ability `json:"ability"`
 
+	// Obstacle names a setting of the director that seems to keep the clients from being served, as in
+	// "net.ipv4.ip_forward is 0".
+	Obstacle string `json:"obstacle,omitempty"`
+
 	// Servers is a digest of the servers that the director's files list. In ServersOrSelf, all addresses of the
 	// director itself count as the same, so that two directors agree if each lists its own.
 	Servers       uint32 `json:"servers"`
