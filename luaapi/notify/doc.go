@@ -20,6 +20,8 @@
 //   - If it does not see a problem, it learns of it from the others; see [remoteProblems].
 //   - If it does not run the notifier, the director with the next [priority] takes over.
 //
+// The relay also delivers the notes that were waiting on a director of a pair that has gone; see [peers.requestsOf].
+//
 // Some problems may show on only one director, and are still reported once; see [jointProblems].
 //
 // A director of a pair whose link was down asks the others before it pages; see [offlinePages].
