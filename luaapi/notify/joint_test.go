@@ -72,8 +72,8 @@ var jointScripts = map[string]func(*site){
 	},
 	"a warning of the backup alone waits for a minute": func(s *site) {
 		s.lb[1].setOpen(sourceFailed())
-		s.expect(time.Minute)
-		s.expect(2*defaultGather, "lb2 problem source-failed")
+		s.expect(55 * time.Second)
+		s.expect(10*time.Second, "lb2 problem source-failed")
 		s.setOpen()
 		s.expect(atLength, "lb2 resolved source-failed")
 	},

@@ -153,21 +153,8 @@ func (w *world) endure(m *mishap, d *director) {
 		defer end()
 	}
 	w.pass(settleTime + m.lasts)
-	if m.problem.Kind().Joint && d.mayBeStandby() {
-		w.pass(standbyLag)
-	}
 	w.judge()
 	w.locked(func() { w.mishap = nil })
-}
-
-// standbyLag is how much later than usual a standby may report a joint problem. It first leaves that to the director in
-// charge for a minute. The rest of settleTime is then enough to find the problem only if the checks have a lucky phase.
-const standbyLag = 10 * time.Second
-
-// mayBeStandby reports whether another director may be in charge. The world does not know the leader of a cluster.
-func (d *director) mayBeStandby() (may bool) {
-	d.world.locked(func() { may = d.world.site.topology == cluster || !d.getsClients() })
-	return may
 }
 
 // appendToPolicies edits the files, and waits until the directors have noticed that.
