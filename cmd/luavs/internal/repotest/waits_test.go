@@ -27,6 +27,7 @@ var mayUseTheClock = map[string]string{
 	"cmd/luavs/internal/e2e.sendRequests":                       "a client has a rate",
 	"cmd/luavs/internal/e2e.freezeProxy":                        "a proxy is frozen for a measurement",
 	"cmd/luavs/internal/e2e.send":                               "the clients of a recipe have a rate",
+	"cmd/luavs/internal/e2e.sendClients":                        "the clients that are counted have a rate",
 	"cmd/luavs/internal/e2e.expectMove":                         "the requests of a pool have a rate",
 	"cmd/luavs/internal/e2e.sendCrowd":                          "the drill's clients have a rate",
 	"cmd/luavs/internal/e2e.useConnection":                      "the drill's clients keep a connection open",
