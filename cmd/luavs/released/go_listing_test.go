@@ -31,21 +31,33 @@ func listAPI(packages []*types.Package, recorded []string) []string {
 		}
 	}
 	l := listing{names: map[*types.TypeName]string{}}
+	l.nameTypes(exported, func(o types.Object, _ *types.TypeName) bool {
+		declares := func(line string) bool { return strings.HasPrefix(line, fullName(o)+" type ") }
+		return recorded == nil || slices.ContainsFunc(recorded, declares)
+	})
+	// A new alias of an internal type is the only name that users have for it, so the recording lists its fields there.
+	l.nameTypes(exported, func(_ types.Object, target *types.TypeName) bool {
+		mentions := func(line string) bool { return strings.Contains(line, fullName(target)) }
+		return strings.Contains(fullName(target), "/internal/") && !slices.ContainsFunc(recorded, mentions)
+	})
+	for _, o := range exported {
+		l.addObject(o)
+	}
+	return l.lines
+}
+
+// nameTypes gives each type that has no name yet the first of its exported names that qualifies.
+func (l *listing) nameTypes(exported []types.Object, qualifies func(name types.Object, target *types.TypeName) bool) {
 	for _, o := range exported {
 		_, isType := o.(*types.TypeName)
 		named, isNamed := types.Unalias(o.Type()).(*types.Named)
 		if !isType || !isNamed || l.names[named.Obj()] != "" {
 			continue
 		}
-		isRecorded := slices.ContainsFunc(recorded, func(line string) bool { return strings.HasPrefix(line, fullName(o)+" type ") })
-		if recorded == nil || isRecorded {
+		if qualifies(o, named.Obj()) {
 			l.names[named.Obj()] = fullName(o)
 		}
 	}
-	for _, o := range exported {
-		l.addObject(o)
-	}
-	return l.lines
 }
 
 func fullName(o types.Object) string {
