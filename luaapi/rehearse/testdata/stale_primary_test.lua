@@ -8,6 +8,14 @@ local SERVER_STEPS = {
   follows = function(server) server:answers { text = "replica" } end,
 }
 
+-- Only an added or discovered server can have a tier.
+local function move_to_backup_tier(t, name, addr)
+  local declared = ('real_server "%s" { name = "%s" }'):format(addr, name)
+  local discovered = ('{ "%s", name = "%s", tags = { tier = 1 } }'):format(addr, name)
+  t:edit(declared, ("servers_from = source.lua { function() return { %s } end }"):format(discovered))
+  t:wait "10s"
+end
+
 local STEPS = {
   reload = function(t) t:reload() end,
   restart = function(t) t:restart() end,
@@ -19,6 +27,8 @@ local STEPS = {
   silence = function(t) t:edit("fail_open = true,", 'silence = { "split-brain" },') end,
   no_fail_open = function(t) t:edit("fail_open = true,", "") end,
   wrap = function(t) t:edit("policy.primary {}", "policy.parts.over(policy.primary {}, function(list) return list end)") end,
+  new_is_backup = function(t) move_to_backup_tier(t, "new", "192.168.0.2:5432") end,
+  third_is_backup = function(t) move_to_backup_tier(t, "third", "192.168.0.3:5432") end,
   second_check = function(t) t:edit(ROLE_CHECK, '{ check.tcp { every = "1s" }, ' .. ROLE_CHECK .. " }") end,
 }
 
@@ -62,6 +72,8 @@ local ROWS = {
   ["the former primary restarts"] = SPLIT_BRAIN .. "new:refuses old:refuses 10s old:claims 30s =",
   ["the former primary is only resumed"] = SPLIT_BRAIN .. "old:maintenance 10s old:resume" .. OUTAGE,
   ["a third server is promoted"] = SPLIT_BRAIN .. "new:refuses 10s third:claims 5s =third third:refuses 30s =",
+  ["a backup is promoted"] = "new_is_backup" .. SPLIT_BRAIN .. OUTAGE,
+  ["a backup is promoted as the third"] = "third_is_backup" .. SPLIT_BRAIN .. "new:refuses 10s third:claims 5s =third",
   ["a reload"] = SPLIT_BRAIN .. "new:refuses 5s reload" .. OUTAGE,
   ["a restart"] = SPLIT_BRAIN .. "new:refuses 5s restart" .. OUTAGE,
   ["a reboot"] = SPLIT_BRAIN .. "new:refuses 5s reboot 1m" .. OUTAGE,
@@ -71,6 +83,7 @@ local ROWS = {
 
   -- The former primary takes over.
   ["the successor dies before the split brain is due"] = PROMOTION .. "old:claims 5s new:refuses 20s =old",
+  ["the successor returns too briefly for a split brain"] = PROMOTION .. "old:claims 3s new:refuses 12s new:claims 3s new:refuses 20s =old",
   ["it is started after the successor has died"] = PROMOTION .. "new:refuses 5s old:claims 5s =old",
   ["it has been a replica"] = SPLIT_BRAIN .. "old:follows 10s new:refuses 5s old:claims 5s =old",
   ["it has been a replica by a second check"] = "second_check" .. SPLIT_BRAIN .. "old:follows 10s new:refuses 5s old:claims 5s =old",
