@@ -114,6 +114,11 @@ var faultsOfAAndWatched = []fault{
 	{name: "A off, lb1 loses the watched", steps: steps{{0, both, stops(farmA)}, {10, lb1, stopWatched}}},
 }
 
+var faultsOfUplink = []fault{
+	{name: "the uplink hangs for lb1", steps: steps{{0, lb1, finds(remote, hanging)}}},
+	{name: "the uplink hangs for lb1, lb1 restarts", steps: steps{{0, lb1, finds(remote, hanging)}, {40, lb1, restart}}},
+}
+
 var faultsOfFailOpen = []fault{
 	{name: "A hangs for lb1", steps: steps{{0, lb1, finds(farmA, hanging)}}},
 	{name: "A's page fails", steps: steps{{0, both, finds(farmA, brokenPage)}}},

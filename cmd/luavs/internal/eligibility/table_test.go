@@ -39,6 +39,7 @@ func allCells() []cell {
 		combine(faultsOfAAndAnother, open, hasA, hasBOrWatches),
 		combine(faultsOfWatched, open, watches),
 		combine(faultsOfAAndWatched, open, hasA, watches),
+		combine(faultsOfUplink, silentUplinkLayouts),
 		combine(faultsOfFailOpen, open, failsOpen),
 		combine(commandsForA, simpleLayouts),
 		combine(commandsBesideB, simpleLayouts, hasB),
