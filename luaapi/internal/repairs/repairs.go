@@ -7,7 +7,6 @@ package repairs
 import (
 	"context"
 	"encoding/json"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -137,7 +136,11 @@ func (r *Runs) add(name, director string, stored share.Record) {
 	}
 }
 
-func (r *Runs) topic() string { return topicPrefix + filepath.Base(r.host.Name) + "/" + r.remedy() }
+// topic names the policy as its store does, which has the attempts of the remedy and tells files of one name apart.
+func (r *Runs) topic() string {
+	policy := r.host.Store.Values(r.host.Name).Topic()
+	return topicPrefix + policy + "/" + r.remedy()
+}
 
 func (r *Runs) isShared() bool {
 	return r.host.Candidate.Group.IsDeclared() && !leadership.IsCluster(r.host)
