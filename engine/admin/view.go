@@ -103,7 +103,7 @@ func ParseQuery(v url.Values) outlook.Query {
 	return outlook.Query{
 		Find: v.Get("find"), Trouble: v.Get("trouble") == "true", Sort: v.Get("sort"), Service: v.Get("service"),
 		Limit: min(cmp.Or(number(v, "limit"), 100), maxRows), Events: number(v, "events"), Brief: v.Get("brief") == "true",
-		Explain: v.Get("explain") == "true",
+		Explain: v.Get("explain") == "true", NamesPeers: v.Get("names") == "true",
 	}
 }
 
@@ -116,6 +116,7 @@ func queryText(q outlook.Query) string {
 	return url.Values{
 		"find": {q.Find}, "trouble": {fmt.Sprint(q.Trouble)}, "sort": {q.Sort}, "service": {q.Service},
 		"limit": {fmt.Sprint(q.Limit)}, "events": {fmt.Sprint(q.Events)}, "brief": {fmt.Sprint(q.Brief)}, "explain": {fmt.Sprint(q.Explain)},
+		"names": {fmt.Sprint(q.NamesPeers)},
 	}.Encode()
 }
 

@@ -72,7 +72,7 @@ func (f frame) write(w io.Writer) {
 // frameFor returns the frame that a request asks for.
 func (s *Server) frameFor(r *http.Request, key admin.Key) (frame, error) {
 	q := admin.ParseQuery(r.URL.Query())
-	q.Within = key.Services
+	q.Within, q.NamesPeers = key.Services, true
 	view, err := s.view(r.Context(), q)
 	if err != nil {
 		return frame{}, err

@@ -18,7 +18,8 @@ func (names PeerNames) In(text string) string {
 	words := strings.Split(text, " ")
 	for i, word := range words {
 		address := strings.TrimRight(word, ",;:)")
-		if name, isKnown := names[address]; isKnown {
+		name, isKnown := names[address]
+		if isKnown {
 			words[i] = name + word[len(address):]
 		}
 	}

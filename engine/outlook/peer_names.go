@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/status"
@@ -49,9 +50,11 @@ func otherDirectors(vip vrrp.Status) []netip.Addr {
 	return slices.Compact(all)
 }
 
-// namePeers sets PeerNames, and uses them in the lines and problems of VIPs. The verdict stays, because scripts read it.
-func (o *Outlook) namePeers(s status.Status) {
-	o.PeerNames = PeerNamesOf(s)
+// namePeers uses PeerNames in the lines and problems of VIPs, and in some entries of the event history.
+func (o *Outlook) namePeers(entries []journal.Entry) {
+	for i, e := range entries {
+		entries[i] = o.PeerNames.InEntry(e)
+	}
 	for i, text := range o.VIPs {
 		o.VIPs[i] = o.PeerNames.In(text)
 	}

@@ -44,7 +44,7 @@ func TestAViewNamesALostPeerExceptInTheVerdictForScripts(t *testing.T) {
 	s.VIPs[0].Reason = reason
 	failover := journal.Entry{Kind: journal.Master, Reason: reason, Count: 1, Subjects: []journal.Subject{{Name: "vrrp site"}}}
 
-	v, err := Look(status.StreamOf(s), []journal.Entry{failover}, Query{Limit: 10})
+	v, err := Look(status.StreamOf(s), []journal.Entry{failover}, Query{Limit: 10, NamesPeers: true})
 
 	if err != nil {
 		t.Fatal(err)

@@ -30,20 +30,23 @@ const (
 	timeout = 5 * time.Second // for the daemon
 )
 
-func newScreen(ctx context.Context, d Daemon) (*screen, error) {
+func newScreen(ctx context.Context, d Daemon, isTerminal bool) (*screen, error) {
 	locale := strings.ToLower(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG")))
-	s := &screen{query: outlook.Query{Limit: 100, Events: 50}, width: 120, height: 50, graphs: strings.Contains(locale, "utf")}
+	query := outlook.Query{Limit: 100, Events: 50, NamesPeers: isTerminal}
+	s := &screen{query: query, width: 120, height: 50, graphs: strings.Contains(locale, "utf")}
 	s.exchange(ctx, d)
 	return s, s.lost
 }
 
 // Once prints one screen without colours.
 func Once(ctx context.Context, d Daemon, w io.Writer) error {
-	s, err := newScreen(ctx, d)
+	columns, height := terminal.Size()
+	isTerminal := columns > 0
+	s, err := newScreen(ctx, d, isTerminal)
 	if err != nil {
 		return err
 	}
-	if columns, height := terminal.Size(); columns > 0 {
+	if isTerminal {
 		s.width, s.height = columns, height
 	} else {
 		keepScriptWords(&s.view)
@@ -75,7 +78,8 @@ func keepScriptWords(v *outlook.View) {
 
 // Run shows the daemon on a terminal until the user or ctx ends it.
 func Run(ctx context.Context, d Daemon, in, out *os.File) error {
-	s, err := newScreen(ctx, d)
+	const isTerminal = true
+	s, err := newScreen(ctx, d, isTerminal)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,8 +13,11 @@ import (
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/outlook"
+	"luavs/engine/share"
 	"luavs/engine/status"
+	"luavs/engine/vrrp"
 )
 
 // A fakeDaemon has a fixed view, and counts the commands that it gets.
@@ -112,12 +116,38 @@ func TestOnlyATerminalGetsTheWordsOfTheStatus(t *testing.T) {
 	}
 }
 
+func TestOnlyATerminalGetsTheNameOfAPeer(t *testing.T) {
+	peer := netip.MustParseAddrPort("10.0.0.3:8849")
+	site := status.Status{
+		VIPs:  []vrrp.Status{{Name: "site", ID: 1, State: vrrp.Backup, Reason: "10.0.0.3 is master"}},
+		Share: &share.Status{Name: "lb1", Peers: []share.Peer{{Name: "lb2", Address: peer}}},
+	}
+	event := journal.Entry{Kind: journal.Backup, Reason: "10.0.0.3 has a higher priority", Count: 1}
+	event.Subjects = []journal.Subject{{Name: "vrrp site"}}
+	for size, want := range map[string][]string{
+		"120x40": {"lb2 has a higher priority"},
+		"pipe":   {"10.0.0.3 has a higher priority", "10.0.0.3 is master"},
+	} {
+		t.Setenv(terminal.SizeVariable, size)
+		var out strings.Builder
+
+		err := Once(t.Context(), fixedSite{status: site, events: []journal.Entry{event}}, &out)
+
+		for _, text := range want {
+			if err != nil || !strings.Contains(out.String(), text) {
+				t.Errorf("%s: no %q (%v) in\n%s", size, text, err, &out)
+			}
+		}
+	}
+}
+
 // A fixedSite only shows a status.
 type fixedSite struct {
 	Daemon
 	status status.Status
+	events []journal.Entry
 }
 
 func (d fixedSite) View(_ context.Context, q outlook.Query) (outlook.View, error) {
-	return outlook.Look(status.StreamOf(d.status), nil, q)
+	return outlook.Look(status.StreamOf(d.status), d.events, q)
 }
