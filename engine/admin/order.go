@@ -67,6 +67,15 @@ func (c *Client) Order(ctx context.Context, o engine.Order) ([]engine.Ordered, e
 	return reply.Servers, err
 }
 
+// These are the minor versions of the first daemons that know Grace and Repeat, and Services.
+const (
+	firstMinorWithGrace    = 4
+	firstMinorWithServices = 18
+)
+
+var errOnlyOneService = errors.New("the daemon is older than 0.18.0, so it takes only one virtual server; " +
+	"nothing was changed; give a command for each, or restart the daemon to upgrade")
+
 // Submit makes the daemon carry out an order, such as a drain or a resume.
 //
 // A daemon before 0.4.0 rejects Grace and Repeat. The order is still useful without them, so it is sent again, and the
@@ -77,8 +86,12 @@ func (c *Client) Submit(ctx context.Context, o engine.Order) (OrderReply, error)
 
 	// An older daemon rejects an unknown option with the status 400, before it changes anything. After any other
 	// failure the order may have been carried out, so it must not be sent again.
-	mayBeUnknownOption := len(newer) > 0 && errors.As(err, new(badRequest))
-	if !mayBeUnknownOption || !c.lacksNewerOptions(ctx) {
+	isBadRequest := errors.As(err, new(badRequest))
+	if isBadRequest && o.Services != nil && c.isOlderThan(ctx, firstMinorWithServices) {
+		return reply, errOnlyOneService
+	}
+	mayBeUnknownOption := isBadRequest && len(newer) > 0
+	if !mayBeUnknownOption || !c.isOlderThan(ctx, firstMinorWithGrace) {
 		return reply, err
 	}
 
@@ -112,9 +125,8 @@ func newerOptions(o engine.Order) (losses []string) {
 	return losses
 }
 
-// lacksNewerOptions reports whether the daemon is known to be older than 0.4.0. The first release reports no version.
-func (c *Client) lacksNewerOptions(ctx context.Context) bool {
-	const firstMinor = 4
+// isOlderThan reports whether the daemon is known to predate a minor version. The first release reports no version.
+func (c *Client) isOlderThan(ctx context.Context, firstMinor int) bool {
 	s, err := c.StatusOf(ctx, outlook.Query{Trouble: true, Brief: true})
 	if err != nil {
 		return false

@@ -115,6 +115,19 @@ func TestNoOptionIsDroppedForACurrentDaemon(t *testing.T) {
 	}
 }
 
+func TestOnlyAnOlderDaemonIsBlamedForRefusingSeveralVirtualServers(t *testing.T) {
+	for version, wantsAdvice := range map[string]bool{"0.17.0": true, "0.18.0-dev": false, "1.0.0": false} {
+		o := engine.Order{Do: engine.DoReopen, Services: &[]string{"http", "https"}, Repeat: true}
+
+		_, err := strictDaemon(t, version).Order(t.Context(), o)
+
+		hasAdvice := err != nil && strings.Contains(err.Error(), "only one virtual server")
+		if err == nil || hasAdvice != wantsAdvice {
+			t.Errorf("version %s: got the error %v, want the advice to name one virtual server: %t", version, err, wantsAdvice)
+		}
+	}
+}
+
 func TestOnlyABadRequestMakesTheClientAskForTheVersion(t *testing.T) {
 	for _, code := range []int{http.StatusConflict, http.StatusForbidden, http.StatusServiceUnavailable} {
 		var requests atomic.Int32
