@@ -77,6 +77,12 @@ var jointScripts = map[string]func(*site){
 		s.setOpen()
 		s.expect(atLength, "lb2 resolved source-failed")
 	},
+	"a short gather period does not shorten that minute": func(s *site) {
+		s.lb[1].notifier.gatherPeriod = time.Second
+		s.lb[1].setOpen(sourceFailed())
+		s.expect(55 * time.Second)
+		s.expect(10*time.Second, "lb2 problem source-failed")
+	},
 	"a page of the backup alone waits for 20 seconds, even across reloads": func(s *site) {
 		s.lb[1].setOpen(splitBrain())
 		s.expect(15 * time.Second)
