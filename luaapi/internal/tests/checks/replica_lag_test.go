@@ -91,6 +91,25 @@ func TestMaxLagOfAStrandedPostgreSQLReplica(t *testing.T) {
 	})
 }
 
+// PostgreSQL 19 shows a row for a receiver that is still connecting. Here a view in the user's search path does so.
+func TestMaxLagOfAPostgreSQLReplicaThatIsStillConnecting(t *testing.T) {
+	t.Parallel()
+	servertest.Installed(t, "postgresql")
+	const check = `check.postgresql { user = "monitor", max_lag = "1h" }`
+	a := startPostgresPrimary(t)
+	primary, replica := a.Addr.String(), servePostgres(t, newPostgresReplica(t, a))
+	awaitResult(t, replica, check, "pass")
+
+	for _, statement := range []string{
+		"CREATE SCHEMA later AUTHORIZATION monitor CREATE VIEW pg_stat_wal_receiver AS SELECT 'connecting'::text AS status",
+		"ALTER USER monitor SET search_path = later, pg_catalog",
+	} {
+		execSQL(t, primary, postgresQuery(statement))
+	}
+
+	awaitResult(t, replica, check, lostPrimary)
+}
+
 func TestMaxLagOfPostgreSQL(t *testing.T) {
 	t.Parallel()
 	servertest.Installed(t, "postgresql")
