@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"luavs/checks/checktest"
@@ -81,6 +82,18 @@ func TestRecipesActOnTheRightServers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) { runStory(t, docs.Snippet(t, c.page, c.marker)+c.site, recipePrelude+c.story) })
 	}
+}
+
+func TestAGaleraDonorGetsClientsOnlyWhileNoNodeIsSynced(t *testing.T) {
+	// A simulated server has one result for all queries, so only the checks of its state stay.
+	otherChecks := regexp.MustCompile(`(?m)^.*'wsrep_(ready|reject_queries)'.*$`)
+	recipe := otherChecks.ReplaceAllString(docs.Snippet(t, "how-to/databases.md", "galera"), "")
+	runStory(t, recipe, recipePrelude+`
+		local vip, first, second = "10.0.0.1:3306", "192.168.0.1:3306", "192.168.0.2:3306"
+		a:answers { text = "Synced" } b:answers { text = "Synced" } t:wait "1m" t:expect(vip, { first, second })
+		b:answers { text = "Donor/Desynced" } t:expect(vip, { first }, { within = "10s" })
+		a:answers { text = "Joiner" } t:expect(vip, { second }, { within = "10s" })
+		a:answers { text = "Synced" } t:expect(vip, { first }, { within = "10s" })`)
 }
 
 func TestANotifierCanReportOnlyThePolicysOwnAlerts(t *testing.T) {
