@@ -67,14 +67,20 @@ func TLSFault(err error) error {
 // certificateAdvice says how to make a certificate acceptable. An incomplete chain comes first, because roots would
 // hide that fault from the check, but not from clients.
 func certificateAdvice(err error) string {
+	wrongName, isWrongName := errors.AsType[x509.HostnameError](err)
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "; the server may lack its intermediate certificate; if its CA is private, set roots"
-	case errors.As(err, new(x509.HostnameError)):
+	case isWrongName && !hasAlternativeName(wrongName.Certificate):
+		return "; no server_name can match it, so give it a subjectAltName, or set roots and verify_name = false"
+	case isWrongName:
 		return "; set server_name to a name in the certificate"
 	}
 	return ""
 }
+
+// hasAlternativeName reports whether any name can match a certificate. Go ignores its Common Name.
+func hasAlternativeName(c *x509.Certificate) bool { return len(c.DNSNames)+len(c.IPAddresses) > 0 }
 
 // trimTLS returns the text of err without the prefix of package tls, which a reason would repeat.
 func trimTLS(err error) string { return strings.Replace(err.Error(), "tls: ", "", 1) }

@@ -3,6 +3,7 @@ package check_test
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"io"
@@ -51,7 +52,8 @@ func TestErrorsWhileReadingAResponse(t *testing.T) {
 
 func TestErrorsOfAHandshake(t *testing.T) {
 	invalid := func(err error) error { return &tls.CertificateVerificationError{Err: err} }
-	wrongName := x509.HostnameError{Certificate: &x509.Certificate{}, Host: "web1"}
+	wrongName := x509.HostnameError{Certificate: &x509.Certificate{DNSNames: []string{"web2"}}, Host: "web1"}
+	onlyCommonName := x509.HostnameError{Certificate: &x509.Certificate{Subject: pkix.Name{CommonName: "web1"}}, Host: "web1"}
 	for _, tt := range []struct {
 		err    error
 		cause  check.Cause
@@ -63,6 +65,7 @@ func TestErrorsOfAHandshake(t *testing.T) {
 		{invalid(errors.New("expired")), check.TLS, "certificate: expired"},
 		{invalid(x509.UnknownAuthorityError{}), check.TLS, "; the server may lack its intermediate certificate; if its CA is private, set roots"},
 		{invalid(wrongName), check.TLS, "; set server_name to a name in the certificate"},
+		{invalid(onlyCommonName), check.TLS, "give it a subjectAltName, or set roots and verify_name = false"},
 	} {
 		cause, reason := check.BlameTLS(tt.err)
 

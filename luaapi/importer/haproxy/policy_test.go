@@ -2,6 +2,7 @@ package haproxy
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -444,4 +445,19 @@ func TestTrackingAProgramNeedsADecisionUnlessItGetsTheSameAddress(t *testing.T) 
 		{tracker + "server b 192.168.0.1:81 check", "track: the program"},
 		{tracker + "server b 192.168.0.2:80 check", "track: the program"},
 	})
+}
+
+// HAProxy accepts the Common Name of a certificate, and LuaVS does not.
+func TestTheNoteForVerifyhostNamesTheCureForACommonName(t *testing.T) {
+	for options, want := range map[string]bool{"verifyhost a": true, "verifyhost a verify none": false, "": false} {
+		file := web + serverA + "check check-ssl ca-file /ca " + options
+		p := &draft.Policy{}
+
+		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+
+		got := strings.Contains(fmt.Sprint(p.Notes), "only a Common Name, set verify_name = false")
+		if err != nil || got != want || !p.Complete() {
+			t.Errorf("%q: got the notes %v and the error %v, want that advice: %v", options, p.Notes, err, want)
+		}
+	}
 }
