@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/cmd/luavs/internal/diagnosis"
@@ -209,6 +210,14 @@ func (o *doctorOptions) loadActive(d *directorState) (all []model.Config) {
 	return all
 }
 
+// hasFTPCheck relies on the ID of a check, which begins with its kind.
+func hasFTPCheck(srv model.Server) bool {
+	return slices.ContainsFunc(srv.Checks, func(c model.Check) bool {
+		kind, _, _ := strings.Cut(c.ID, " ")
+		return kind == "ftp"
+	})
+}
+
 // describe fills in the site.
 func (d *directorState) describe(configs []model.Config) {
 	d.site.Elected = map[netip.Addr]bool{}
@@ -220,6 +229,7 @@ func (d *directorState) describe(configs []model.Config) {
 				entry := engine.Unpinned(installed[s.Spec.ServiceKey], s.Spec)
 				d.site.Services = append(d.site.Services, diagnosis.Service{
 					Name: s.Name, Service: s.Spec, Servers: serversToExamine(s, entry), Load: diagnosis.LoadOf(entry), Silence: s.Silence,
+					HasFTPCheck: slices.ContainsFunc(s.Servers, hasFTPCheck),
 				})
 			}
 		}

@@ -26,6 +26,7 @@ func Examine(site Site, facts *Facts) []Finding {
 		all = append(all, gap)
 		e := &exam{Facts: facts, site: site, service: s}
 		e.proxiedVIPAssigned(s.Addr.Addr())
+		e.proxiedFTP()
 		all = append(all, s.shown(e.findings)...)
 	}
 	guardBackupOnly(all, exams)

@@ -50,11 +50,14 @@ func (e *exam) onePacket() {
 	})
 }
 
+func (s Service) hasFTPPort() bool {
+	const controlPort = 21
+	return s.Protocol == ipvs.TCP && s.Addr.Port() == controlPort
+}
+
 // ftp is never certain, because servers may name their own addresses for data connections.
 func (e *exam) ftp() {
-	const controlPort = 21
-	s := e.service
-	if s.Protocol != ipvs.TCP || s.Addr.Port() != controlPort || s.Persistence > 0 {
+	if !e.service.hasFTPPort() || e.service.Persistence > 0 {
 		return
 	}
 	f := Finding{
@@ -71,6 +74,19 @@ func (e *exam) ftp() {
 		f.Advice += " Without TLS, the module ip_vs_ftp is an alternative, together with connection tracking."
 	}
 	e.report(f)
+}
+
+// proxiedFTP is never certain either, because only the servers know their passive ports.
+func (e *exam) proxiedFTP() {
+	if !e.service.hasFTPPort() && !e.service.HasFTPCheck {
+		return
+	}
+	e.report(Finding{
+		Name: FTPData, Severity: Hint,
+		Effect:   "FTP clients can log in, but their passive data connections fail unless each passive port has a virtual server.",
+		Evidence: "the proxy forwards only the declared ports, even with persistence",
+		Advice:   "Give each server its own passive ports, and declare a virtual server with only that server for each port.",
+	})
 }
 
 // sloppyTCP concerns a VIP that several directors announce, so that routers may move a connection between them.
