@@ -235,3 +235,54 @@ func TestTheSummaryNamesOnlyWhatWasNotImported(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesOfDifferentFormatsAreRefused(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"keepalived.conf": "vrrp_instance api {\ninterface eth0\nvirtual_router_id 51\nvirtual_ipaddress { 10.0.0.1 }\n}\n",
+		"haproxy.cfg":     "listen api\n bind 10.0.0.1:8443\n server cp1 10.0.0.11:6443 check\n",
+		"defaults.cfg":    "defaults\n mode tcp\n",
+		"commented.cfg":   "# was: ipvsadm -A -t 10.0.0.1:80\nlisten web\n bind 10.0.0.1:80\n server web1 10.0.0.11:80\n",
+		"rules":           "-A -t 10.0.0.1:80 -s rr\n",
+	} {
+		err := os.WriteFile(name, []byte(text), 0o600)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	const guide = ", as docs/migration/haproxy-pair.md says"
+	for files, want := range map[string]string{
+		"keepalived.conf haproxy.cfg": "import: haproxy.cfg is for haproxy, but another file is for keepalived; import them separately" + guide,
+		"haproxy.cfg keepalived.conf": "import: keepalived.conf is for keepalived, but another file is for haproxy; import them separately" + guide,
+		"keepalived.conf rules":       "import: rules is for ipvsadm, but another file is for keepalived; import them separately",
+		"defaults.cfg haproxy.cfg":    "<nil>",
+		"haproxy.cfg commented.cfg":   "<nil>",
+	} {
+		_, err := Import(strings.Fields(files), Options{})
+		if fmt.Sprint(err) != want {
+			t.Errorf("%s: got %v, want %s", files, err, want)
+		}
+	}
+}
+
+func TestACheckOfPatroniIsRecognisedInEachFormat(t *testing.T) {
+	for format, text := range map[string]string{
+		"haproxy":    "listen db\n bind 10.0.0.1:5432\n option httpchk /primary\n server a 192.168.0.1:5432 check\n",
+		"keepalived": "virtual_server 10.0.0.1 5432 {\nreal_server 192.168.0.1 5432 {\nHTTP_GET {\nurl {\npath /primary\n}\n}\n}\n}\n",
+		"ldirectord": "virtual=10.0.0.1:5432\n\treal=192.168.0.1:5432 masq\n\tservice=http\n\trequest=\"primary\"\n",
+	} {
+		path := filepath.Join(t.TempDir(), format)
+		err := os.WriteFile(path, []byte(text), 0o600)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := Import([]string{path}, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		report := strings.Join(p.Report(), "\n")
+		if !strings.Contains(report, "use check.patroni") {
+			t.Errorf("%s: the report does not name check.patroni:\n%s", format, report)
+		}
+	}
+}

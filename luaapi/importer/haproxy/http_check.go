@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/internal/rolecheck"
 )
 
 // A request is what an HTTP check sends.
@@ -19,8 +20,9 @@ type request struct {
 }
 
 // httpCheck returns the fields of check.http for the rules of one connection.
-func (b *backend) httpCheck(rules []*line, first, http2 bool) (f draft.Fields) {
+func (b *backend) httpCheck(rules []*line, first bool, via route) (f draft.Fields) {
 	r := b.request(rules, first)
+	rolecheck.NotePatroni(&b.remarks, b.method.at, b.method.name, r.path, via.port)
 	var expects []*line
 	hasSent := false
 	for _, l := range rules {
@@ -36,7 +38,7 @@ func (b *backend) httpCheck(rules []*line, first, http2 bool) (f draft.Fields) {
 			b.cannot(l, l.arg(0))
 		}
 	}
-	if http2 {
+	if via.http2 {
 		r.version = "2"
 	}
 	f.Text("method", cmp.Or(r.method, "OPTIONS"))

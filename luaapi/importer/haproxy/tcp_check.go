@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/internal/rolecheck"
 )
 
 // tcpCheck returns the fields of check.tcp for send and expect rules.
@@ -18,6 +19,7 @@ func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
 		if expects {
 			match, patterns := b.expectation(l)
 			what, text = "expect "+match, patterns[0]
+			rolecheck.NoteRedis(&b.remarks, l.at, "tcp-check expect", text)
 		}
 		field, ok := map[string]string{
 			"send": "send", "send-binary": "send_hex", "expect string": "expect", "expect rstring": "expect_match", "expect binary": "expect_hex",

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/internal/rolecheck"
 )
 
 // connections are the words of checkers that connect.
@@ -180,6 +181,10 @@ func (c *converter) checker(e *entry) {
 	switch kind {
 	case "url":
 		rules = urlRules(e.inner)
+		path := sectionOf(e).line("path")
+		if len(path.words) > 1 {
+			rolecheck.NotePatroni(c.p, path.at, "path", path.words[1], 0)
+		}
 	case "host":
 		rules = connections()
 	}
