@@ -50,7 +50,7 @@ func membership(all *share.Status) *share.Status {
 		visible.Directors = append(visible.Directors, share.Director{Name: d.Name, Version: d.Version, Abstains: d.Abstains})
 	}
 	for _, p := range all.Peers {
-		p.Problem, p.Takeover.Reason = "", ""
+		p.Problem, p.Takeover.Reason, p.Takeover.Tracked = "", "", ""
 		visible.Peers = append(visible.Peers, p)
 	}
 	return visible

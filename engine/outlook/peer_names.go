@@ -58,8 +58,9 @@ func (o *Outlook) namePeers(entries []journal.Entry) {
 	for i, text := range o.VIPs {
 		o.VIPs[i] = o.PeerNames.In(text)
 	}
-	for i, l := range o.Pair {
-		o.Pair[i].Note = o.PeerNames.In(l.Note)
+	lines := o.DirectorLines()
+	for i, l := range lines {
+		lines[i].Note = o.PeerNames.In(l.Note)
 	}
 	for i, g := range o.Open {
 		if g.VIP != "" {

@@ -18,11 +18,14 @@ func TestADirectorKnowsWhetherItsPeerCouldTakeOver(t *testing.T) {
 	web, db := router(webVIP, share.ReadinessReady, ""), router(dbVIP, share.ReadinessReady, "")
 	master := web
 	master.IsMaster = true
+	tracking := web
+	tracking.Tracked = "nginx up"
 	ready := share.Takeover{Readiness: share.ReadinessReady}
 	tests := map[string]struct {
 		theirs []share.Router
 		want   share.Takeover
 	}{
+		"a tracked check":      {[]share.Router{tracking, db}, share.Takeover{Readiness: share.ReadinessReady, Tracked: "nginx up"}},
 		"ready":                {[]share.Router{web, db}, ready},
 		"master":               {[]share.Router{master}, share.Takeover{Readiness: share.ReadinessReady, IsMaster: true}},
 		"master of one of two": {[]share.Router{master, db}, ready},

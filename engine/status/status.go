@@ -26,6 +26,9 @@ type Status struct {
 	VIPs  []vrrp.Status `json:"vips,omitempty"`
 	Share *share.Status `json:"share,omitempty"`
 
+	// OnlyVIPs is true if the director has VIPs, but no virtual server, so that its clients use a local service.
+	OnlyVIPs bool `json:"only_vips,omitempty"`
+
 	// Findings are the results of the daemon's diagnosis, worst first. They omit the hints that Silenced names.
 	Findings []Finding     `json:"findings,omitempty"`
 	Silenced []FindingName `json:"silenced,omitempty"`

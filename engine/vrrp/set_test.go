@@ -120,7 +120,7 @@ func TestYieldsAndPastMastershipsSurviveARestartUntilTheyEnd(t *testing.T) {
 
 func TestAWatcherGetsChangesButNoProblemsUntilItStops(t *testing.T) {
 	s := NewSet(Options{Log: slog.New(slog.DiscardHandler), Journal: &journal.Journal{}, Keeper: forgetful{}})
-	s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1, Policy: "a.lua"}}
+	s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1, Policy: "a.lua", Addresses: []Address{onEth0("10.0.0.1/24")}}}
 	var got []Change
 	stop := s.Watch(func(c Change) { got = append(got, c) })
 
@@ -130,7 +130,7 @@ func TestAWatcherGetsChangesButNoProblemsUntilItStops(t *testing.T) {
 	stop()
 	s.publish(event{Name: "web", Kind: journal.Master})
 
-	want := Change{Of: "vrrp web", Policy: "a.lua", Kind: journal.Fit, Reason: "it is eligible again"}
+	want := Change{Of: "vrrp web", Policy: "a.lua", Kind: journal.Fit, Reason: "it is eligible again", VIPs: "10.0.0.1"}
 	expect(t, "changes", got, []Change{want})
 }
 

@@ -6,6 +6,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/share"
 	"luavs/engine/vrrp"
 )
 
@@ -20,17 +21,45 @@ func (n *Notifier) NoteFailover(c vrrp.Change) {
 	if !isCovered || !isNoteworthy || isIgnored {
 		return
 	}
-	state := "master"
-	if c.Kind == journal.Unfit {
-		state = "ineligible"
-	}
-	note := checks.Printable(fmt.Sprintf("%s is %s: %s", c.Of, state, n.peerNames().In(c.Reason)), maxSummary)
+	note := checks.Printable(n.failoverText(c), maxSummary)
 	n.Add(note)
 	if c.Kind == journal.Unfit {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.unfitNotes[c.Of] = note
 	}
+}
+
+// failoverText names the VIPs and the cause. VRRP says only that the former master is ineligible, and share says why.
+func (n *Notifier) failoverText(c vrrp.Change) string {
+	reason := n.peerNames().In(c.Reason)
+	if c.VIPs != "" {
+		reason += " (VIP " + c.VIPs + ")"
+	}
+	if c.Kind == journal.Unfit {
+		return fmt.Sprintf("%s is ineligible: %s", c.Of, reason)
+	}
+	text := fmt.Sprintf("%s is master: %s", c.Of, reason)
+	if n.host.Candidate.Group == nil {
+		return text
+	}
+	return text + causesAtPeers(n.host.Candidate.Group.Status())
+}
+
+// causesAtPeers returns a clause for each peer that has said why it cannot hold the VIPs. The status may be nil.
+func causesAtPeers(s *share.Status) (clauses string) {
+	if s == nil {
+		return ""
+	}
+	for _, peer := range s.Peers {
+		switch peer.Takeover.Readiness {
+		case share.ReadinessIneligible:
+			clauses += fmt.Sprintf("; %s reports: %s", peer.Name, peer.Takeover.Reason)
+		case share.ReadinessYielded:
+			clauses += fmt.Sprintf("; %s has yielded", peer.Name)
+		}
+	}
+	return clauses
 }
 
 // peerNames returns those of the last survey. It takes no lock, so a watcher of the VIPs may call it.

@@ -28,7 +28,7 @@ func (n *Notifier) withoutInhibited(list *model.ProblemList) *model.ProblemList 
 		n.inhibited = inhibited{}
 	}
 	for _, vip := range n.host.VIPs() {
-		if isUnfitEverywhere(vip) && n.coversOutage(list) {
+		if isUnfitEverywhere(vip) && n.coversOutage(list, vip) {
 			n.inhibited[model.ProblemKey{Name: model.ProblemVIPUnfit, Owner: vip.String()}] = time.Now()
 			n.retractUnfitNote(vip.String())
 		}
@@ -54,8 +54,11 @@ func isUnfitEverywhere(vip vrrp.Status) bool {
 	return vip.Unfit != "" && masterIsUnfit && vip.Peer.IsValid()
 }
 
-func (n *Notifier) coversOutage(list *model.ProblemList) bool {
-	isAffected := func(p model.Problem) bool { return p.Name == model.ProblemServiceAffected }
+func (n *Notifier) coversOutage(list *model.ProblemList, vip vrrp.Status) bool {
+	isAffected := func(p model.Problem) bool {
+		isUnserved := p.Name == model.ProblemVIPUnserved && p.VIP == vip.String()
+		return p.Name == model.ProblemServiceAffected || isUnserved
+	}
 	return slices.ContainsFunc(n.coverage.covered(list.Open, n.host.Name), isAffected)
 }
 

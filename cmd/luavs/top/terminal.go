@@ -61,7 +61,8 @@ func Once(ctx context.Context, d Daemon, w io.Writer) error {
 
 // keepScriptWords removes the words that are only for people from a view, because scripts search the others in a pipe.
 func keepScriptWords(v *outlook.View) {
-	v.Small, v.Outlook.Headline, v.Outlook.Pair = false, outlook.Headline{}, nil
+	v.Small, v.Outlook.Headline = false, outlook.Headline{}
+	v.Outlook.Pair, v.Outlook.Directors = nil, nil
 	showAll := func(problems []outlook.ProblemGroup) {
 		for i := range problems {
 			problems[i].InLines = false

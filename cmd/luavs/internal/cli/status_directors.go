@@ -59,18 +59,22 @@ func votesText(srv status.ServerStatus) (text string) {
 
 func printVIPs(w *page, all []vrrp.Status, problems []model.Problem, now time.Time) {
 	for _, vip := range all {
-		terminal.Fprintln(w, w.peers.In(outlook.VIPText(vip, now)))
-		for _, a := range vip.Addresses {
-			terminal.Fprintln(w, " ", a.String())
-		}
-		if vip.Group != "" {
-			terminal.Fprintln(w, "  fails over with group", vip.Group)
-		}
-		for _, t := range vip.Tracked {
-			terminal.Fprintln(w, "  tracks", trackedText(t, vip.Priority))
-		}
+		printVIP(w, vip, now)
 		printProblems(w, "  ", problems, now, func(p model.Problem) bool { return p.VIP == vip.String() })
 		fmt.Fprintln(w)
+	}
+}
+
+func printVIP(w *page, vip vrrp.Status, now time.Time) {
+	terminal.Fprintln(w, w.peers.In(outlook.VIPText(vip, now)))
+	for _, a := range vip.Addresses {
+		terminal.Fprintln(w, " ", a.String())
+	}
+	if vip.Group != "" {
+		terminal.Fprintln(w, "  fails over with group", vip.Group)
+	}
+	for _, t := range vip.Tracked {
+		terminal.Fprintln(w, "  tracks", trackedText(t, vip.Priority))
 	}
 }
 

@@ -68,6 +68,25 @@ func statusOn(w *page, s status.Status) string {
 	return out.String()
 }
 
+func TestATerminalGetsALineForEachDirectorOfAFloatingIP(t *testing.T) {
+	want := `All is well. lb1 holds 10.0.0.1
+
+lb1 (here)     MASTER    60s  holds 10.0.0.1; nginx up
+lb2            backup         ready to take over, in sync
+the-third-one  backup         ready to take over, in sync; nginx up
+`
+	s := smallPair(func(*status.ServiceStatus) {})
+	s.OnlyVIPs, s.Policies[0].Services = true, nil
+	s.VIPs[0].Tracked = []vrrp.Tracked{{Name: "nginx", State: health.StateUp}}
+	third := s.Share.Peers[0]
+	third.Name, third.Address, third.Takeover.Tracked = "the-third-one", netip.MustParseAddrPort("10.0.0.4:8849"), "nginx up"
+	s.Share.Peers = append(s.Share.Peers, third)
+
+	if got := statusOn(&page{columns: 100}, s); strings.TrimSpace(got) != strings.TrimSpace(want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
 func TestATerminalGetsOneTable(t *testing.T) {
 	want := `web2 is down. Clients are served; 2 of 4 servers up
 

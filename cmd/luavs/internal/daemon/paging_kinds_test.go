@@ -89,6 +89,7 @@ var pairRows = map[model.ProblemName]pairRow{
 	model.ProblemOutageUnconfirmed:  ofEachDirector,
 	model.ProblemVIPUnconfirmed:     ofEachDirector,
 	model.ProblemNoMaster:           ofEachDirector,
+	model.ProblemVIPUnserved:        ofEachDirector,
 	model.ProblemMasterNotRepeated:  ofEachDirector,
 	model.ProblemPeerGone:           ofEachDirector,
 	model.ProblemClusterUnreachable: ofEachDirector,

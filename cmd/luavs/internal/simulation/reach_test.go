@@ -88,6 +88,7 @@ var unreached = map[goal]string{
 	unprovoked(model.ProblemPolicyOverloaded):    "Lua takes no virtual time.",
 	unprovoked(model.ProblemPeerDiffers):         "It moves no client, and the directors of a scenario have one policy.",
 	unprovoked(model.ProblemNoPolicy):            "Without a policy, there is neither a virtual server nor a notifier to judge.",
+	unprovoked(model.ProblemVIPUnserved):         "It takes a director without virtual servers, and each rule judges one.",
 	unprovoked(model.ProblemDaemonCrashed):       "A simulated daemon has no process that could leave a trace.",
 	unprovoked(model.ProblemStateUnwritable):     realDisk,
 	unprovoked(model.ProblemCommandUnsaved):      realDisk,

@@ -134,6 +134,21 @@ tests:
           - exp_labels: {instance: "lb1", problem: "vip-unfit", severity: "warning", policy: "web.lua"}
             exp_annotations: {summary: "lb1 is not eligible to hold its VIP"}
 
+  - name: the service behind a VIP fails everywhere
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="vip-unserved",severity="critical"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="lb1",problem="vip-unfit",severity="warning"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: CriticalProblem
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "vip-unserved", severity: "critical"}
+            exp_annotations: {summary: "lb1 has the critical problem vip-unserved"}
+
   - name: a tracked check fails
     interval: 1m
     input_series:
