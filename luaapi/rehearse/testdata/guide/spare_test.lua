@@ -20,3 +20,15 @@ test("the spare is powered on despite a reload, a restart and a failing API", fu
   t:expect_error "no complete answer"
   assert(t:stored "power" == "unknown")
 end)
+
+test("a long stop of LuaVS does not count as failure time", function(t)
+  t:answer("http.post", { url = "power.example.org" }, { status = 200 })
+  t:load "spare.lua"
+  t:server("web1"):refuses()
+  t:wait "30s"
+  t:restart "10m"
+  t:wait "1m"
+  t:expect_called("http.post", {}, 0)
+  t:wait "2m"
+  t:expect_called("http.post", { body = "on" }, 1)
+end)
