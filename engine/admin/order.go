@@ -133,6 +133,7 @@ func (c *Client) isOlderThan(ctx context.Context, firstMinor int) bool {
 	}
 	var minor int
 	_, err = fmt.Sscanf(s.Version, "0.%d", &minor)
-	isOlder := err == nil && minor < firstMinor
-	return s.Version == "" || isOlder
+	// No release is called 0.0, so that is a build with a version of its own.
+	isRelease := err == nil && minor > 0
+	return s.Version == "" || (isRelease && minor < firstMinor)
 }

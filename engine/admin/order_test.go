@@ -116,7 +116,7 @@ func TestNoOptionIsDroppedForACurrentDaemon(t *testing.T) {
 }
 
 func TestOnlyAnOlderDaemonIsBlamedForRefusingSeveralVirtualServers(t *testing.T) {
-	for version, wantsAdvice := range map[string]bool{"0.17.0": true, "0.18.0-dev": false, "1.0.0": false} {
+	for version, wantsAdvice := range map[string]bool{"0.17.0": true, "0.18.0-dev": false, "1.0.0": false, "0.0.0-test": false} {
 		o := engine.Order{Do: engine.DoReopen, Services: &[]string{"http", "https"}, Repeat: true}
 
 		_, err := strictDaemon(t, version).Order(t.Context(), o)
