@@ -112,7 +112,7 @@ test("servers that all accept writes fail over back and forth", function(t)
 end)
 
 test("the page says how to give up the successor", function(t)
-  local advice = "old has missed the writes to new. Only if new is lost for good, run: luavs maintenance 192.168.0.2:5432"
+  local advice = "old may have missed the writes to new. Only if new is lost for good, run: luavs maintenance 192.168.0.2:5432"
   start(t)
   play(t, SPLIT_BRAIN .. "new:refuses 2m")
   t:expect_problem("service-affected", advice)
