@@ -40,7 +40,7 @@ func (d *daemon) awaitScreen(host, page, marker string) {
 	t := d.l.t
 	t.Helper()
 	sample := strings.TrimPrefix(docs.Snippet(t, page, marker), "$ luavs status\n")
-	withoutAges := func(text string) string { return ageCell.ReplaceAllString(text, " AGE") }
+	withoutAges := func(text string) string { return ageCell.ReplaceAllString(strings.TrimRight(text, "\n"), " AGE") }
 
 	servertest.Await(t, func() error {
 		status := luavsOn(host, "status", "--listen", d.socket)

@@ -55,7 +55,7 @@ func TestDocsIndexListsEveryPage(t *testing.T) {
 
 // plainGuides define no field or flag, so the man pages leave them out.
 var plainGuides = []string{
-	"ansible.md", "common-setups.md", "sizing.md", "troubleshooting.md", "upgrade.md",
+	"ansible.md", "common-setups.md", "floating-ip.md", "sizing.md", "troubleshooting.md", "upgrade.md",
 }
 
 func TestTheManPagesIncludeTheWholeReference(t *testing.T) {

@@ -77,8 +77,8 @@ var exampleDetails = map[string]example{
 	"web-nat":          {service: "10.10.31.100:80", servers: "192.168.31.101:80 192.168.31.102:80"},
 }
 
-// examplesOfPairs need two directors. Package e2e disturbs the first two on a real kernel, and package daemon the third.
-var examplesOfPairs = []string{"pair", "production", "traffic-report"}
+// examplesOfPairs need two directors. Package e2e disturbs the first three on a real kernel, and package daemon the last.
+var examplesOfPairs = []string{"floating-ip", "pair", "production", "traffic-report"}
 
 // farm is a policy with a gap for its policy function.
 const farm = `
