@@ -1,4 +1,4 @@
-local vip, primary, replica = "10.0.0.2:3306", "192.168.0.1:3306", "192.168.0.2:3306"
+local vip, primary, replica = "10.0.0.1:3306", "192.168.0.1:3306", "192.168.0.2:3306"
 
 test("a replica leaves while it lags, and the primary stays", function(t)
   t:load "lag.lua"
