@@ -4,9 +4,13 @@ import (
 	"crypto/md5"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"luavs/engine/model"
@@ -56,5 +60,57 @@ func TestADigestCheckBlamesTheServerOnlyForItsOwnFaults(t *testing.T) {
 		result := runCheck(t, loadDigestCheck(t, server, tt.keywords), server.Listener.Addr().String())
 
 		policytest.ExpectPrefix(t, tt.name, describeResult(result), tt.want)
+	}
+}
+
+// A run that rejected the connection of another, and then its own earlier attempts, could connect until it timed out.
+func TestDigestChecksOfOneServerConnectOnceEach(t *testing.T) {
+	const pages, rounds = 8, 5
+	var connections atomic.Int64
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, digestPage) }))
+	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			connections.Add(1)
+		}
+	}
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	addr := netip.MustParseAddrPort(server.Listener.Addr().String())
+	var checkers strings.Builder
+	for page := range pages {
+		fmt.Fprintf(&checkers, `SSL_GET { url { path "/%d", digest "%x" }, connect_timeout (60) },`, page, md5.Sum([]byte(digestPage)))
+	}
+	src := fmt.Sprintf(`require "keepalived"
+		virtual_server "10.0.0.1 80" { real_server "%v %d" { %s } }`, addr.Addr(), addr.Port(), &checkers)
+
+	var running sync.WaitGroup
+	for _, check := range policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Services[0].Servers[0].Checks {
+		running.Go(func() {
+			for range rounds {
+				policytest.ExpectPrefix(t, check.ID, describeResult(runCheck(t, check, addr.String())), "pass")
+			}
+		})
+	}
+	running.Wait()
+
+	if got := connections.Load(); got != pages*rounds {
+		t.Errorf("got %d connections, want %d", got, pages*rounds)
+	}
+}
+
+// Neither of these functions has the name of a policy file, but they are not built in.
+func TestAUsersCheckStillGetsTheErrorOfARequest(t *testing.T) {
+	server := serveDigestPage(t, digestPage)
+	addr := server.Listener.Addr().String()
+	server.Close()
+	for _, function := range []string{
+		`load("return not http.get(closed)")`,
+		`coroutine.wrap(function() while true do coroutine.yield(not http.get(closed)) end end)`,
+	} {
+		src := fmt.Sprintf(`closed = %q
+			virtual_server "10.0.0.1:80" { real_server %q { check = check.lua { (%s) } } }`, server.URL, addr, function)
+		check := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Services[0].Servers[0].Checks[0]
+
+		policytest.ExpectPrefix(t, function, describeResult(runCheck(t, check, addr)), "pass")
 	}
 }
