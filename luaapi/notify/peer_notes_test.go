@@ -6,13 +6,15 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 )
 
 // afterSilence is the time that a director takes to notice that its peer has gone, and to deliver in its place.
 const afterSilence = 2 * promptly
+
+// leftBehind begins a note that was waiting on the master.
+const leftBehind = "Before contact was lost, lb1 reported: "
 
 // leaveNotes adds notes on the master, and lets it publish them. They are not due yet.
 func (s *site) leaveNotes(notes ...string) {
@@ -35,11 +37,11 @@ func (s *site) powerOnMaster() {
 	s.running = s.lb
 }
 
-// expectNotes compares the beginnings of the notes that arrive within a period.
+// expectNotes compares the notes that arrive within a period.
 func (s *site) expectNotes(period time.Duration, want ...string) {
 	s.t.Helper()
 	alerts, _ := s.run(period)
-	if !slices.EqualFunc(alerts, want, func(a alert, text string) bool { return strings.HasPrefix(a.Summary, text) }) {
+	if !slices.EqualFunc(alerts, want, func(a alert, text string) bool { return a.Summary == text }) {
 		s.t.Fatalf("got the notes %+v, want %q", alerts, want)
 	}
 }
@@ -49,7 +51,7 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 		"the master drops a relayed note when it returns, and can send it anew": func(s *site) {
 			s.leaveNotes("hello")
 			s.powerOffMaster()
-			s.expectNotes(afterSilence, "hello (lb1 could not deliver this)")
+			s.expectNotes(afterSilence, leftBehind+"hello")
 			s.powerOnMaster()
 			s.expect(atLength)
 			s.leaveNotes("hello")
@@ -61,6 +63,16 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 			s.expect(defaultGather)
 			s.powerOffMaster()
 			s.expect(afterSilence, "lb2 note note")
+		},
+		"a note is not called undeliverable if the directors only lose contact": func(s *site) {
+			s.leaveNotes("hello")
+			s.network.Cut(peerIP(0), true)
+			s.expectNotes(afterSilence, "hello", leftBehind+"hello")
+		},
+		"a note that a connected director cannot deliver begins with its name": func(s *site) {
+			s.lb[0].failWith(errUnreachable)
+			s.leaveNotes("hello")
+			s.expectNotes(afterSilence, "lb1 reported: hello (lb1 could not deliver this)")
 		},
 		"a delivered note is not repeated": func(s *site) {
 			s.leaveNotes("hello")
@@ -112,7 +124,7 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 			s.leaveNotes("on", "off")
 			s.leaveNotes("on")
 			s.powerOffMaster()
-			s.expectNotes(afterSilence, "off", "on")
+			s.expectNotes(afterSilence, leftBehind+"off", leftBehind+"on")
 		},
 		"the notes of the survivor have the last word": func(s *site) {
 			s.leaveNotes("on")
@@ -121,7 +133,7 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 			s.lb[1].notifier.Add("off")
 			s.expect(afterSilence)
 			s.lb[1].acceptAll()
-			s.expectNotes(atLength, "on", "off")
+			s.expectNotes(atLength, leftBehind+"on", "off")
 		},
 		"the receiver gets the time that it has asked the master for": func(s *site) {
 			s.lb[0].failWith(&statusError{status: http.StatusTooManyRequests, retryAfter: 3 * time.Minute})
@@ -148,4 +160,21 @@ func TestOnlyOneOfSeveralSurvivorsRelaysANote(t *testing.T) {
 		s.powerOffMaster()
 		s.expect(atLength, "lb2 note note")
 	})
+}
+
+func TestARelayedAlertOfOneDirectorBeginsWithItsName(t *testing.T) {
+	own := alert{Kind: kindProblem, Director: "lb1", Summary: "lost contact with lb2"}
+	common := alert{Kind: kindProblem, Summary: "web is down"}
+	for want, a := range map[string]alert{
+		"lb1 reported: lost contact with lb2 (lb1 could not deliver this)":    own,
+		"Resolved: lb1 reported: it has cleared (lb1 could not deliver this)": own.resolvedAs("it has cleared"),
+		"web is down (lb1 could not deliver this)":                            common,
+		"Resolved: web is up (lb1 could not deliver this)":                    common.resolvedAs("web is up"),
+	} {
+		request := pendingRelay{sharedChange: sharedChange{Alert: a}, owner: "lb1"}
+		got := request.change().Summary
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }
