@@ -158,6 +158,6 @@ func TestShareClosureIsUnknownWithAnOlderDirector(t *testing.T) {
 	onSite(t, 2, idleWeb, func(s *site) {
 		s.writeToEtcd("directors/old", `{"version":"0.17.0","observers":3,"down_if":2,"greets":1000,"reports_drains":true}`)
 		s.lb[0].command(closeWeb)
-		s.lb[0].expectDrainOfClosure(time.Minute, "old", "old runs a release that does not report closures")
+		s.lb[0].expectDrainOfClosure(time.Minute, "", "old runs a release that does not report closures")
 	})
 }
