@@ -1,10 +1,12 @@
 // Command bench is the floor of make bench-checks: the json check of measure.sh with resty, but without Lua or an
 // engine. It reads the addresses of the servers from servers.txt, and checks each once a second until it is stopped.
+// With -smtp, it is the server for the SMTP checks instead.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"log"
 	"net/http"
@@ -28,6 +30,12 @@ const (
 )
 
 func main() {
+	smtpAddr := flag.String("smtp", "", "serve SMTP at this `address`")
+	flag.Parse()
+	if *smtpAddr != "" {
+		log.Fatal(serveSMTP(*smtpAddr))
+	}
+
 	debug.SetGCPercent(gcPercent)
 	list, err := os.ReadFile("servers.txt")
 	if err != nil {

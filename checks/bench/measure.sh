@@ -6,6 +6,8 @@
 #	tcp, http  a new connection for each check
 #	https      the same, and the certificate is verified
 #	redis      PING on a new connection; check.redis is written in Lua
+#	memcached  version and quit, likewise
+#	smtp       the greeting, EHLO and QUIT, likewise; the variable BENCH has the path of bench-checks, which is the server
 #	json       a script gets a page over a kept connection, and reads a field of its JSON
 #	json-close the same with the header "Connection: close"
 #	function   as json-close for nginx, but LuaVS uses check.http with a function, which decodes the whole page
@@ -15,7 +17,7 @@
 # The JSON page has 55 bytes. For the kinds function and path, the variable PAGE may have a size in KiB for page.sh.
 #
 # It prints the CPU time for each check in microseconds, the checks a second, and the program's
-# memory in bytes. The server counts the checks, so a program that falls behind does not look cheap.
+# resident and anonymous memory in bytes. The checks are counted, so a program that falls behind does not look cheap.
 set -eu
 # In a network namespace of its own, all addresses are one server that nobody else asks.
 if [ -z "${ALONE:-}" ]; then
@@ -84,6 +86,14 @@ start_server() {
 		start redis-server --port $port --bind 0.0.0.0 --protected-mode no --save ''
 		return
 		;;
+	memcached)
+		start memcached --user root --port $port --threads 1 --conn-limit 4096
+		return
+		;;
+	smtp)
+		start "$BENCH" -smtp ":$port"
+		return
+		;;
 	https)
 		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out certificate.pem \
 			-subj /CN=farm.test -addext subjectAltName=DNS:farm.test 2>>log
@@ -106,10 +116,10 @@ start_server() {
 }
 
 # checks prints how many checks have arrived so far. A TCP check never reaches the server's program,
-# so the kernel counts those (ActiveOpens, RFC 4022).
+# and the SMTP server keeps no count, so the kernel counts those and the checks of memcached (ActiveOpens, RFC 4022).
 checks() {
 	case $kind in
-	tcp) awk '/^Tcp:/ { if (!col) { for (i = 1; i <= NF; i++) if ($i == "ActiveOpens") col = i } else print $col }' /proc/net/snmp ;;
+	tcp | memcached | smtp) awk '/^Tcp:/ { if (!col) { for (i = 1; i <= NF; i++) if ($i == "ActiveOpens") col = i } else print $col }' /proc/net/snmp ;;
 	redis) redis-cli -p $port info commandstats | awk -F '[=,]' '/^cmdstat_ping:/ { n = $2 } END { print n + 0 }' ;;
 	*) curl -sS --noproxy '*' "http://127.0.0.1:$status_port/" | awk 'NR == 3 { print $3 }' ;;
 	esac
@@ -124,6 +134,11 @@ start_haproxy() {
 	http) check=$http ;;
 	https) check=$http tls='check-ssl verify required ca-file certificate.pem verifyhost farm.test check-sni farm.test' ;;
 	redis) check='option redis-check' ;;
+	memcached) check='option tcp-check
+  tcp-check send version\r\n
+  tcp-check expect string VERSION
+  tcp-check send quit\r\n' ;;
+	smtp) check='option smtpchk EHLO localhost' ;;
 	*) fail "no such check" ;;
 	esac
 	cat >haproxy.cfg <<CONF
@@ -165,7 +180,7 @@ start_floor() {
 start_luavs() {
 	url="'http://' .. rs.addr .. '/health'"
 	case $kind in
-	tcp | http | redis) check="$kind {" ;;
+	tcp | http | redis | memcached | smtp) check="$kind {" ;;
 	https) check="https { server_name = 'farm.test', roots = '$dir/certificate.pem'," ;;
 	http-json) check="http { path = '/health', json = { status = 'ok' }," ;;
 	function) check="http { path = '/health', function(response) return try(response:json()).$field == '$healthy' end," ;;
@@ -186,7 +201,7 @@ LUA
 # used prints the CPU time of the program's threads so far, user and system, in nanoseconds.
 used() { cat "/proc/$pid/task/"*/schedstat | awk '{ sum += $1 } END { printf "%.0f", sum }'; }
 
-memory() { awk '/^VmRSS/ { print $2 * 1024 }' "/proc/$pid/status"; }
+memory() { awk '/^(VmRSS|RssAnon)/ { printf "%d ", $2 * 1024 }' "/proc/$pid/status"; }
 
 start_server
 sleep 1 # until it listens
@@ -203,4 +218,4 @@ sleep "$seconds"
 after=$(used) last=$(checks)
 [ "$last" -gt "$first" ] || fail "no check has arrived: $(tail log)"
 ! grep -Ei 'is DOWN|\[error\]|level=(warn|error)' log | head -n 3 | grep . >&2 || echo "$program $kind: some checks failed" >&2
-echo "$((after - before)) $((last - first)) $seconds $(memory)" | awk '{ print $1 / 1000 / $2, $2 / $3, $4 }'
+echo "$((after - before)) $((last - first)) $seconds $(memory)" | awk '{ print $1 / 1000 / $2, $2 / $3, $4, $5 }'

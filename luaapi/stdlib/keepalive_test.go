@@ -18,6 +18,7 @@ import (
 	"luavs/checks/tlsclient"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/calltime"
+	"luavs/luaapi/internal/inbound"
 )
 
 // silenceLimit returns after how long the kernel gives up an idle connection to a silent server, or 0 for never.
@@ -128,7 +129,7 @@ func TestFailedKeepAliveIsNotTheTimeoutOfTheCall(t *testing.T) {
 		}
 	}
 
-	_, err := s.take(ctx, findLine, maxBuffer, time.Hour)
+	_, err := s.take(ctx, inbound.Line, inbound.MaxSize, time.Hour)
 	expectLost("receive", err, checks.Unreachable)
 	err = s.send(ctx, []byte("PING"), time.Hour)
 	expectLost("send", err, checks.Unreachable)

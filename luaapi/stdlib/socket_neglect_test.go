@@ -11,6 +11,7 @@ import (
 	"luavs/engine/owntime"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/calltime"
+	"luavs/luaapi/internal/inbound"
 )
 
 func TestAServerMayCloseAConnectionThatACheckHasNeglected(t *testing.T) {
@@ -43,7 +44,7 @@ func TestAServerMayCloseAConnectionThatACheckHasNeglected(t *testing.T) {
 				server.Close()
 			}
 
-			_, err := s.take(ctx, findLine, maxBuffer, time.Second)
+			_, err := s.take(ctx, inbound.Line, inbound.MaxSize, time.Second)
 
 			failure, ok := errors.AsType[*host.Failure](err)
 			if !ok || failure.Cause != tt.want {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/luaapi/internal/inbound"
 )
 
 func TestAServerThatHasRespondedIsNotCalledSilent(t *testing.T) {
@@ -15,7 +17,7 @@ func TestAServerThatHasRespondedIsNotCalledSilent(t *testing.T) {
 	before := s.received()
 	go io.WriteString(theirs, "hello\n")
 
-	_, err := s.take(t.Context(), findLine, maxBuffer, time.Hour)
+	_, err := s.take(t.Context(), inbound.Line, inbound.MaxSize, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

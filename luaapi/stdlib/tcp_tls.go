@@ -13,6 +13,7 @@ import (
 	"luavs/checks/transcript"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/netfault"
 	"luavs/luaapi/settings"
 )
 
@@ -63,15 +64,15 @@ func readTLSConfig(f *args.Fields, addr string) tlsConfig {
 // startTLS starts TLS on a plain connection. It fails if there is received data: that
 // would look as if TLS had protected it (CVE-2011-0411).
 func (s *stream) startTLS(ctx context.Context, config tlsConfig, timeout time.Duration) error {
-	if len(s.buf) > 0 {
-		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received before the TLS handshake", len(s.buf))}
+	if len(s.input.Data) > 0 {
+		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received before the TLS handshake", len(s.input.Data))}
 	}
 	if c, ok := s.conn.(host.SimulatedConn); ok {
 		s.secure = true
 		if config.acceptsAny {
 			return nil
 		}
-		return netFailure(c.Handshake(), timeout)
+		return netfault.Of(c.Handshake(), timeout)
 	}
 	host.SetProgress(ctx, func() string { return "connected to " + s.addr + ", no TLS handshake" })
 	done := s.limit(ctx, timeout)
@@ -80,11 +81,11 @@ func (s *stream) startTLS(ctx context.Context, config tlsConfig, timeout time.Du
 	if err := secure.Handshake(); err != nil {
 		// The state of the handshake is unknown, and whatever the script sends next would be in plain text.
 		s.close()
-		s.end = net.ErrClosed
+		s.input.End = net.ErrClosed
 		if s.wasNeglected(err) {
 			return errNeglected
 		}
-		if isTimeout(err) {
+		if netfault.IsTimeout(err) {
 			return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no TLS handshake within %v", timeout)}
 		}
 		cause, reason := checks.BlameTLS(err)

@@ -12,6 +12,7 @@ import (
 	"luavs/checks/transcript"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/netfault"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -81,7 +82,7 @@ func luaSendDatagram(L *lua.LState, s *datagramSocket) int {
 		_, err = s.raw.Write(data)
 	})
 	if err != nil {
-		return host.ReturnError(L, netFailure(err, timeout))
+		return host.ReturnError(L, netfault.Of(err, timeout))
 	}
 	L.Push(lua.LTrue)
 	return 1
@@ -117,7 +118,7 @@ func (s *datagramSocket) receive(ctx context.Context, most int, timeout time.Dur
 	transcript.From(ctx).Received(buf[:n])
 	switch {
 	case err != nil:
-		return "", netFailure(err, timeout)
+		return "", netfault.Of(err, timeout)
 	case n > most:
 		return "", &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("a datagram of more than %d bytes received, which is the limit", most)}
 	}

@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"testing"
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 	"luavs/engine/model"
 	"luavs/luaapi"
 )
@@ -27,8 +30,34 @@ func DeclaredCheck(t *testing.T, check string) model.Check {
 	return LoadCheck(t, "192.168.0.1:80", check)
 }
 
-// RunCheckWithin runs a check once, with the given timeout instead of its own.
+// Hosts is the number of places in which a protocol check can run: the poller, and its policy.
+const Hosts = 2
+
+// IsPolled reports whether the poller runs a check that is written in Lua.
+func IsPolled(check model.Check) bool {
+	return luaapi.IsScript(check.Probe) && checks.NewPoller().Takes(check.Probe)
+}
+
+// RunCheckWithin runs a check with the given timeout instead of its own. A check with two [Hosts] runs on both, and the
+// test fails unless they have the same result. They get further attempts, because a server may change between the runs.
 func RunCheckWithin(t *testing.T, check model.Check, addr string, timeout time.Duration) checks.Result {
+	t.Helper()
+	if !IsPolled(check) {
+		return runDirectly(t, check, addr, timeout)
+	}
+
+	var polled checks.Result
+	servertest.Await(t, func() error {
+		polled = checktest.Ask(t, check.Probe, netip.MustParseAddrPort(addr), timeout)
+		direct := runDirectly(t, check, addr, timeout)
+		isSame := reflect.DeepEqual(polled, direct)
+		return servertest.Want(isSame, "%s: got %#v on the poller, and %#v in its policy", check.ID, polled, direct)
+	})
+	return polled
+}
+
+// runDirectly runs a check once, by its method Check.
+func runDirectly(t *testing.T, check model.Check, addr string, timeout time.Duration) checks.Result {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("no answer within %v", timeout))
 	defer cancel()
 

@@ -182,12 +182,14 @@ func TestAMQPCheckLogsInAndClosesTheConnection(t *testing.T) {
 	if got := describeResult(result); got != "pass" {
 		t.Fatalf("got the result %q, want a pass", got)
 	}
-	session := policytest.AwaitValue(t, "the end of the session", sessions)
-	if want := amqpPayload(amqpTuneOK, amqpLimits()); session.afterTune != want {
-		t.Errorf("the check responded to Tune with %q, want %q", session.afterTune, want)
-	}
-	if want := amqpPayload(amqpClose, amqpCloseArguments(amqpSuccess, "")); session.afterOpen != want {
-		t.Errorf("the check ended with %q, want %q", session.afterOpen, want)
+	for range policytest.Hosts {
+		session := policytest.AwaitValue(t, "the end of the session", sessions)
+		if want := amqpPayload(amqpTuneOK, amqpLimits()); session.afterTune != want {
+			t.Errorf("the check responded to Tune with %q, want %q", session.afterTune, want)
+		}
+		if want := amqpPayload(amqpClose, amqpCloseArguments(amqpSuccess, "")); session.afterOpen != want {
+			t.Errorf("the check ended with %q, want %q", session.afterOpen, want)
+		}
 	}
 }
 

@@ -69,8 +69,10 @@ func TestLDAPCheckUnbinds(t *testing.T) {
 
 	expectResult(t, addr, `check.ldap {}`, "pass")
 
-	if got := policytest.AwaitValue(t, "the requests", requests); !strings.HasSuffix(string(got), unbind) {
-		t.Errorf("got the requests %q, want them to end with %q", got, unbind)
+	for range policytest.Hosts {
+		if got := policytest.AwaitValue(t, "the requests", requests); !strings.HasSuffix(string(got), unbind) {
+			t.Errorf("got the requests %q, want them to end with %q", got, unbind)
+		}
 	}
 }
 
