@@ -111,6 +111,10 @@ func (d *director) writeFiles() {
 func (d *director) writePolicy() {
 	d.world.edits++
 	text := d.world.site.text(d.declared, d.policyDir()) + d.appendix
+	if d.world.site.topology == cluster {
+		// Directors vote only on equal checks, and the path of the token is part of a check.
+		text = strings.ReplaceAll(text, d.path(tokenFile), filepath.Join(d.world.dir, tokenFile))
+	}
 	if d.lacksNotifier {
 		text = strings.Replace(text, notifier, "-- ", 1)
 	}

@@ -66,7 +66,10 @@ var mishaps = []mishap{
 	{what: "a boot lacks the secret", problem: model.ProblemPeerUnreachable, needs: using(preferred).on(pair), strike: bootWith(lacksSecret)},
 	{what: "a boot lacks the sorry page", problem: model.ProblemPolicyRejected, needs: using(sorryPage), strike: bootWithoutPage},
 	{what: "a boot finds the saved state damaged", problem: model.ProblemStateLost, needs: alone, strike: bootWithDamagedState},
-	{what: "the token is deleted", problem: model.ProblemCheckBroken, needs: using(checkToken), strike: suffer(lacksToken)},
+	{what: "the token is deleted", problem: model.ProblemCheckBroken, needs: using(checkToken).on(single), strike: suffer(lacksToken)},
+	// The problem needs several runs of the check, and a backup reports it a minute after that.
+	{what: "one of a pair loses the token", problem: model.ProblemCheckBroken, needs: using(checkToken).on(pair), strike: suffer(lacksToken), lasts: noticeTime},
+	{what: "one of a cluster loses the token", problem: model.ProblemClusterDisagrees, needs: using(checkToken).on(cluster), strike: suffer(lacksToken)},
 	{what: "the policy gets an error", problem: model.ProblemPolicyRejected, lua: `error "a typo"`},
 
 	{what: "the tracked service fails", problem: model.ProblemVIPUnfit, needs: using(tracked, preferred).on(pair), strike: suffer(lacksInput)},
