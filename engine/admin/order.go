@@ -135,5 +135,6 @@ func (c *Client) isOlderThan(ctx context.Context, firstMinor int) bool {
 	_, err = fmt.Sscanf(s.Version, "0.%d", &minor)
 	// No release is called 0.0, so that is a build with a version of its own.
 	isRelease := err == nil && minor > 0
-	return s.Version == "" || (isRelease && minor < firstMinor)
+	isEarlierRelease := isRelease && minor < firstMinor
+	return s.Version == "" || isEarlierRelease
 }

@@ -40,16 +40,6 @@ func searchFaults(t *testing.T, policy string, allowedOut ...string) (all []sear
 	return all
 }
 
-// policyWithTests writes a policy and, unless they are empty, its tests into a new directory.
-func policyWithTests(t *testing.T, name, policy, tests string) string {
-	path := filepath.Join(t.TempDir(), name)
-	checktest.Write(t, path+".lua", []byte(policy))
-	if tests != "" {
-		checktest.Write(t, path+"_test.lua", []byte(tests))
-	}
-	return path + ".lua"
-}
-
 // wantNoFault returns the notes of a search that must pass.
 func wantNoFault(t *testing.T, policy string, allowedOut ...string) []string {
 	t.Helper()

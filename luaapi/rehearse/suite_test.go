@@ -4,12 +4,14 @@ import (
 	"encoding/xml"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 	"luavs/docs"
 )
@@ -33,6 +35,16 @@ func read(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// policyWithTests writes a policy and, unless they are empty, its tests into a new directory.
+func policyWithTests(t *testing.T, name, policy, tests string) string {
+	path := filepath.Join(t.TempDir(), name)
+	checktest.Write(t, path+".lua", []byte(policy))
+	if tests != "" {
+		checktest.Write(t, path+"_test.lua", []byte(tests))
+	}
+	return path + ".lua"
 }
 
 const testingPage = "how-to/testing.md"

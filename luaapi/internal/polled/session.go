@@ -123,7 +123,8 @@ func (s *session) connectFailure(err error, timeout time.Duration) error {
 // conclude returns the result of a run that has connected. A probe that still waits sees its receive fail, and finishes.
 func (s *session) conclude(err error, timeout time.Duration) checks.Result {
 	isWaiting := s.phase == running
-	needsMore := s.mustSend || (isWaiting && !s.isOptional)
+	needsData := isWaiting && !s.isOptional
+	needsMore := s.mustSend || needsData
 	switch {
 	case timeout > 0 && needsMore:
 		s.hasMismatched = len(s.input.Data) > 0
