@@ -41,6 +41,10 @@ func (c *checkObject) isPlainProtocol() bool {
 	if d == nil || !d.builtIn || !slices.Contains(polled.Kinds, d.kind) {
 		return false
 	}
+	// A policy that has wrapped check.define may have given a built-in kind another probe.
+	if !isLibraryCode(c.script) {
+		return false
+	}
 	tls := d.settings.RawGetString("tls")
 	usesTLS := tls != lua.LNil && tls != lua.LString("none")
 	return !usesTLS && d.proxy == "" && d.secretFiles == nil

@@ -69,6 +69,21 @@ func TestAPolicyThatWrapsConnectKeepsItsEffect(t *testing.T) {
 	}
 }
 
+// The file of a built-in kind calls check.define at its first use, so a policy can put its own function around the probe.
+func TestAPolicyThatWrapsAProbeKeepsItsEffect(t *testing.T) {
+	const src = `
+		local define = check.define
+		function check.define(name, defaults, probe)
+			define(name, defaults, function(rs, o) return not pcall(probe, rs, o) end)
+		end
+		virtual_server "10.0.0.1:80" { check = check.redis {}, real_server "127.0.0.1:1" }`
+	declared := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Services[0].Servers[0].Checks[0]
+
+	result := checktest.Ask(t, declared.Probe, netip.MustParseAddrPort(closedPort), checktest.Long)
+
+	policytest.ExpectPrefix(t, "the result", describeResult(result), "pass")
+}
+
 // A scriptedSession is the session of a probe, as the poller sees it.
 type scriptedSession interface {
 	Result(err error, timeout time.Duration, isConnected bool) checks.Result
