@@ -50,14 +50,16 @@ func TestOnlyPlainProtocolChecksRunOnThePoller(t *testing.T) {
 
 func TestAPolicyThatWrapsConnectKeepsItsEffect(t *testing.T) {
 	const wrapper = `function() return nil, "wrapped", "refused" end`
-	for name, wrap := range map[string]string{
-		"directly":         `tcp.connect = ` + wrapper,
-		"by another name":  `local module = tcp module.connect = ` + wrapper,
-		"by the table _G":  `_G["tcp"].connect = ` + wrapper,
-		"in a first check": `first = check.lua { function() tcp.connect = ` + wrapper + ` return true end }`,
+	for name, tt := range map[string]struct{ atLoad, inCheck string }{
+		"directly":               {atLoad: `tcp.connect = ` + wrapper},
+		"by require":             {atLoad: `require("tcp").connect = ` + wrapper},
+		"later":                  {inCheck: `tcp.connect = ` + wrapper},
+		"later, by another name": {atLoad: `local module = tcp`, inCheck: `module.connect = ` + wrapper},
+		"later, by the table _G": {inCheck: `_G["tcp"].connect = ` + wrapper},
 	} {
 		t.Run(name, func(t *testing.T) {
-			src := `local first = check.lua { function() return true end } ` + wrap + `
+			src := tt.atLoad + `
+				local first = check.lua { function() ` + tt.inCheck + ` return true end }
 				virtual_server "10.0.0.1:80" { check = { first, check.redis {} }, real_server "127.0.0.1:1" }`
 			declared := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Services[0].Servers[0].Checks
 			runCheck(t, declared[0], closedPort)
