@@ -9,6 +9,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
+	"luavs/engine/share"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
 )
@@ -34,7 +35,7 @@ func failedService(vip vrrp.Status) string {
 }
 
 // floatingProblems is [vipProblems] for a director whose clients use the tracked service itself.
-func floatingProblems(vip vrrp.Status) []model.Problem {
+func floatingProblems(vip vrrp.Status, shared *share.Status) []model.Problem {
 	hasHandedOver := vip.State == vrrp.Backup && !vip.Yield.Since.IsZero()
 	if hasHandedOver {
 		// Like a drained server, the service may be stopped on purpose.
@@ -48,7 +49,27 @@ func floatingProblems(vip vrrp.Status) []model.Problem {
 	holds := holdsText(addressesOf([]vrrp.Status{vip}))
 	p := model.NewProblem(model.ProblemVIPUnserved, failure+"; this director still "+holds+", because no other has taken over")
 	p.VIP, p.VIPName = vip.String(), vip.Name
+	yielded := yieldedPeer(shared)
+	if yielded != "" {
+		p.Advice = fmt.Sprintf(adviceAfterYield, yielded, vip.Name)
+	}
 	return append(all, p)
+}
+
+const adviceAfterYield = "Repair the tracked service here. " +
+	"%s has yielded, and takes the VIPs only if its service works and you run luavs resume %s there."
+
+// yieldedPeer returns the name of a peer that has yielded, or "".
+func yieldedPeer(shared *share.Status) string {
+	if shared == nil {
+		return ""
+	}
+	for _, peer := range shared.Peers {
+		if peer.Takeover.Readiness == share.ReadinessYielded {
+			return peer.Name
+		}
+	}
+	return ""
 }
 
 // trackedText returns a text such as "nginx up". It omits a failure that is already the reason for being ineligible, and

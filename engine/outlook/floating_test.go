@@ -155,3 +155,26 @@ func TestPeersLearnTheFailedChecksFirst(t *testing.T) {
 		t.Errorf("got %q, want nginx first", got)
 	}
 }
+
+// A director that has yielded stays out although the master's service is dead, so no repair there would end the outage.
+func TestAnOutageNamesThePeerThatHasYielded(t *testing.T) {
+	yieldThere := func(s *status.Status) { s.Share.Peers[1].Takeover.Readiness = share.ReadinessYielded }
+	const want = "lb3 has yielded, and takes the VIPs only if its service works and you run luavs resume site there."
+
+	outage, _ := firstNamed(DirectorProblems(floatingSite(3, stopNginx, yieldThere)), model.ProblemVIPUnserved)
+
+	if !strings.HasSuffix(outage.Advice, want) {
+		t.Errorf("got the advice %q, want one that ends with %q", outage.Advice, want)
+	}
+}
+
+func TestThePeersLineLacksTheFaultOfThisDirector(t *testing.T) {
+	vip := floatingSite(2, stopNginx).VIPs[0]
+	vip.State, vip.Reason = vrrp.Backup, vip.Unfit
+
+	line := peerByVRRP(vip, "")
+
+	if line.Note != "not heard as master" {
+		t.Errorf("got the note %q for the peer", line.Note)
+	}
+}
