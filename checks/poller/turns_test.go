@@ -54,8 +54,9 @@ func (s *slowReader) Result(err error, _ time.Duration, _ bool) check.Result {
 // manyTurns is more bytes than a run reads in one turn.
 const manyTurns = 2 << 20
 
+// serveWithoutEnd writes large blocks, so that every read fills the buffer. A shorter read would end the turn by itself.
 func serveWithoutEnd(t *testing.T) netip.AddrPort {
-	return checktest.Serve(t, checktest.Endless("x"))
+	return checktest.Serve(t, checktest.Endless(string(make([]byte, manyTurns))))
 }
 
 func TestAServerThatSendsWithoutEndHoldsUpNoOtherRun(t *testing.T) {

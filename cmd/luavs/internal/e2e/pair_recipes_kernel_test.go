@@ -142,6 +142,7 @@ func (p *operatedPair) handOverBy(marker string) {
 // awaitReady waits until a backup could take over.
 func (d *director) awaitReady() {
 	d.t.Helper()
+	d.says("is master; this director is eligible", "status", "--all") // it has heard the master
 	d.says("is in sync", "status", "--all")
 	d.says("exit 0", "fit", "--strict")
 }
