@@ -137,13 +137,14 @@ func TestFaultSearchComparesEffects(t *testing.T) {
 		on("quorum_lost", function() %s end) -- bug
 -- fix: every("1m", promote)`
 	for name, c := range map[string]struct{ policy, wantInTest string }{
+		// Without a third server in rotation, the decision would wait for the results of the resumed one.
 		"a failover at a resume": {`local function decide(vs)
 			local first = vs.servers[1]
 			local isLost = first.state ~= "up" and first.state ~= "maintenance" -- bug
 -- fix: local isLost = first.failed
-			return { isLost and vs.servers[2] or first }
+			return { isLost and vs.servers[2] or first, vs.servers[3] }
 		end
-		` + pair, `assert(not t:has_served("db", "192.168.0.2:5432")`},
+		` + strings.Replace(pair, "policy =", `real_server "192.168.0.3:5432", policy =`, 1), `assert(not t:has_served("db", "192.168.0.2:5432")`},
 		"a lost call": {
 			fmt.Sprintf(lateReaction, `http.post "http://db2/promote"`, `sleep "30s" promote()`), `t:expect_called("http.post"`,
 		},
