@@ -10,7 +10,7 @@ bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switch
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, for 30, 300 and 3,000 servers, or SERVERS=N (seven minutes); ROWS='json floor', PEER=another/luavs
+bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, for 30 to 3,000 servers, or SERVERS=N (about eight minutes); ROWS='json floor', PEER=another/luavs
 	go build -o build/bench-checks ./checks/bench
 	checks/bench/run.sh build/luavs 10 $(ROWS)
 
