@@ -186,9 +186,9 @@ func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 		const splits = 20
 		right := 0
 		for phase := range splits {
-			p.split(time.Duration(phase) * time.Second / splits)
+			reached := p.split(time.Duration(phase) * time.Second / splits)
 			hasOneMaster := p.lb[0].holds() != p.lb[1].holds()
-			isServed := p.lb[0].serves() || p.lb[1].serves()
+			isServed := reached != nil && reached.holds()
 			if hasOneMaster && isServed {
 				right++
 			}
@@ -207,18 +207,28 @@ func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 	})
 }
 
-// healingTime is how soon after a split the manual promises service, by the virtual clock of the guest. Counting
+// healingTime is how soon after a split clients must be served, by the virtual clock of the guest. Counting
 // adverts would not do: rivals exchange several at once, and the loser's last announcement may follow the winner's first.
 const healingTime = 1100 * time.Millisecond
 
+// deliveryTime lets a datagram arrive that is still queued in a busy kernel, by the same clock.
+const deliveryTime = 100 * time.Millisecond
+
 // split disconnects the master, connects it again at some phase after the backup has taken over, and lets them heal.
-func (p *pair) split(phase time.Duration) {
+// It returns the director that a single datagram of the client then reaches, or nil.
+func (p *pair) split(phase time.Duration) *director {
 	master, backup := p.roles()
 	master.cut("outer")
 	backup.awaitServing()
 	time.Sleep(phase)
 	master.mend("outer")
 	time.Sleep(healingTime)
+
+	p.receive()
+	p.send(0)
+	time.Sleep(deliveryTime)
+	_, reached := p.receive()
+	return reached
 }
 
 func TestExtendedKernelVRRPWithFastAdverts(t *testing.T) {
