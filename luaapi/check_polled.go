@@ -14,16 +14,16 @@ import (
 
 // offerChecksToPoller lets the poller run the protocol checks that need only a bare connection. It must be called after
 // the whole file has run. A simulated policy keeps its checks, because only its own module tcp knows the mocks.
-func (ld *loader) offerChecksToPoller(ctx context.Context) error {
-	if ld.rt.World != nil || !slices.ContainsFunc(ld.checks.created, (*checkObject).isPlainProtocol) {
+func offerChecksToPoller(ctx context.Context, rt *runtime, created []*checkObject, files []*syntax.Chunk) error {
+	if rt.World != nil || !slices.ContainsFunc(created, (*checkObject).isPlainProtocol) {
 		return nil
 	}
-	return ld.rt.VM.Do(ctx, func(L *lua.LState) error {
+	return rt.VM.Do(ctx, func(L *lua.LState) error {
 		// The probes must call a function that the policy puts in the place of tcp.connect, whenever it does so.
-		if hasReplacedConnect(L) || slices.ContainsFunc(ld.files, mayReplaceConnect) {
+		if hasReplacedConnect(L) || slices.ContainsFunc(files, mayReplaceConnect) {
 			return nil
 		}
-		for _, c := range ld.checks.created {
+		for _, c := range created {
 			if !c.isPlainProtocol() {
 				continue
 			}
