@@ -119,6 +119,34 @@ test("a closed site has its sorry server immediately after a reboot", function(t
   t:expect("web", SORRY, { within = "100ms" })
 end)
 
+test("a function that remembers its choice waits for results after a reboot during a closure", function(t)
+  start(t, [[function(vs)
+    if vs.servers[1].health ~= "up" then store.set("failed over", true) end
+    return { vs.servers[store.get("failed over") and 2 or 1] }
+  end]])
+  close(t, "web")
+  t:reboot()
+  t:wait "15s"
+  t:reopen "web"
+  t:expect("web", { "a" }, { within = "1s" })
+end)
+
+test("a backup bridges the gap when a job drains one server and resumes another", function(t)
+  start(t)
+  t:edit('virtual_server "10.0.0.1:80" {', [[
+    after("10s", function() web:find("c"):drain() end)
+    after("20s", function()
+      web:find("a"):drain()
+      web:find("c"):resume()
+    end)
+    web = virtual_server "10.0.0.1:80" {
+      real_server "192.168.0.3:80" { name = "c" },]])
+  t:wait "15s"
+  all(t, "c", "hangs")
+  t:wait "6s"
+  t:expect("web", { "b" })
+end)
+
 -- The farm gains its quorum with four servers, and loses it with fewer than two. A word is a step, servers with what
 -- they do, or a time to wait.
 local STEPS = {
