@@ -16,7 +16,18 @@ local function move_to_backup_tier(t, name, addr)
   t:wait "10s"
 end
 
+local function run_job(t, code)
+  t:edit("notify.call", ('every("24h", { name = "job" }, function() %s end) notify.call'):format(code))
+  t:run "job"
+end
+
+local CLEAR_STORE = "for _, key in ipairs(store.keys()) do store.delete(key) end"
+local FILL_STORE = 'local n = 0 for bits = 15, 0, -1 do while store.set("k" .. n, ("x"):rep(2 ^ bits)) do n = n + 1 end end'
+
 local STEPS = {
+  clear_store = function(t) run_job(t, CLEAR_STORE) end,
+  fill_store = function(t) run_job(t, FILL_STORE) end,
+  lists_no_keys = function(t) run_job(t, "assert(#store.keys() == 0, store.keys()[1])") end,
   reload = function(t) t:reload() end,
   restart = function(t) t:restart() end,
   reboot = function(t) t:reboot() end,
@@ -77,6 +88,9 @@ local ROWS = {
   ["a reload"] = SPLIT_BRAIN .. "new:refuses 5s reload" .. OUTAGE,
   ["a restart"] = SPLIT_BRAIN .. "new:refuses 5s restart" .. OUTAGE,
   ["a reboot"] = SPLIT_BRAIN .. "new:refuses 5s reboot 1m" .. OUTAGE,
+  ["the policy clears its store"] = SPLIT_BRAIN .. "clear_store" .. OUTAGE,
+  ["the policy has filled its store"] = "fill_store" .. SPLIT_BRAIN .. OUTAGE,
+  ["the policy does not see the records"] = SPLIT_BRAIN .. "lists_no_keys" .. OUTAGE,
   ["a closure"] = SPLIT_BRAIN .. "close new:refuses 10s reopen" .. OUTAGE,
   ["a reload between the promotion and the move"] = "new:claims 20s =old reload old:refuses 10s =new old:claims 20s" .. OUTAGE,
   ["a promotion during a restart"] = "old:refuses 10s new:claims restart 10s =new old:claims 20s" .. OUTAGE,
