@@ -1,5 +1,11 @@
 # The Makefile includes this file. docs/performance.md and docs/how-to/sizing.md have the results of these targets,
-# and their methods.
+# and their methods. The other figures in docs/performance.md come from these Go benchmarks:
+#
+#   go test -run '^$' -bench 'LargeListChanges|HalfOfThePool|Commands' ./engine
+#   go test -run '^$' -bench Kubernetes ./cmd/luavs/internal/registrytest
+#   go test -run '^$' -bench Watch -benchtime 100x ./cmd/luavs/internal/watch
+#   go test -run '^$' -bench 'Load|TenLines|Greeting|BesideLua51|MemoryPause' -cpu 1 ./luaapi ./luaapi/vm
+#   go test -run '^$' -bench Hostile ./luaapi/reload
 
 ##@ Benchmarks
 .PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-schedulers bench-share bench-switchover bench-weights
@@ -28,6 +34,7 @@ bench-ipvs: build ## the IPVS client beside its peers, on a kernel with IPVS
 bench-loss: ## the requests that fail when a server does, with and without observe, beside keepalived and HAProxy; CLOCK=real, ROWS=ByFault/busy, WithKeepAlive or OnABusySite
 	LUAVS_KERNEL_CLOCK=$(CLOCK) LUAVS_KERNEL_TIMEOUT=10800 go test -count=1 -v -timeout 3h -tags kernel,soak -run 'KernelLoss$(ROWS)' -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
 
+# Each of the four servers completes five requests a second and queues 15 more, including the checks.
 bench-overload: ## the requests that slow or full servers serve, beside keepalived, HAProxy and no checks; ROWS='surge|peak', BALANCERS='none|fail_open', RUNS=1
 	@mkdir -p build
 	LUAVS_KERNEL_TIMEOUT=10800 go test -vet=off -count=1 -v -timeout 3h -tags kernel,soak -run 'KernelOverload/($(BALANCERS))' -exec '"$(KERNELEXEC)"' $(E2E) \
