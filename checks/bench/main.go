@@ -1,6 +1,14 @@
 // Command bench is the floor of make bench-checks: the json check of measure.sh with resty, but without Lua or an
 // engine. It reads the addresses of the servers from servers.txt, and checks each once a second until it is stopped.
 // With -smtp, it is the server for the SMTP checks instead.
+//
+// A check.lua is a goroutine that uses net and net/http. This program shows that those alone take 2.2 times nginx's CPU
+// time with 3,000 servers. A function in a built-in check avoids that cost, because the request stays in the poller.
+//
+// A transport of our own would narrow the gap, but not close it. It would reimplement net.Conn and a connection pool,
+// and be a third I/O path, because TLS, host names, redirects and proxies would still need the present one. Running
+// checks in batches of coroutines would also need unsafe, and let one blocking call count against the batch's servers.
+// Large pools save more with built-in checks, so measure check.lua against the previous release.
 package main
 
 import (

@@ -49,6 +49,12 @@ const (
 	authPassword = 1
 )
 
+// Advertisements carry more than the election. These priorities have a meaning of their own, as do the marks below:
+//
+//   - A master that cannot serve clients advertises priority 1.
+//   - A backup greets with priority 0, so that the master knows of it and several backups can take turns.
+//   - A former master announces priority 1, so that the remaining master runs its handlers last.
+
 // farewellMark is appended to the last advertisement of a director that stops cleanly, which has priority 0. VRRP has
 // no such message. Only directors that greet send it, and earlier versions of LuaVS take it for a greeting.
 const farewellMark = "bye!"

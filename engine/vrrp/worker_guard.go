@@ -20,7 +20,9 @@ const (
 )
 
 // A guard passes the daemon's instructions to the loop. With [DaemonForwards], it also speaks for a daemon that is
-// frozen or dead, whose director would otherwise keep attracting clients that nothing serves.
+// frozen or dead, whose director would otherwise keep attracting clients that nothing serves. The worker then resigns
+// with [failedMark], and falls silent if the freeze lasts. A heartbeat proves that the daemon runs, but not that it
+// forwards.
 type guard struct {
 	toLoop chan<- instructions
 

@@ -58,7 +58,8 @@ func (r HTTPResult) returnValueAt(L *lua.LState, pathText string) int {
 }
 
 // decodeBody calls parse with the limit of values, which grows with max_body. Other tasks run meanwhile if the body is
-// long, or if the request has allowed it.
+// long, or if the request has allowed it. Otherwise the VM lock is held, because a statement such as
+// total = total + #res:json().items would lose updates.
 func (r HTTPResult) decodeBody(L *lua.LState, parse func(maxItems int) (lua.LValue, error)) (v lua.LValue, err error) {
 	if len(r.Body) < longBody && !r.parallelJSON {
 		vm.Work(L, len(r.Body))

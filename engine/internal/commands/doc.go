@@ -13,5 +13,9 @@
 // A command lasts until it is ended, expires or is invalidated. Removing its server invalidates it, except that an
 // operator's command waits for a server that its source has dropped.
 //
+// Records are saved with their service, next to their effects, such as a changed weight. A release that does not know
+// them reads only the effects, and drops the records when it saves. Saved records are therefore never older than saved
+// effects.
+//
 // Nothing here waits for a disk or for other directors.
 package commands

@@ -14,19 +14,25 @@ import (
 type Phase uint8
 
 const (
-	// Gone is the phase of an address that is no server. It may still be finishing its connections.
+	// Gone is the phase of an address that is no server, and has no checks. It may still be finishing its connections
+	// with weight 0, until its drain time is over.
 	Gone Phase = iota
 	// Listed servers are declared, added or discovered. Those in the following phases have been removed.
 	Listed
-	// Outgoing servers stay members until a decision applies, so that their replacements can take over first.
+	// Outgoing servers stay members until a decision applies, so that their replacements can take over first. The
+	// phase also ends if they fail or are drained.
 	Outgoing
-	// Due servers should leave the rotation with the next update of the kernel.
+	// Due servers should leave the rotation with the next update of the kernel, at the end of the cycle.
 	Due
-	// Held servers have kept their weight in that update, because of max_change or a rejected change.
+	// Held servers have kept their weight in that update, because of max_change or a rejected change. The phase ends
+	// when they lose it.
 	Held
 	// TakenOut servers were drained or put in maintenance after their removal, and are finishing their connections.
+	// The phase ends when the drain finishes or is cancelled.
 	TakenOut
-	// Sticky servers are draining with weight 0, but persistence still returns their known clients to them.
+	// Sticky servers are draining with weight 0, but persistence still returns their known clients to them. The proxy
+	// never does that, nor does IPVS with expire_quiescent_template=1. A server that is removed at weight 0 can become
+	// Sticky instead of Gone. The phase ends when the drain finishes, or the checks find the server dead.
 	Sticky
 )
 

@@ -26,7 +26,8 @@ const (
 )
 
 // A handOverState is what a successor needs, besides the sockets, to continue exactly where the old daemon is. The
-// successor requests it with one byte on a socket, and gets it as JSON.
+// successor requests it with one byte on a socket, and gets it as JSON. It does so before it loads the policies, and
+// again just before it accepts clients.
 type handOverState struct {
 	Version  int                             `json:"version"`
 	Table    proxy.Snapshot                  `json:"table"`
