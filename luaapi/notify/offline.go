@@ -15,6 +15,13 @@ import (
 // A director without a link takes its own fault for an outage. It tries to page, because it cannot know whether a master
 // is left. If that fails, it holds the page when the link returns, and asks its peers. It drops the page only if one of
 // them has run the notifier as master ever since, because a false page is better than a lost one.
+//
+// A false page therefore remains possible:
+//   - Without share, with etcd, or with a peer on 0.15.0 or earlier.
+//   - If the cut leaves the link up, the director restarts meanwhile, or its checks still fail after inquiryTime.
+//   - If only the link to the servers was down, and share takes over 15 seconds to reconnect.
+//   - If the director was master, and the page became due within seconds of the failover.
+//   - If the page may have arrived, as with notify.call, or a local mail server has queued it.
 
 const (
 	// inquiryTime is how long a page is held for the answer of the peers, and for the checks to recover. It is below
