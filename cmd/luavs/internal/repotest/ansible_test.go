@@ -29,6 +29,7 @@ func TestExtendedAnsible(t *testing.T) {
 	servertest.Extended(t)
 	servertest.Installed(t, "ansible-core", "busybox-static", "make", "systemd")
 	servertest.AsRoot(t)
+	t.Parallel()
 	env := append(os.Environ(),
 		"EXAMPLE="+ansibleExample,
 		"MACHINE="+hosttest.MachineScript,

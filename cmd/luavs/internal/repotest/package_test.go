@@ -1,9 +1,11 @@
 package repotest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"luavs/checks/servertest"
@@ -218,12 +220,47 @@ func packageFiles(t *testing.T, format string) map[string]string {
 	}
 }
 
-// makePackage builds a package in the format deb or rpm, and returns its path.
+// builtPackages has the packages that the tests share, because each takes long to build. Its lock also keeps two runs
+// of make out of the same directory.
+var builtPackages = struct {
+	sync.Mutex
+	byArguments map[string]builtPackage
+}{byArguments: map[string]builtPackage{}}
+
+type builtPackage struct {
+	name    string
+	content []byte
+}
+
+// makePackage returns the path of a package in the format deb or rpm. The file belongs to the test.
 func makePackage(t *testing.T, format string, variables ...string) string {
+	t.Helper()
+	builtPackages.Lock()
+	defer builtPackages.Unlock()
+	arguments := fmt.Sprint(format, variables)
+	built, isBuilt := builtPackages.byArguments[arguments]
+	if !isBuilt {
+		built = buildPackage(t, format, variables)
+		builtPackages.byArguments[arguments] = built
+	}
+	file := filepath.Join(t.TempDir(), built.name)
+	err := os.WriteFile(file, built.content, 0o644)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func buildPackage(t *testing.T, format string, variables []string) builtPackage {
 	t.Helper()
 	dir := t.TempDir()
 	output(t, "make", append([]string{"-C", "../../../..", format, "PACKAGES=" + dir}, variables...)...)
-	return onlyFile(t, filepath.Join(dir, "*."+format))
+	file := onlyFile(t, filepath.Join(dir, "*."+format))
+	content, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return builtPackage{name: filepath.Base(file), content: content}
 }
 
 func onlyFile(t *testing.T, pattern string) string {

@@ -30,6 +30,7 @@ func TestExtendedProductionStepsWorkAsThePageSays(t *testing.T) {
 func runOnMachines(t *testing.T, script string, variables ...string) {
 	t.Helper()
 	servertest.AsRoot(t)
+	t.Parallel() // The machines have a kernel or a network of their own.
 	run := exec.CommandContext(t.Context(), "../../../../ipvs/testdata/kernelexec", "unshare", "--mount", "--net", "bash", script)
 	run.Env = append(os.Environ(), "MACHINE="+hosttest.MachineScript, "PACKAGE="+makePackage(t, "deb"), "LUAVS_KERNEL_TIMEOUT=900")
 	run.Env = append(run.Env, variables...)
