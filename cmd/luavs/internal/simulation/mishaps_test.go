@@ -57,7 +57,12 @@ const neighbour = `virtual_server "10.0.0.1:81" { real_server "192.168.2.1:81", 
 
 var mishaps = []mishap{
 	{what: "a boot lacks the token", problem: model.ProblemCheckBroken, needs: using(checkToken).on(single), strike: bootWith(lacksToken)},
-	{what: "the preferred director boots without the token", problem: model.ProblemCheckBroken, needs: using(checkToken, preferred).on(pair), strike: bootWith(lacksToken)},
+	// The problem is found after 11 or 16 seconds, by the phase of the checks, and a backup reports it a minute later.
+	// The next row requires that the same boot raises another alert within the usual time.
+	{
+		what: "the preferred director boots without the token", problem: model.ProblemCheckBroken,
+		needs: using(checkToken, preferred).on(pair), strike: bootWith(lacksToken), lasts: noticeTime,
+	},
 	{what: "a boot without the token makes a director ineligible", problem: model.ProblemVIPUnfit, needs: using(checkToken, preferred).on(pair), strike: bootWith(lacksToken)},
 	{
 		what: "the master loses its servers, and another virtual server is down everywhere", problem: model.ProblemVIPUnfit,
