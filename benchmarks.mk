@@ -13,6 +13,9 @@
 # These report times by the clock of the guest, which must not make its CPU seem faster than it is.
 bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switchover: export LUAVS_KERNEL_SPEED := 1
 
+# The figures in the manual come from guests that are not kept on one CPU, where system calls would cost less.
+bench-%: export LUAVS_KERNEL_CPU := any
+
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
