@@ -27,6 +27,9 @@ func (s State) String() string {
 	return stateWords[StateUnknown]
 }
 
+// IsMarked reports whether a drain or a maintenance keeps the server out of rotation, whatever its checks say.
+func (s State) IsMarked() bool { return s == StateDraining || s == StateMaintenance }
+
 // MarshalText returns the name of the state, for JSON.
 func (s State) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 

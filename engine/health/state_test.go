@@ -46,3 +46,17 @@ func TestAnInvalidStateIsShownAsUnknown(t *testing.T) {
 		t.Errorf(`got %q, want "unknown"`, got)
 	}
 }
+
+func TestOnlyADrainAndAMaintenanceAreMarks(t *testing.T) {
+	for state, want := range map[State]bool{
+		StateUnknown:     false,
+		StateUp:          false,
+		StateDown:        false,
+		StateDraining:    true,
+		StateMaintenance: true,
+	} {
+		if state.IsMarked() != want {
+			t.Errorf("%s.IsMarked() is %t, want %t", state, !want, want)
+		}
+	}
+}

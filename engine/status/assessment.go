@@ -64,14 +64,10 @@ func (s ServerStatus) StateSince() time.Time {
 		return s.Suspect.Since
 	}
 	hasOlderMark := s.Mark != nil && !s.Mark.Since.IsZero() && s.Mark.Since.Before(s.Since)
-	if hasOlderMark && s.isKeptOut() {
+	if hasOlderMark && s.State.IsMarked() {
 		return s.Mark.Since // A drain or maintenance outlasts a restart, whereas Since begins anew.
 	}
 	return s.Since
-}
-
-func (s ServerStatus) isKeptOut() bool {
-	return s.State == health.StateDraining || s.State == health.StateMaintenance
 }
 
 // StateReason returns the texts of Why in one line. Without any, it returns Reason and WeightReason.

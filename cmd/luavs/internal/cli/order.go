@@ -131,7 +131,7 @@ func ordered(o engine.Ordered, now time.Time) string {
 	if o.State == health.StateUnknown && o.Reason == "" {
 		return text + ", its checks have to pass first"
 	}
-	if o.State != health.StateDraining && o.State != health.StateMaintenance {
+	if !o.State.IsMarked() {
 		if o.Reason == "" {
 			return text
 		}
