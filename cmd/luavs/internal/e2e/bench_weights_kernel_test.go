@@ -15,9 +15,6 @@ import (
 var weightsProgram = flag.String("weights.program", "", "the absolute path of another luavs binary to measure")
 
 // TestKernelWeightDeviations prints a row for each story, with the server that is furthest off its share.
-//
-// At 2 connections a second, each of 20 servers is due only six, and the longest wait of new weights gives it three
-// turns. With far fewer clients, the kernel reports a rate of 0, so weights do not wait.
 func TestKernelWeightDeviations(t *testing.T) {
 	stories := []weightStory{
 		{name: "fixed"},
