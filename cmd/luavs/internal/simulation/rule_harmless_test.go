@@ -76,6 +76,9 @@ type workshop struct {
 	// repairs has the times at which each server was repaired since it last failed.
 	repairs [spare + 1][]time.Time
 
+	// repairEnds has the times at which all repairs have ended, in order.
+	repairEnds []time.Time
+
 	// hasOwnRoll is true if the policy starts a roll by itself.
 	hasOwnRoll bool
 
@@ -90,6 +93,9 @@ type workshop struct {
 const (
 	rollTimeout = time.Minute
 	jobTimeout  = 5 * time.Minute // It is the default of a roll job.
+
+	// repairRecordTTL is how long a pair keeps the record of a repair.
+	repairRecordTTL = 10 * time.Minute
 
 	// noticeTime is how long checks and commands take to have an effect.
 	noticeTime = 15 * time.Second
@@ -236,6 +242,20 @@ func (w *world) awaitExpiredRoll() {
 	}
 }
 
+// awaitExpiringRepairs lets time pass until no record of a repair expires within a period. A director deletes such a
+// record with one write, however quiet the site is.
+func (w *world) awaitExpiringRepairs(period time.Duration) {
+	var ends []time.Time
+	w.locked(func() { ends = w.workshop.repairEnds })
+	for _, end := range ends {
+		// An interrupted director has last written its record some seconds before the end.
+		left := time.Until(end.Add(repairRecordTTL))
+		if left < period+noticeTime {
+			w.pass(left + noticeTime)
+		}
+	}
+}
+
 // timeLeftToBoot returns how long a broken server may still be booting after a roll job that has ended early. The
 // timeout of the job says how long a boot can take, so the server's alert is due only then.
 func (w *world) timeLeftToBoot(displays map[*director]display) (left time.Duration) {
@@ -314,6 +334,9 @@ func (w *world) work(ctx context.Context, this *work) error {
 func (s *workshop) end(this *work) {
 	s.works = slices.DeleteFunc(s.works, func(other *work) bool { return other == this })
 	s.lastEnd = time.Now()
+	if this.task == repair {
+		s.repairEnds = append(s.repairEnds, s.lastEnd)
+	}
 }
 
 // judgeStart applies the rule Harmless: nothing acts on a server that another is working on, and no remedy on one that

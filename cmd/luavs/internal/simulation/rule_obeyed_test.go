@@ -311,11 +311,15 @@ func (w *world) judgeRest() {
 	if w.site.topology == single {
 		return
 	}
+	const period = 2 * noticeTime
+	if w.site.topology == pair {
+		w.awaitExpiringRepairs(period)
+	}
 	d := w.directors[0]
 	before := d.shown().share
 	var told int
 	w.locked(func() { told = len(w.outcome.story) })
-	w.pass(2 * noticeTime)
+	w.pass(period)
 	after := d.shown().share
 	w.mu.Lock()
 	defer w.mu.Unlock()
