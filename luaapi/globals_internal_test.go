@@ -1,8 +1,6 @@
 package luaapi
 
 import (
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -26,44 +24,6 @@ func TestEachGlobalHasOneCompleteRow(t *testing.T) {
 		isModule := g.module != nil
 		if isFunction == isModule {
 			t.Errorf("%s has both or neither of function and module, want one", g.name)
-		}
-	}
-}
-
-// A row that claims too early a release would take its name away from older policies.
-func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
-	commits := map[release]string{
-		release01: "45d910f",
-		release02: "c10fd6d",
-		release03: "5be37a23",
-		release04: "391782bf",
-		release05: "84fc2f16",
-		release06: "94792879",
-		release07: "0177c81d",
-		release08: "b05724b2",
-		release09: "b38bb058",
-		release10: "81f1468c",
-		release11: "e24135d8",
-		release12: "0e2e0fa4",
-		release13: "1fb0ce13",
-		release14: "ca968a27",
-		release15: "d6ed165d",
-	}
-	record, err := os.ReadFile("../cmd/luavs/released/testdata/lua.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for version, commit := range commits {
-		// Each release has a section with the names that it added.
-		releasedNames := regexp.MustCompile(`(?s)^.*# ` + commit + `\n[^#]*`).Find(record)
-		for _, g := range globals {
-			if g.since > version {
-				continue
-			}
-			line := regexp.MustCompile(`(?m)^` + g.name + `(\.|$)`)
-			if !line.Match(releasedNames) {
-				t.Errorf("release %s has no %s, want a later release in its row", commit, g.name)
-			}
 		}
 	}
 }

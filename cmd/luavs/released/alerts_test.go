@@ -28,7 +28,7 @@ notify.call { name = "pager", function() return true end }
 func TestAlertsPausedNotifiersAndReportsAreUsed(t *testing.T) {
 	eachRelease(t, "alerts", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "alerts")
-		if *recording != "" {
+		if *recording {
 			synctest.Test(t, func(t *testing.T) { recordAlerts(t, dir) })
 		}
 

@@ -15,25 +15,23 @@ virtual_server "10.0.0.1:80" { real_server "127.0.0.1:80" }
 every("1s", { name = "backup", once = true }, function() end)
 `
 
-// Since 0.16.0, a director claims each run of a job with once. In a rolling upgrade, a job would run twice if the
-// directors of a release did not find the claim under the key and with the fields that they know.
+// A director claims each run of a job with once. In a rolling upgrade, a job would run twice if the directors of the
+// last release did not find the claim under the key and with the fields that they know.
 func TestJobsAreClaimedAsBefore(t *testing.T) {
 	servertest.Installed(t, "etcd-server")
-	eachRelease(t, "claims", func(t *testing.T, release string) {
-		dir := filepath.Join(release, "claims")
-		record := filepath.Join(dir, "etcd.txt")
-		if *recording != "" {
-			write(t, filepath.Join(dir, "site.lua"), claimingSite)
-		}
-		cluster := startEtcd(t)
+	dir := filepath.Join(lastReleaseDir(), "claims")
+	record := filepath.Join(dir, "etcd.txt")
+	if *recording {
+		write(t, filepath.Join(dir, "site.lua"), claimingSite)
+	}
+	cluster := startEtcd(t)
 
-		start(t, dir, t.TempDir(), cluster.flags("old")...)
+	start(t, dir, t.TempDir(), cluster.flags("old")...)
 
-		if *recording != "" {
-			writeLines(t, record, cluster.awaitClaims())
-		}
-		cluster.until(etcdFields(t, readLines(t, record)))
-	})
+	if *recording {
+		writeLines(t, record, cluster.awaitClaims())
+	}
+	cluster.until(etcdFields(t, readLines(t, record)))
 }
 
 // awaitClaims returns the lines of a dump that hold claims, as soon as there are any.

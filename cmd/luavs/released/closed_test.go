@@ -27,7 +27,7 @@ end)
 func TestClosuresAndErrorsOfHandlersAreUsed(t *testing.T) {
 	eachRelease(t, "closed", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "closed")
-		if *recording != "" {
+		if *recording {
 			synctest.Test(t, func(t *testing.T) { recordClosures(t, dir) })
 		}
 

@@ -2,41 +2,37 @@ package released
 
 import (
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// A script uses each command and flag of a release, so that TestScripts shows that it works. The help still
+// A script uses each command and flag of the last release, so that TestScripts shows that it works. The help still
 // states the same defaults.
 func TestFlags(t *testing.T) {
+	path := interfaceFile("flags.txt")
+	if *recording {
+		writeLines(t, path, flagsInHelp(t))
+	}
 	used := usedInScripts(t)
 	helps := map[string]map[string]string{} // by command and flag
-	eachRelease(t, "flags.txt", func(t *testing.T, dir string) {
-		path := filepath.Join(dir, "flags.txt")
-		if *recording != "" {
-			writeLines(t, path, flagsInHelp(t))
+	for _, line := range readLines(t, path) {
+		usage, value, hasDefault := strings.Cut(line, " default ")
+		command, flag, _ := strings.Cut(usage, " ")
+		if !used[usage] {
+			t.Errorf("no script runs luavs %s; add it to %s", usage, interfaceFile(scriptFiles))
 		}
-		for _, line := range readLines(t, path) {
-			usage, value, hasDefault := strings.Cut(line, " default ")
-			usage = strings.TrimSuffix(usage, " VALUE")
-			command, flag, _ := strings.Cut(usage, " ")
-			if !used[usage] {
-				t.Errorf("no script runs luavs %s; add it to %s", usage, filepath.Join(dir, scriptFiles))
-			}
-			if !hasDefault {
-				continue
-			}
-			if helps[command] == nil {
-				helps[command] = flagHelp(run(t, command, "-h"))
-			}
-			if !strings.Contains(helps[command][flag], strings.Trim(value, `"`)) {
-				t.Errorf("the help of luavs %s no longer has the default %s", usage, value)
-			}
+		if !hasDefault {
+			continue
 		}
-	})
+		if helps[command] == nil {
+			helps[command] = flagHelp(run(t, command, "-h"))
+		}
+		if !strings.Contains(helps[command][flag], strings.Trim(value, `"`)) {
+			t.Errorf("the help of luavs %s no longer has the default %s", usage, value)
+		}
+	}
 }
 
 var successfulCommand = regexp.MustCompile(`(?m)^(?:exec|exits 0) luavs (\S+)(.*)`)

@@ -41,7 +41,7 @@ const deletedService = `deleted = virtual_server "10.0.0.2:80" { real_server "19
 func TestDepartedServersAndUnconfirmedAlertsAreUsed(t *testing.T) {
 	eachRelease(t, "departed", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "departed")
-		if *recording != "" {
+		if *recording {
 			synctest.Test(t, func(t *testing.T) { recordDeparted(t, dir) })
 		}
 

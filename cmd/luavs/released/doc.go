@@ -1,17 +1,15 @@
-// Package released guards what users have built on: its tests fail when a policy, a script, a program or the stored
-// data of a released version would no longer work. It holds no code that LuaVS runs, and nothing imports it.
+// Package released guards what users have built on: its tests fail when a policy, a script or a program of the last
+// release would no longer work, or the stored data of any release would not open whole. It holds no code that LuaVS
+// runs, and nothing imports it.
 //
-// What a release promises was recorded by its own code in testdata/COMMIT, and never changes: where a test fails, fix
-// the code. 45d910f is 0.1.0, c10fd6d is 0.2.0, 5be37a23 is 0.3.0, 391782bf is 0.4.0, 84fc2f16 is 0.5.0, 94792879
-// is 0.6.0, 0177c81d is 0.7.0, b05724b2 is 0.8.0, b38bb058 is 0.9.0, 81f1468c is 0.10.0, e24135d8 is 0.11.0,
-// 0e2e0fa4 is 0.12.0, 1fb0ce13 is 0.13.0, ca968a27 is 0.14.0, d6ed165d is 0.15.0, 398c6a15 is 0.16.0, and fe09c6a9 is
-// 0.17.0. To record a new release, run this at its commit, with etcd installed:
+// testdata/COMMIT has what the daemon of a release has stored, and never changes: where a test fails, fix the code.
+// CHANGELOG.md has the version of each commit.
 //
-//	go test ./cmd/luavs/released -record COMMIT
+// testdata/interfaces has the examples, flags, Go and Lua names, JSON keys and metrics of the last release alone. Edit
+// it only for a break from which users gain, in the commit that adds the upgrade step to the changelog. Its scripts are
+// written by hand, and a recording names the commands and flags that they lack.
 //
-// The Go and Lua names, JSON keys and metrics of all releases are in four files directly in testdata, to which a
-// recording appends what is new.
+// To record a new release, set lastRelease to its commit, and run this there, with etcd installed:
 //
-// Only testdata/COMMIT/scripts is written by hand. It has the command lines and HTTP requests that the scripts of
-// other releases lack; the recording names the commands and flags that are missing.
+//	go test ./cmd/luavs/released -record
 package released

@@ -26,7 +26,7 @@ func TestAnEarlierFaultIsUsed(t *testing.T) {
 	eachRelease(t, "earlier-fault", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "earlier-fault")
 		broken := healthPage(t, http.StatusNotFound)
-		if *recording != "" {
+		if *recording {
 			// The record can only be tested later, because a fault has to last for a minute to count as an earlier one.
 			recordEarlierFault(t, dir, broken)
 			return

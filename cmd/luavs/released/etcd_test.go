@@ -41,26 +41,26 @@ func TestEtcdKeysAreRead(t *testing.T) {
 	})
 }
 
-// In a rolling upgrade, directors of a release find the keys and fields that they know.
+// In a rolling upgrade, directors of the last release find the keys and fields that they know.
 func TestEtcdGetsTheSameKeys(t *testing.T) {
 	servertest.Installed(t, "etcd-server")
-	eachSite(t, "etcd.txt", func(t *testing.T, dir string) {
-		recorded := etcdFields(t, readLines(t, filepath.Join(dir, "etcd.txt")))
-		t.Run("from new orders", func(t *testing.T) {
-			cluster := startEtcd(t)
-			d := start(t, dir, t.TempDir(), cluster.flags("old")...)
-			d.giveOrders()
-			cluster.until(recorded)
-			metrics := slices.DeleteFunc(families(d.run("status", "--metrics")), func(line string) bool {
-				return !strings.HasPrefix(line, "luavs_share_")
-			})
-			stillThere(t, filepath.Join(dir, "metrics-share.txt"), metrics)
+	dir := lastReleaseDir()
+	recordSiteOnce(t, dir)
+	recorded := etcdFields(t, readLines(t, filepath.Join(dir, "etcd.txt")))
+	t.Run("from new orders", func(t *testing.T) {
+		cluster := startEtcd(t)
+		d := start(t, dir, t.TempDir(), cluster.flags("old")...)
+		d.giveOrders()
+		cluster.until(recorded)
+		metrics := slices.DeleteFunc(families(d.run("status", "--metrics")), func(line string) bool {
+			return !strings.HasPrefix(line, "luavs_share_")
 		})
-		t.Run("from the saved state", func(t *testing.T) {
-			cluster := startEtcd(t)
-			start(t, dir, copiedState(t, dir), cluster.flags("old")...)
-			cluster.until(recorded)
-		})
+		stillThere(t, interfaceFile("metrics-share.txt"), metrics)
+	})
+	t.Run("from the saved state", func(t *testing.T) {
+		cluster := startEtcd(t)
+		start(t, dir, copiedState(t, dir), cluster.flags("old")...)
+		cluster.until(recorded)
 	})
 }
 

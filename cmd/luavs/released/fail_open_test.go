@@ -26,7 +26,7 @@ notify.call { min_severity = "critical", gather = "1s", function(message) store.
 func TestFailingOpenIsUsed(t *testing.T) {
 	eachRelease(t, "failing-open", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "failing-open")
-		if *recording != "" {
+		if *recording {
 			recordFailingOpen(t, dir)
 		}
 		closed := servertest.Port(t)

@@ -6,40 +6,23 @@ import (
 	"go/types"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 )
 
-// overruled has the promises of a release that contradict those of a later one.
-var overruled = []string{
-	"engine.CheckStatus comparable", // 45d910f promised this, and c10fd6d gave it the exported slice Votes
-}
-
-// formerNames maps internal types to the names that they had in a release. No other module can name such a type, so
-// renaming it breaks no program.
-var formerNames = strings.NewReplacer(
-	"luaapi/internal/simhooks.Hooks", "luaapi/internal/witness.Witness",
-	"luaapi/internal/continuity.Set", "luaapi/internal/roster.Set",
-)
-
-// A program that imports packages of a release still compiles.
+// A program that imports the Go packages of the manual still compiles.
 func TestGoAPI(t *testing.T) {
-	recorded := goNames.read(t)
-	present := listAPI(publicPackages(t), recorded)
-	for _, line := range present {
-		former := formerNames.Replace(line)
-		if former != line && slices.Contains(recorded, former) {
-			present = append(present, former)
-		}
+	path := interfaceFile("go.txt")
+	var recorded []string
+	if !*recording {
+		recorded = readLines(t, path)
 	}
-
-	goNames.stillThere(t, append(present, overruled...))
+	stillThere(t, path, listAPI(promisedPackages(t), recorded))
 }
 
-// publicPackages returns the packages that other modules can import, but for docs, which promises nothing.
-func publicPackages(t *testing.T) (all []*types.Package) {
-	list := goCommand("list", "-export", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}} {{.Export}}{{end}}`, "luavs/...")
+// promisedPackages returns the packages of docs/reference/go.md.
+func promisedPackages(t *testing.T) (all []*types.Package) {
+	list := goCommand("list", "-export", "-f", "{{.ImportPath}} {{.Export}}", "luavs/ipvs", "luavs/checks", "luavs/checks/database")
 	out, err := list.Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
@@ -50,9 +33,6 @@ func publicPackages(t *testing.T) (all []*types.Package) {
 	})
 	for line := range strings.Lines(string(out)) {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if path == "luavs/docs" || slices.Contains(strings.Split(path, "/"), "internal") {
-			continue
-		}
 		exportFiles[path] = file
 		pkg, err := compiled.Import(path)
 		if err != nil {

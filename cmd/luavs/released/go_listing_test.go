@@ -31,14 +31,9 @@ func listAPI(packages []*types.Package, recorded []string) []string {
 		}
 	}
 	l := listing{names: map[*types.TypeName]string{}}
-	l.nameTypes(exported, func(o types.Object, _ *types.TypeName) bool {
+	l.nameTypes(exported, func(o types.Object) bool {
 		declares := func(line string) bool { return strings.HasPrefix(line, fullName(o)+" type ") }
 		return recorded == nil || slices.ContainsFunc(recorded, declares)
-	})
-	// A new alias of an internal type is the only name that users have for it, so the recording lists its fields there.
-	l.nameTypes(exported, func(_ types.Object, target *types.TypeName) bool {
-		mentions := func(line string) bool { return strings.Contains(line, fullName(target)) }
-		return strings.Contains(fullName(target), "/internal/") && !slices.ContainsFunc(recorded, mentions)
 	})
 	for _, o := range exported {
 		l.addObject(o)
@@ -47,14 +42,14 @@ func listAPI(packages []*types.Package, recorded []string) []string {
 }
 
 // nameTypes gives each type that has no name yet the first of its exported names that qualifies.
-func (l *listing) nameTypes(exported []types.Object, qualifies func(name types.Object, target *types.TypeName) bool) {
+func (l *listing) nameTypes(exported []types.Object, qualifies func(name types.Object) bool) {
 	for _, o := range exported {
 		_, isType := o.(*types.TypeName)
 		named, isNamed := types.Unalias(o.Type()).(*types.Named)
 		if !isType || !isNamed || l.names[named.Obj()] != "" {
 			continue
 		}
-		if qualifies(o, named.Obj()) {
+		if qualifies(o) {
 			l.names[named.Obj()] = fullName(o)
 		}
 	}

@@ -33,7 +33,7 @@ end)
 func TestQuorumsAndWaitingDrainsAreUsed(t *testing.T) {
 	eachRelease(t, "interrupted", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "interrupted")
-		if *recording != "" {
+		if *recording {
 			synctest.Test(t, func(t *testing.T) { recordInterrupted(t, dir) })
 		}
 

@@ -31,7 +31,7 @@ func TestJSONKeys(t *testing.T) {
 		present = append(present, keys(name, reflect.TypeOf(value))...)
 	}
 	slices.Sort(present)
-	jsonKeys.stillThere(t, present)
+	stillThere(t, interfaceFile("json.txt"), present)
 }
 
 // keys returns a line for each value in the JSON form of a type: its place and its

@@ -34,7 +34,7 @@ end`
 func TestLostWorkAndTheRecordsOfAFullStoreAreUsed(t *testing.T) {
 	eachRelease(t, "lost-work", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "lost-work")
-		if *recording != "" {
+		if *recording {
 			synctest.Test(t, func(t *testing.T) { recordLostWork(t, dir) })
 		}
 

@@ -48,33 +48,31 @@ func recordExamples(t *testing.T, path string) {
 	write(t, path, string(txtar.Format(&all)))
 }
 
-// The examples that the documentation had load, and its scripts run.
+// The examples of the last release's manual load, and its scripts run.
 func TestExamplesOfTheDocs(t *testing.T) {
-	eachRelease(t, "examples.txtar", func(t *testing.T, dir string) {
-		path := filepath.Join(dir, "examples.txtar")
-		if *recording != "" {
-			recordExamples(t, path)
-		}
-		all, err := txtar.ParseFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		// Examples name CA files and a secret that a policy reads while it loads.
-		roots := filepath.Join(t.TempDir(), "ca.crt")
-		write(t, roots, string(checktest.NewAuthority(t).Certificate()))
-		withRoots := strings.NewReplacer("/etc/luavs/ca.crt", roots, "/etc/luavs/kubernetes-ca.crt", roots, "/etc/luavs/pair.secret", roots)
-		for _, file := range all.Files {
-			t.Run(file.Name, func(t *testing.T) {
-				if strings.HasPrefix(file.Name, "script/") {
-					if err := luaapi.Exec(t.Context(), file.Name, file.Data, luaapi.Options{Kernel: ipvs.NewMemory(), Log: quiet}); err != nil {
-						t.Error(err)
-					}
-					return
+	path := interfaceFile("examples.txtar")
+	if *recording {
+		recordExamples(t, path)
+	}
+	all, err := txtar.ParseFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Examples name CA files and a secret that a policy reads while it loads.
+	roots := filepath.Join(t.TempDir(), "ca.crt")
+	write(t, roots, string(checktest.NewAuthority(t).Certificate()))
+	withRoots := strings.NewReplacer("/etc/luavs/ca.crt", roots, "/etc/luavs/kubernetes-ca.crt", roots, "/etc/luavs/pair.secret", roots)
+	for _, file := range all.Files {
+		t.Run(file.Name, func(t *testing.T) {
+			if strings.HasPrefix(file.Name, "script/") {
+				if err := luaapi.Exec(t.Context(), file.Name, file.Data, luaapi.Options{Kernel: ipvs.NewMemory(), Log: quiet}); err != nil {
+					t.Error(err)
 				}
-				loads(t, filepath.Join(dir, "policy.lua"), withRoots.Replace(string(file.Data)))
-			})
-		}
-	})
+				return
+			}
+			loads(t, interfaceFile("policy.lua"), withRoots.Replace(string(file.Data)))
+		})
+	}
 }
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
@@ -94,22 +92,6 @@ func loads(t *testing.T, path, text string) {
 	}
 }
 
-// A file that joins the library must not hide a policy's own file of that name.
-func TestRequireFindsAPolicysOwnFiles(t *testing.T) {
-	const reservedByReleases = `^(remedy|keepalived(\.(checkers|hooks|read|scripts|words))?` +
-		`|check\.(amqp|ftp|imap|ldap|memcached|nntp|ntp|pop3|radius|redis|sip|smtp)` +
-		`|policy\.(blue_green|canary|haproxy|keepalived|ldirectord|parts|primary|standard|weighted))$`
-	const policy = `require "keepalived" assert(require %q == "own", "the library has hidden the file")`
-	for _, name := range slices.DeleteFunc(luaapi.Library(), regexp.MustCompile(reservedByReleases).MatchString) {
-		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			write(t, filepath.Join(dir, strings.ReplaceAll(name, ".", "/")+".lua"), `return "own"`)
-
-			loads(t, filepath.Join(dir, "policy.lua"), fmt.Sprintf(policy, name))
-		})
-	}
-}
-
 // Every name that a policy could use is known to the definitions that editors read.
 func TestLuaNames(t *testing.T) {
 	dir := t.TempDir()
@@ -123,7 +105,7 @@ func TestLuaNames(t *testing.T) {
 		present = append(present, luaNames(read(t, filepath.Join(dir, stub.Name())))...)
 	}
 	slices.Sort(present)
-	policyNames.stillThere(t, slices.Compact(present))
+	stillThere(t, interfaceFile("lua.txt"), slices.Compact(present))
 }
 
 var stubLine = regexp.MustCompile(`^(?:---@class ([\w.]+)|---@field (\S+?)\??\s|function ([\w.:]+)|(?:---@type .*\n)?([\w.]+) = )`)

@@ -13,7 +13,10 @@ import (
 	"testing"
 )
 
-var recording = flag.String("record", "", "record what the present code promises as that of release `COMMIT`")
+// lastRelease is the commit of 0.18.0.
+const lastRelease = "a85f835c"
+
+var recording = flag.Bool("record", false, "record what the present code promises as that of lastRelease")
 
 // root is the top directory of the repository.
 const root = "../../.."
@@ -53,14 +56,26 @@ func goCommand(args ...string) *exec.Cmd {
 // eachRelease runs a test with the directory of each release that has recorded a file; while a release is being
 // recorded, with its directory alone.
 func eachRelease(t *testing.T, file string, test func(t *testing.T, dir string)) {
-	if *recording != "" {
-		test(t, filepath.Join("testdata", *recording))
+	if *recording {
+		test(t, lastReleaseDir())
 		return
 	}
 	for _, path := range recordedFiles(t, file) {
 		dir := filepath.Dir(path)
 		t.Run(filepath.Base(dir), func(t *testing.T) { test(t, dir) })
 	}
+}
+
+// lastReleaseDir returns the directory with what the daemon of the last release has stored.
+func lastReleaseDir() string {
+	dependOnSources()
+	return filepath.Join("testdata", lastRelease)
+}
+
+// interfaceFile returns the path of a record of the last release's interfaces.
+func interfaceFile(name string) string {
+	dependOnSources()
+	return filepath.Join("testdata", "interfaces", name)
 }
 
 // recordedFiles returns the files of all releases that match a pattern.
@@ -85,15 +100,10 @@ var dependOnSources = sync.OnceFunc(func() {
 // stillThere fails for each recorded line that the present code no longer has.
 func stillThere(t *testing.T, path string, present []string) {
 	t.Helper()
-	if *recording != "" {
+	if *recording {
 		writeLines(t, path, present)
 	}
-	reportMissing(t, path, readLines(t, path), present)
-}
-
-func reportMissing(t *testing.T, path string, recorded, present []string) {
-	t.Helper()
-	for _, line := range missing(recorded, present) {
+	for _, line := range missing(readLines(t, path), present) {
 		t.Errorf("%s has %q, which is gone: users rely on it", path, line)
 	}
 }

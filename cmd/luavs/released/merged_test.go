@@ -32,7 +32,7 @@ func TestWaitsAndMergedVersionsAreUsed(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Chdir(t.TempDir())
-		if *recording != "" {
+		if *recording {
 			synctest.Test(t, func(t *testing.T) { recordWaitAndVersions(t, dir) })
 		}
 

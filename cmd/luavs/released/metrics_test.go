@@ -1,8 +1,6 @@
 package released
 
 import (
-	"cmp"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -12,16 +10,14 @@ import (
 
 // Each metric keeps its name, its type and its labels. TestEtcdGetsTheSameKeys covers those that need etcd.
 func TestMetrics(t *testing.T) {
-	releases := metricFamilies.releases(t)
-	newest := releases[len(releases)-1]
-	dir := filepath.Join("testdata", cmp.Or(*recording, newest))
+	dir, path := lastReleaseDir(), interfaceFile("metrics.txt")
 	recordSiteOnce(t, dir)
 
 	d := start(t, dir, copiedState(t, dir), "--metrics-servers")
 
 	d.untilComplete()
-	d.untilMetrics(metricFamilies.read(t))
-	metricFamilies.stillThere(t, families(d.run("status", "--metrics")))
+	d.untilMetrics(readLines(t, path))
+	stillThere(t, path, families(d.run("status", "--metrics")))
 }
 
 // untilMetrics waits until the daemon has these lines of [families]. Those of addresses and of the policy come

@@ -35,7 +35,7 @@ var pausedNames = []string{"nightly", "restart", "backup"}
 func TestForcesAndPausesAreUsed(t *testing.T) {
 	eachRelease(t, "overrides", func(t *testing.T, release string) {
 		dir := filepath.Join(release, "overrides")
-		if *recording != "" {
+		if *recording {
 			synctest.Test(t, func(t *testing.T) { recordOverrides(t, dir) })
 		}
 

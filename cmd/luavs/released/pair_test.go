@@ -72,7 +72,7 @@ func eachPair(t *testing.T, test func(*testing.T, pair)) {
 		p := pair{dir: filepath.Join(dir, "pair"), secretFile: filepath.Join(t.TempDir(), "secret")}
 		const secretLength = 32
 		checktest.Write(t, p.secretFile, []byte(strings.Repeat("x", secretLength)))
-		if *recording != "" {
+		if *recording {
 			pairRecorded.Do(func() { p.record(t) })
 		}
 		test(t, p)

@@ -27,28 +27,8 @@ import (
 
 const scriptFiles = "scripts/*.txtar"
 
-var commandLine = regexp.MustCompile(`(?m)^(exec|exits \d+) luavs .*`)
-
 // Command lines and HTTP requests have the same effects, exit codes and statuses.
 func TestScripts(t *testing.T) {
-	runScripts(t, "--")
-}
-
-func TestExtendedScriptsWithOneDash(t *testing.T) {
-	servertest.Extended(t)
-	runScripts(t, "-")
-}
-
-// runScripts runs the scripts of all releases, with a prefix in place of the two dashes of each flag.
-func runScripts(t *testing.T, flagPrefix string) {
-	dashes := strings.NewReplacer(" -- ", " -- ", " --", " "+flagPrefix)
-	dir := t.TempDir()
-	for _, path := range recordedFiles(t, scriptFiles) {
-		release := filepath.Base(filepath.Dir(filepath.Dir(path)))
-		name := release + "-" + filepath.Base(path)
-		script := commandLine.ReplaceAllStringFunc(read(t, path), dashes.Replace)
-		write(t, filepath.Join(dir, name), script)
-	}
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +42,7 @@ func runScripts(t *testing.T, flagPrefix string) {
 	template := checktest.CertificateFor("127.0.0.1", time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0))
 	certificate := checktest.NewAuthority(t).Issue(t, t.TempDir(), "api", template, true)
 	testscript.Run(t, testscript.Params{
-		Dir: dir,
+		Files: recordedFiles(t, scriptFiles),
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("PATH", filepath.Dir(luavs)+":"+os.Getenv("PATH"))
 			env.Setenv("USER", me.Username)

@@ -73,7 +73,7 @@ var siteRecorded sync.Once
 
 // recordSiteOnce does nothing unless a release is being recorded.
 func recordSiteOnce(t *testing.T, dir string) {
-	if *recording != "" {
+	if *recording {
 		siteRecorded.Do(func() { recordSite(t, dir) })
 	}
 }
@@ -83,7 +83,7 @@ func recordSiteOnce(t *testing.T, dir string) {
 func eachSite(t *testing.T, file string, test func(t *testing.T, dir string)) {
 	eachRelease(t, file, func(t *testing.T, dir string) {
 		recordSiteOnce(t, dir)
-		if *recording == "" {
+		if !*recording {
 			t.Parallel()
 		}
 		test(t, dir)
