@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"net/netip"
 	"regexp"
 
@@ -78,22 +77,22 @@ func (c DNS) Check(ctx context.Context, t check.Target) check.Result {
 
 func (c DNS) run(r *check.Run, t check.Target) error {
 	query := c.query()
-	wire, err := query.Wire()
-	if err != nil {
-		return err
-	}
 	if !c.TCP {
-		truncated, err := c.overUDP(r, c.Route.Address(t), query, wire)
+		truncated, err := c.overUDP(r, c.Route.Address(t), query)
 		if !truncated {
 			return err
 		}
 		r.AddStep("answer truncated, retrying over TCP")
 	}
-	return c.overTCP(r, t, query, wire)
+	return c.overTCP(r, t, query)
 }
 
 // overUDP sends the query over UDP. Truncated means that the server wants it over TCP.
-func (c DNS) overUDP(r *check.Run, to netip.AddrPort, query dns.Query, wire []byte) (truncated bool, err error) {
+func (c DNS) overUDP(r *check.Run, to netip.AddrPort, query dns.Query) (truncated bool, err error) {
+	wire, err := query.Wire()
+	if err != nil {
+		return false, err
+	}
 	socket, err := openDatagrams(r, c.Route, to, unix.SOCK_DGRAM, 0)
 	if err != nil {
 		return false, err
@@ -124,7 +123,7 @@ func (c DNS) overUDP(r *check.Run, to netip.AddrPort, query dns.Query, wire []by
 }
 
 // overTCP sends the query over TCP.
-func (c DNS) overTCP(r *check.Run, t check.Target, query dns.Query, wire []byte) error {
+func (c DNS) overTCP(r *check.Run, t check.Target, query dns.Query) error {
 	conn, closeConn, err := connect.Dial(r, c.Route, t)
 	if err != nil {
 		return err
@@ -133,15 +132,11 @@ func (c DNS) overTCP(r *check.Run, t check.Target, query dns.Query, wire []byte)
 	if err := connect.SendProxyHeader(r, conn, c.Proxy); err != nil {
 		return err
 	}
-	if err := dns.Send(conn, wire); err != nil {
+	if err := query.Send(conn); err != nil {
 		return err
 	}
 	r.AddStep("query sent")
 	data, err := dns.Receive(conn)
-	if cut, ok := errors.AsType[*dns.CutError](err); ok {
-		r.AddStep("%d of %d bytes received", cut.Got, cut.Size)
-		err = cut.Err
-	}
 	if err != nil {
 		return check.ProtocolFault("answer", err)
 	}
@@ -176,13 +171,10 @@ func (c DNS) Simulate(ctx context.Context, _ check.Target, reply check.Reply) ch
 }
 
 // simulatedRecords is [DNS.recordTexts] for a simulated response.
-func (c DNS) simulatedRecords(reply check.Reply) iter.Seq2[string, error] {
-	return func(yield func(string, error) bool) {
-		for _, record := range reply.Records {
-			text, _ := canonicalAnswer(c.typeName(), record)
-			if !yield(text, nil) {
-				return
-			}
-		}
+func (c DNS) simulatedRecords(reply check.Reply) (texts []string) {
+	for _, record := range reply.Records {
+		text, _ := canonicalAnswer(c.typeName(), record)
+		texts = append(texts, text)
 	}
+	return texts
 }

@@ -6,35 +6,26 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/net/dns/dnsmessage"
+	"luavs/checks/dns"
 )
 
-// recordText returns the data of a record as in a zone file, with names in lower case and with their last dot. The
-// strings of a TXT record are joined, as for SPF and DKIM (RFC 7208, 3.3).
-func recordText(body dnsmessage.ResourceBody) string {
-	name := func(n dnsmessage.Name) string { return strings.ToLower(n.String()) }
-	switch r := body.(type) {
-	case *dnsmessage.AResource:
-		return netip.AddrFrom4(r.A).String()
-	case *dnsmessage.AAAAResource:
-		return netip.AddrFrom16(r.AAAA).String()
-	case *dnsmessage.CNAMEResource:
-		return name(r.CNAME)
-	case *dnsmessage.NSResource:
-		return name(r.NS)
-	case *dnsmessage.PTRResource:
-		return name(r.PTR)
-	case *dnsmessage.TXTResource:
-		return strings.Join(r.TXT, "")
-	case *dnsmessage.MXResource:
-		return fmt.Sprintf("%d %s", r.Pref, name(r.MX))
-	case *dnsmessage.SRVResource:
-		return fmt.Sprintf("%d %d %d %s", r.Priority, r.Weight, r.Port, name(r.Target))
-	case *dnsmessage.SOAResource:
-		return fmt.Sprintf("%s %s %d %d %d %d %d",
-			name(r.NS), name(r.MBox), r.Serial, r.Refresh, r.Retry, r.Expire, r.MinTTL)
+// recordText returns the data of a record as in a zone file, with names in lower case and with their last dot.
+func recordText(r dns.Record) string {
+	host := strings.ToLower(string(r.Host))
+	switch r.Type {
+	case dns.A, dns.AAAA:
+		return r.Addr.String()
+	case dns.TXT:
+		return r.Text
+	case dns.MX:
+		return fmt.Sprintf("%d %s", r.Priority, host)
+	case dns.SRV:
+		return fmt.Sprintf("%d %d %d %s", r.Priority, r.Weight, r.Port, host)
+	case dns.SOA:
+		mailbox := strings.ToLower(string(r.Mailbox))
+		return fmt.Sprintf("%s %s %d %d %d %d %d", host, mailbox, r.Serial, r.Refresh, r.Retry, r.Expire, r.Minimum)
 	}
-	return ""
+	return host
 }
 
 // A fieldParser validates one field of a record, and returns it as [recordText] writes it.
@@ -88,7 +79,7 @@ func nameField(text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return strings.ToLower(name.String()), nil
+	return strings.ToLower(string(name)), nil
 }
 
 func numberField(text string) (string, error) {

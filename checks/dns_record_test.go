@@ -31,10 +31,14 @@ func TestReceivedAndWantedRecordsHaveTheSameText(t *testing.T) {
 			&dnsmessage.SOAResource{NS: name, MBox: name, Serial: 1, Refresh: 2, Retry: 3, Expire: 4, MinTTL: 5},
 		},
 	} {
-		want, err := canonicalAnswer(tt.kind, tt.wanted)
+		c := DNS{Type: tt.kind, Answers: []string{tt.wanted}}
+		addr := servertest.UDP(t, func(s *net.UDPConn, from netip.AddrPort, query []byte) {
+			s.WriteToUDPAddrPort(dnsResponse(t, query, func(m *dnsmessage.Message) { addAnswer(m, tt.received) }), from)
+		})
 
-		expect(t, tt.kind+": error", err, nil)
-		expect(t, tt.kind+": text", recordText(tt.received), want)
+		got := ask(t, c, addr)
+
+		checktest.Expect(t, got, checktest.Passing("NOERROR, 1 record"))
 	}
 }
 

@@ -107,15 +107,15 @@ func TestDNSResponsesOverUDP(t *testing.T) {
 			"a mailbox that points to itself",
 			addLoopingSOA,
 			nil,
-			checktest.Fail(check.Protocol, "answer: invalid SOA record"),
+			checktest.Fail(check.Protocol, "answer: SOA.Mbox: "),
 		},
 		{"not a DNS message", unchanged, func([]byte) []byte { return []byte("hello") }, otherIgnored},
 		{"an empty message", unchanged, func([]byte) []byte { return nil }, otherIgnored},
 		{
 			"a truncated question",
 			unchanged,
-			func(data []byte) []byte { return withAnswerCount(data, 1)[:dnsHeaderSize+questionSize-2] },
-			checktest.Fail(check.Protocol, "answer: question: "),
+			func(data []byte) []byte { return withAnswerCount(data, 1)[:dnsHeaderSize+questionSize-1] },
+			checktest.Fail(check.Protocol, "answer: bad question "),
 		},
 		{
 			"a missing record",
@@ -170,15 +170,10 @@ func TestDNSTruncatedWithoutTheQuestion(t *testing.T) {
 		s.WriteToUDPAddrPort(header, from)
 	})
 	c := DNS{}
-	q := c.query()
-	wire, err := q.Wire()
-	if err != nil {
-		t.Fatal(err)
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), checktest.Long)
 	defer cancel()
 
-	truncated, err := c.overUDP(check.Start(ctx), addr, q, wire)
+	truncated, err := c.overUDP(check.Start(ctx), addr, c.query())
 
 	if !truncated {
 		t.Errorf("got the error %v, want a retry over TCP", err)
@@ -238,7 +233,7 @@ func TestDNSResponsesOverTCP(t *testing.T) {
 		{
 			"a length without data",
 			checktest.Greets("\x00\x64", checktest.Hold),
-			checktest.Fail(check.Timeout, "no answer within 400ms (connected, query sent, 0 of 100 bytes received)"),
+			checktest.Fail(check.Timeout, "no answer within 400ms (connected, query sent)"),
 		},
 		{
 			"a length, then a close",
@@ -309,7 +304,7 @@ func FuzzDNSResponse(f *testing.F) {
 	for _, body := range []dnsmessage.ResourceBody{
 		&dnsmessage.MXResource{Pref: 10, MX: dnsmessage.MustNewName("mail.example.")},
 		&dnsmessage.TXTResource{TXT: []string{"x"}}, &dnsmessage.AResource{},
-		&dnsmessage.SOAResource{NS: q.Question.Name, MBox: q.Question.Name},
+		&dnsmessage.SOAResource{NS: dnsmessage.MustNewName("ns.example."), MBox: dnsmessage.MustNewName("admin.example.")},
 	} {
 		f.Add(dnsResponse(f, wire, func(m *dnsmessage.Message) { addAnswer(m, body) }))
 	}

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/net/dns/dnsmessage"
-
 	"luavs/checks/check"
 	"luavs/checks/dns"
 )
@@ -83,4 +81,4 @@ func (c DNS) query() dns.Query {
 }
 
 // dnsName returns the name in text, or the root if it is empty.
-func dnsName(text string) (dnsmessage.Name, error) { return dns.NewName(cmp.Or(text, ".")) }
+func dnsName(text string) (dns.Name, error) { return dns.NewName(cmp.Or(text, ".")) }

@@ -9,12 +9,20 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
+	miekg "github.com/miekg/dns"
 )
 
 // attempts is how often each server is asked over UDP, which may lose the query or the
 // response.
 const attempts = 2
+
+// A transport is a network of package net.
+type transport string
+
+const (
+	udp transport = "udp"
+	tcp transport = "tcp"
+)
 
 // ErrSilent means that a server did not respond in time.
 var ErrSilent = errors.New("no answer")
@@ -22,7 +30,7 @@ var ErrSilent = errors.New("no answer")
 // A reply is the outcome of one attempt.
 type reply struct {
 	attempt int
-	records []dnsmessage.Resource
+	records []Record
 	err     error
 }
 
@@ -30,7 +38,7 @@ type reply struct {
 // answer section. There are none for a name that does not exist. The next attempt starts when the
 // latest has failed or used its share of the time that ctx leaves, but a late response still counts.
 // The error is that of the last attempt.
-func (r Resolver) exchange(ctx context.Context, q Query) ([]dnsmessage.Resource, error) {
+func (r Resolver) exchange(ctx context.Context, q Query) ([]Record, error) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -92,26 +100,22 @@ func (r Resolver) attempt(ctx context.Context, n int, q Query) reply {
 }
 
 // askServer asks over UDP, and over TCP if the response is truncated or may be a part.
-func (r Resolver) askServer(ctx context.Context, to netip.AddrPort, q Query) ([]dnsmessage.Resource, error) {
-	wire, err := q.Wire()
-	if err != nil {
-		return nil, err
-	}
-	answer, err := q.overUDP(ctx, to, wire)
+func (r Resolver) askServer(ctx context.Context, to netip.AddrPort, q Query) ([]Record, error) {
+	answer, err := q.over(ctx, udp, to)
 	if err == nil && answer.Truncated {
-		answer, err = q.overTCP(ctx, to, wire)
+		answer, err = q.over(ctx, tcp, to)
 	} else if err == nil && r.Whole {
-		answer, err = q.confirm(ctx, to, wire, answer)
+		answer, err = q.confirm(ctx, to, answer)
 	}
 	switch {
 	case err != nil:
 		return nil, timeoutError(ctx, err)
-	case answer.RCode != dnsmessage.RCodeSuccess && answer.RCode != dnsmessage.RCodeNameError:
-		return nil, fmt.Errorf("answered %s", CodeName(answer.RCode))
-	case r.Whole:
-		return readWhole(answer)
+	case answer.Rcode != miekg.RcodeSuccess && answer.Rcode != miekg.RcodeNameError:
+		return nil, fmt.Errorf("answered %s", CodeName(answer.Rcode))
+	case r.Whole && answer.isCut():
+		return nil, errTooLong
 	}
-	return readRecords(answer)
+	return answer.Records, nil
 }
 
 // timeoutError returns ErrSilent instead of an error that means that the time is up.
@@ -126,64 +130,34 @@ func timeoutError(ctx context.Context, err error) error {
 	return err
 }
 
-func readRecords(m Message) (found []dnsmessage.Resource, err error) {
-	for r, err := range m.Records() {
-		if err != nil {
-			return nil, fmt.Errorf("answer: %w", err)
-		}
-		found = append(found, r)
-	}
-	return found, nil
-}
-
-// dial opens a connection that ends with ctx.
-func dial(ctx context.Context, network string, to netip.AddrPort) (net.Conn, func(), error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, network, to.String())
+// over sends the query once, and waits for its response until ctx ends.
+func (q Query) over(ctx context.Context, network transport, to netip.AddrPort) (Message, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, string(network), to.String())
 	if err != nil {
-		return nil, nil, err
+		return Message{}, err
 	}
-	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
-	return conn, func() { stop(); conn.Close() }, nil
-}
+	defer conn.Close()
+	stop := context.AfterFunc(ctx, func() { conn.Close() })
+	defer stop()
 
-func (q Query) overUDP(ctx context.Context, to netip.AddrPort, wire []byte) (m Message, err error) {
-	conn, closeConn, err := dial(ctx, "udp", to)
-	if err != nil {
-		return m, err
+	if err := q.Send(conn); err != nil {
+		return Message{}, err
 	}
-	defer closeConn()
-	if _, err := conn.Write(wire); err != nil {
-		return m, err
-	}
-	for data := make([]byte, 64<<10); ; {
-		n, err := conn.Read(data)
+	for {
+		data, err := Receive(conn)
 		if err != nil {
-			return m, err
+			return Message{}, err
 		}
-		m, err = q.Read(data[:n])
-		if m.Truncated {
+		m, err := q.Read(data)
+		switch {
+		case network == udp && m.Truncated:
 			// This comes before the errors, because even the question may be cut off.
 			return m, nil
+		case network == udp && errors.Is(err, ErrOther):
+			continue
+		case err != nil:
+			return m, fmt.Errorf("answer: %w", err)
 		}
-		if !errors.Is(err, ErrOther) {
-			return m, err
-		}
+		return m, nil
 	}
-}
-
-func (q Query) overTCP(ctx context.Context, to netip.AddrPort, wire []byte) (m Message, err error) {
-	conn, closeConn, err := dial(ctx, "tcp", to)
-	if err != nil {
-		return m, err
-	}
-	defer closeConn()
-	if err := Send(conn, wire); err != nil {
-		return m, err
-	}
-	data, err := Receive(conn)
-	if err != nil {
-		return m, err
-	}
-	return q.Read(data)
 }

@@ -54,7 +54,7 @@ func lookup(t *testing.T, limit time.Duration, servers ...netip.AddrPort) (Answe
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	return Resolver{Servers: servers}.Lookup(ctx, mustName(t, "www.example"), dnsmessage.TypeA)
+	return Resolver{Servers: servers}.Lookup(ctx, mustName(t, "www.example"), A)
 }
 
 func TestForgedResponsesAreIgnored(t *testing.T) {
@@ -77,7 +77,7 @@ func TestForgedResponsesAreIgnored(t *testing.T) {
 		return true
 	})
 	a, err := lookup(t, 20*time.Second, server)
-	if err != nil || len(a.Records) != 1 || a.Records[0].Body.(*dnsmessage.AResource).A != [4]byte{192, 0, 2, 1} {
+	if err != nil || len(a.Records) != 1 || a.Records[0].Addr.String() != "192.0.2.1" {
 		t.Errorf("%v, %v, want 192.0.2.1", a.Records, err)
 	}
 }
@@ -89,16 +89,12 @@ func TestTruncatedResponseMayLackTheQuestion(t *testing.T) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
 	defer cancel()
-	query := NewQuery(mustName(t, "www.example"), dnsmessage.TypeA)
-	wire, err := query.Wire()
-	if err != nil {
-		t.Fatal(err)
-	}
+	query := NewQuery(mustName(t, "www.example"), A)
 
-	response, err := query.overUDP(ctx, server, wire)
+	response, err := query.over(ctx, udp, server)
 
 	if err != nil || !response.Truncated {
-		t.Errorf("got %v, %v, want a truncated response", response.Header, err)
+		t.Errorf("got %v, %v, want a truncated response", response, err)
 	}
 }
 
@@ -184,7 +180,7 @@ func TestCanceledLookup(t *testing.T) {
 		<-asked
 		cancel(enough)
 	}()
-	_, err := Resolver{Servers: []netip.AddrPort{server}}.Lookup(ctx, mustName(t, "www.example"), dnsmessage.TypeA)
+	_, err := Resolver{Servers: []netip.AddrPort{server}}.Lookup(ctx, mustName(t, "www.example"), A)
 	if !errors.Is(err, enough) {
 		t.Errorf("got %v", err)
 	}

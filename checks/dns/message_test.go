@@ -1,14 +1,11 @@
 package dns
 
 import (
-	"bytes"
 	"encoding/binary"
-	"errors"
-	"io"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
-	"testing/iotest"
 
 	"golang.org/x/net/dns/dnsmessage"
 )
@@ -33,7 +30,7 @@ func TestNewName(t *testing.T) {
 			if err == nil || !strings.HasPrefix(err.Error(), wrong) {
 				t.Errorf("%s: got %v, want %s", text, err, wrong)
 			}
-		} else if err != nil || name.String() != want {
+		} else if err != nil || string(name) != want {
 			t.Errorf("%s: got %v, %v", text, name, err)
 		}
 	}
@@ -52,13 +49,13 @@ func TestReverse(t *testing.T) {
 }
 
 func TestCodeNamesAndTypes(t *testing.T) {
-	for code, want := range map[dnsmessage.RCode]string{0: "NOERROR", 3: "NXDOMAIN", 10: "NOTZONE", 15: "15"} {
+	for code, want := range map[int]string{0: "NOERROR", 3: "NXDOMAIN", 4: "NOTIMP", 10: "NOTZONE", 15: "15"} {
 		if got := CodeName(code); got != want {
 			t.Errorf("%d is %s, want %s", code, got, want)
 		}
 	}
 	for _, name := range Types() {
-		if kind := TypeOf(name); kind.String() != "Type"+name {
+		if kind := TypeOf(name); dnsmessage.Type(kind).String() != "Type"+name {
 			t.Errorf("%s is %v", name, kind)
 		}
 	}
@@ -80,7 +77,7 @@ func TestQueryWire(t *testing.T) {
 		{"without recursion", func(q *Query) { q.NoRecursion = true }, false, 1232},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			q := NewQuery(mustName(t, "www.example"), dnsmessage.TypeMX)
+			q := NewQuery(mustName(t, "www.example"), MX)
 			tt.change(&q)
 			wire, err := q.Wire()
 			var m dnsmessage.Message
@@ -91,41 +88,80 @@ func TestQueryWire(t *testing.T) {
 			for _, r := range m.Additionals {
 				size = int(r.Header.Class) // the field that OPT uses for it (RFC 6891, 6.1.2)
 			}
-			if m.ID != q.ID || m.RecursionDesired != tt.recurse || size != tt.edns || len(m.Questions) != 1 || m.Questions[0] != q.Question {
+			question := dnsmessage.Question{Name: dnsmessage.MustNewName("www.example."), Type: dnsmessage.TypeMX, Class: dnsmessage.ClassINET}
+			if m.ID != q.ID || m.RecursionDesired != tt.recurse || size != tt.edns || len(m.Questions) != 1 || m.Questions[0] != question {
 				t.Errorf("sent %+v", m)
 			}
 		})
 	}
-	if _, err := (Query{Question: dnsmessage.Question{Name: dnsmessage.MustNewName("www")}}).Wire(); err == nil {
+	if _, err := (Query{Name: "www"}).Wire(); err == nil {
 		t.Error("an incomplete name is accepted")
 	}
 }
 
-func TestStream(t *testing.T) {
-	var stream bytes.Buffer
-	for _, text := range []string{"first", "", strings.Repeat("x", 65535)} {
-		if err := Send(&stream, []byte(text)); err != nil {
-			t.Fatal(err)
-		}
-		got, err := Receive(iotest.OneByteReader(&stream))
-		if err != nil || string(got) != text {
-			t.Errorf("%d bytes of %d, %v", len(got), len(text), err)
+// respond returns the response to a query, with these answers.
+func respond(t *testing.T, q Query, answers ...dnsmessage.ResourceBody) []byte {
+	t.Helper()
+	wire, err := q.Wire()
+	var m dnsmessage.Message
+	if err != nil || m.Unpack(wire) != nil {
+		t.Fatalf("%x, %v", wire, err)
+	}
+	m.Response = true
+	for _, body := range answers {
+		header := dnsmessage.ResourceHeader{Name: m.Questions[0].Name, Class: dnsmessage.ClassINET}
+		m.Answers = append(m.Answers, dnsmessage.Resource{Header: header, Body: body})
+	}
+	wire, err = m.Pack()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return wire
+}
+
+func TestNamesAndTextsHaveNoEscapes(t *testing.T) {
+	q := NewQuery(mustName(t, `o'brien@x\065.example`), TXT)
+	text := &dnsmessage.TXTResource{TXT: []string{`{"up": "\.\065"}`, " caf\u00e9\n\xff"}}
+	alias := &dnsmessage.CNAMEResource{CNAME: dnsmessage.MustNewName("web (1).example.")}
+
+	m, err := q.Read(respond(t, q, text, alias))
+
+	want := []Record{{Type: TXT, Text: strings.Join(text.TXT, "")}, {Type: CNAME, Host: "web (1).example."}}
+	if err != nil || !slices.Equal(m.Records, want) {
+		t.Errorf("got %+v, %v, want %+v", m.Records, err, want)
+	}
+}
+
+func TestIncompleteRecordsAreErrors(t *testing.T) {
+	for kind, data := range map[Type][]byte{A: nil, AAAA: nil, CNAME: nil, SOA: nil, SRV: {0, 1, 0, 1, 0, 80}} {
+		q := NewQuery("www.example.", kind)
+
+		m, err := q.Read(respond(t, q, &dnsmessage.UnknownResource{Type: dnsmessage.Type(kind), Data: data}))
+
+		if err == nil {
+			t.Errorf("type %d: got %+v, want an error", kind, m.Records)
 		}
 	}
-	if _, err := Receive(strings.NewReader("\x00")); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("half a length: %v", err)
-	}
-	_, err := Receive(strings.NewReader("\x00\x05abc"))
-	var cut *CutError
-	if !errors.As(err, &cut) || !errors.Is(err, io.ErrUnexpectedEOF) || err.Error() != "3 of 5 bytes received: unexpected EOF" {
-		t.Errorf("half a message: %v", err)
+}
+
+func TestOnlyTheAnswerSectionMustBeWhole(t *testing.T) {
+	const optSize = 11
+	q := NewQuery("www.example.", A)
+	wire := respond(t, q, &dnsmessage.AResource{}, &dnsmessage.AResource{})
+	for size := range len(wire) + 1 {
+		m, err := q.Read(wire[:size])
+
+		hasAnswers := size >= len(wire)-optSize
+		if (err == nil) != hasAnswers || hasAnswers && len(m.Records) != 2 {
+			t.Errorf("%d of %d bytes: got %d records, %v", size, len(wire), len(m.Records), err)
+		}
 	}
 }
 
 // FuzzQueryRead checks that only responses with the ID of the query are accepted, and
-// that the loop over their records ends.
+// that their addresses are valid.
 func FuzzQueryRead(f *testing.F) {
-	q := Query{ID: 7, Question: dnsmessage.Question{Name: mustName(f, "www.example"), Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET}, EDNS: DefaultEDNS}
+	q := Query{ID: 7, Name: "www.example.", Type: A, EDNS: DefaultEDNS}
 	wire, err := q.Wire()
 	var m dnsmessage.Message
 	if err != nil || m.Unpack(wire) != nil {
@@ -143,14 +179,10 @@ func FuzzQueryRead(f *testing.F) {
 		if err == nil && (len(data) < 12 || binary.BigEndian.Uint16(data) != 7 || data[2]&0x80 == 0) {
 			t.Errorf("%x is taken for an answer", data)
 		}
-		count := 0
-		for _, err := range m.Records() {
-			if err == nil { // else it is the end
-				count++
+		for _, r := range m.Records {
+			if r.Type == A && !r.Addr.Is4() {
+				t.Errorf("%x has the address %v", data, r.Addr)
 			}
-		}
-		if count > len(data) {
-			t.Errorf("%x has %d records", data, count)
 		}
 	})
 }

@@ -8,84 +8,91 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/net/dns/dnsmessage"
+	miekg "github.com/miekg/dns"
 )
 
-// types are the known types of records, sorted by name.
-var types = []struct {
-	name string
-	kind dnsmessage.Type
-}{
-	{"A", dnsmessage.TypeA}, {"AAAA", dnsmessage.TypeAAAA}, {"CNAME", dnsmessage.TypeCNAME},
-	{"MX", dnsmessage.TypeMX}, {"NS", dnsmessage.TypeNS}, {"PTR", dnsmessage.TypePTR},
-	{"SOA", dnsmessage.TypeSOA}, {"SRV", dnsmessage.TypeSRV}, {"TXT", dnsmessage.TypeTXT},
-}
+// A Type is a type of records.
+type Type uint16
+
+// The known types of records.
+const (
+	A     = Type(miekg.TypeA)
+	AAAA  = Type(miekg.TypeAAAA)
+	CNAME = Type(miekg.TypeCNAME)
+	MX    = Type(miekg.TypeMX)
+	NS    = Type(miekg.TypeNS)
+	PTR   = Type(miekg.TypePTR)
+	SOA   = Type(miekg.TypeSOA)
+	SRV   = Type(miekg.TypeSRV)
+	TXT   = Type(miekg.TypeTXT)
+)
+
+// types are the known types, sorted by name.
+var types = []Type{A, AAAA, CNAME, MX, NS, PTR, SOA, SRV, TXT}
 
 // Types returns the names of the known types, sorted.
 func Types() (names []string) {
 	for _, t := range types {
-		names = append(names, t.name)
+		names = append(names, miekg.Type(t).String())
 	}
 	return names
 }
 
 // TypeOf returns the type with a name such as "AAAA", or 0 if [Types] does not have it.
-func TypeOf(name string) dnsmessage.Type {
-	for _, t := range types {
-		if t.name == name {
-			return t.kind
-		}
+func TypeOf(name string) Type {
+	kind := Type(miekg.StringToType[name])
+	if !slices.Contains(types, kind) {
+		return 0
 	}
-	return 0
+	return kind
 }
 
-// codes are the names of response codes, by number (RFC 1035, 4.1.1; RFC 2136, 2.2).
-var codes = []string{"NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED", "YXDOMAIN", "YXRRSET", "NXRRSET", "NOTAUTH", "NOTZONE"}
+// lastNamedCode is the highest response code that gets a name. The library calls 16 BADSIG, although a query
+// without a signature can only get BADVERS.
+const lastNamedCode = miekg.RcodeNotZone
 
 // Codes returns the names of response codes, by number from 0.
-func Codes() []string { return slices.Clone(codes) }
+func Codes() (names []string) {
+	for code := range lastNamedCode + 1 {
+		names = append(names, CodeName(code))
+	}
+	return names
+}
 
 // CodeName returns the name of a code, or its number if it has no name here.
-func CodeName(c dnsmessage.RCode) string {
-	if int(c) < len(codes) {
-		return codes[c]
+func CodeName(code int) string {
+	if code > lastNamedCode {
+		return strconv.Itoa(code)
 	}
-	return strconv.Itoa(int(c))
+	return miekg.RcodeToString[code]
 }
+
+// A Name is a complete domain name, with its last dot.
+type Name string
 
 // NewName returns a complete name for a query; text need not end with a dot, and "." is
 // the root. Labels have 1 to 63 visible ASCII characters, all together at most 253 (RFC
 // 1035, 2.3.4). There are no escapes.
-func NewName(text string) (dnsmessage.Name, error) {
+func NewName(text string) (Name, error) {
 	if text == "." {
-		return dnsmessage.MustNewName("."), nil
+		return ".", nil
 	}
 	text = strings.TrimSuffix(text, ".")
 	if len(text) > 253 {
-		return dnsmessage.Name{}, errors.New("want at most 253 characters")
+		return "", errors.New("want at most 253 characters")
 	}
 	for label := range strings.SplitSeq(text, ".") {
 		if label == "" || len(label) > 63 || strings.ContainsFunc(label, isInvisible) {
-			return dnsmessage.Name{}, fmt.Errorf("label %q: want 1 to 63 visible characters", label)
+			return "", fmt.Errorf("label %q: want 1 to 63 visible characters", label)
 		}
 	}
-	return dnsmessage.NewName(text + ".")
+	return Name(text + "."), nil
 }
 
 func isInvisible(r rune) bool { return r <= ' ' || r >= 0x7f }
 
-// Reverse returns the name whose PTR records have the names of an address (RFC 1035,
-// 3.5; RFC 3596, 2.5).
+// Reverse returns the name whose PTR records have the names of an address.
 func Reverse(ip netip.Addr) string {
-	var labels strings.Builder
-	ip = ip.Unmap()
-	if ip.Is4() {
-		b := ip.As4()
-		return fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa.", b[3], b[2], b[1], b[0])
-	}
-	b := ip.As16()
-	for _, octet := range slices.Backward(b[:]) {
-		fmt.Fprintf(&labels, "%x.%x.", octet&0xf, octet>>4)
-	}
-	return labels.String() + "ip6.arpa."
+	name, _ := miekg.ReverseAddr(ip.WithZone("").String()) // It fails only for the zero Addr.
+	return name
 }

@@ -3,16 +3,15 @@ package dns
 import (
 	"context"
 	"net/netip"
-	"strings"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
+	miekg "github.com/miekg/dns"
 )
 
 // A Resolver asks name servers.
 type Resolver struct {
 	Servers []netip.AddrPort // tried in this order; at least one
-	Search  []string         // domains in which [Resolver.Find] searches names
+	Search  []string         // domains in which [Resolver.Find] searches names; not the root
 	Dots    int              // names with fewer dots are searched in Search first
 
 	// Whole is for answers that must have all records. Some servers send a part over UDP and do not say so;
@@ -22,21 +21,21 @@ type Resolver struct {
 
 // An Answer is the result of a lookup.
 type Answer struct {
-	Records []dnsmessage.Resource // of the requested type; none if the name does not exist
-	TTL     time.Duration         // the shortest time to live of Records and of the CNAME records that lead to them
+	Records []Record      // of the requested type; none if the name does not exist
+	TTL     time.Duration // the shortest time to live of Records and of the CNAME records that lead to them
 }
 
 // Lookup returns the records of a complete name. It asks each server up to twice, and
 // ends with ctx, which should have a deadline. The error names the server that was
 // asked last; it wraps [ErrSilent] if that did not respond.
-func (r Resolver) Lookup(ctx context.Context, name dnsmessage.Name, kind dnsmessage.Type) (Answer, error) {
+func (r Resolver) Lookup(ctx context.Context, name Name, kind Type) (Answer, error) {
 	all, err := r.exchange(ctx, NewQuery(name, kind))
 	a := Answer{}
 	for i, record := range all {
-		if ttl := time.Duration(record.Header.TTL) * time.Second; i == 0 || ttl < a.TTL {
-			a.TTL = ttl
+		if i == 0 || record.TTL < a.TTL {
+			a.TTL = record.TTL
 		}
-		if record.Header.Type == kind {
+		if record.Type == kind {
 			a.Records = append(a.Records, record)
 		}
 	}
@@ -46,7 +45,7 @@ func (r Resolver) Lookup(ctx context.Context, name dnsmessage.Name, kind dnsmess
 // Find returns the records of a name as people write it. Without a last dot it is also
 // searched in the domains of Search (resolv.conf(5)). The first name with records of
 // the type counts; if there is none, so does the first error.
-func (r Resolver) Find(ctx context.Context, text string, kind dnsmessage.Type) (a Answer, err error) {
+func (r Resolver) Find(ctx context.Context, text string, kind Type) (a Answer, err error) {
 	for _, full := range r.candidates(text) {
 		name, wrong := NewName(full)
 		if wrong == nil {
@@ -67,18 +66,6 @@ func (r Resolver) Find(ctx context.Context, text string, kind dnsmessage.Type) (
 
 // candidates returns the complete names that text may mean, in the order to try them.
 func (r Resolver) candidates(text string) []string {
-	if strings.HasSuffix(text, ".") {
-		return []string{text}
-	}
-	all := []string{text}
-	for _, domain := range r.Search {
-		domain = strings.Trim(domain, ".")
-		if domain != "" {
-			all = append(all, text+"."+domain)
-		}
-	}
-	if strings.Count(text, ".") < r.Dots {
-		return append(all[1:], text)
-	}
-	return all
+	config := miekg.ClientConfig{Search: r.Search, Ndots: r.Dots}
+	return config.NameList(text)
 }

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/net/dns/dnsmessage"
-
 	"luavs/checks/servertest"
 )
 
@@ -45,7 +43,7 @@ func summary(a Answer, err error) string {
 	return fmt.Sprintf("%d for %v", len(a.Records), a.TTL)
 }
 
-func mustName(t testing.TB, text string) dnsmessage.Name {
+func mustName(t testing.TB, text string) Name {
 	t.Helper()
 	name, err := NewName(text)
 	if err != nil {
@@ -90,7 +88,7 @@ func TestFindInSearchDomains(t *testing.T) {
 		{"an invalid name", "a..b", `! label "": want 1 to 63 visible characters`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got := summary(r.Find(t.Context(), tt.asked, dnsmessage.TypeA))
+			got := summary(r.Find(t.Context(), tt.asked, A))
 			wrong, refused := strings.CutPrefix(tt.want, "! ")
 			if !refused && got != tt.want || refused && !strings.Contains(got, wrong) {
 				t.Errorf("got %s, want %s", got, tt.want)
@@ -106,13 +104,12 @@ func TestCandidates(t *testing.T) {
 		search string
 		want   string
 	}{
-		{"www", 1, "a b", "www.a www.b www"},
-		{"www.x", 1, "a b", "www.x www.x.a www.x.b"},
-		{"www.x", 2, "a.", "www.x.a www.x"},
+		{"www", 1, "a b", "www.a. www.b. www."},
+		{"www.x", 1, "a b", "www.x. www.x.a. www.x.b."},
+		{"www.x", 2, "a.", "www.x.a. www.x."},
 		{"www.", 1, "a", "www."},
-		{"www", 0, "a", "www www.a"},
-		{"www", 1, "", "www"},
-		{"www", 1, ".", "www"},
+		{"www", 0, "a", "www. www.a."},
+		{"www", 1, "", "www."},
 	} {
 		r := Resolver{Search: strings.Fields(tt.search), Dots: tt.dots}
 		if got := strings.Join(r.candidates(tt.text), " "); got != tt.want {

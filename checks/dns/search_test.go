@@ -18,7 +18,7 @@ func TestTheSearchContinuesAfterADomainWithoutRecords(t *testing.T) {
 	})
 	resolver := Resolver{Servers: []netip.AddrPort{server}, Search: []string{"first.example", "second.example"}}
 
-	got, err := resolver.Find(t.Context(), "www", dnsmessage.TypeA)
+	got, err := resolver.Find(t.Context(), "www", A)
 
 	if err != nil || len(got.Records) != 1 {
 		t.Errorf("got %+v, %v, want the record of %s", got, err, want)

@@ -7,8 +7,10 @@ import (
 	"io/fs"
 	"net/netip"
 	"os"
-	"strconv"
+	"slices"
 	"strings"
+
+	miekg "github.com/miekg/dns"
 )
 
 const (
@@ -16,6 +18,8 @@ const (
 	hostsFile  = "/etc/hosts"       // hosts(5)
 
 	maxFile = 16 << 20 // bytes of either
+
+	serverPort = 53
 )
 
 // System returns the resolver that /etc/resolv.conf describes.
@@ -24,49 +28,37 @@ func System() (Resolver, error) {
 	if err != nil {
 		return Resolver{}, fmt.Errorf("find a name server: %w", err)
 	}
-	r := parseResolvConf(text)
+	r, err := parseResolvConf(text)
+	if err != nil {
+		return r, fmt.Errorf("read %s: %w", resolvConf, err)
+	}
 	if len(r.Servers) == 0 {
 		return r, fmt.Errorf("%s has no nameserver; add one there, or name one in the policy", resolvConf)
 	}
 	return r, nil
 }
 
-// parseResolvConf parses resolv.conf(5). The last line "search" or "domain" counts;
-// without one, names are searched in the domain of the host name.
-func parseResolvConf(text string) Resolver {
-	r := Resolver{Dots: 1}
-	if host, err := os.Hostname(); err == nil {
-		if _, domain, ok := strings.Cut(host, "."); ok {
-			r.Search = []string{domain}
+// parseResolvConf parses resolv.conf(5). Without a line "search" or "domain", names are searched in the domain of the
+// host name.
+func parseResolvConf(text string) (Resolver, error) {
+	config, err := miekg.ClientConfigFromReader(strings.NewReader(text))
+	if err != nil {
+		return Resolver{}, err
+	}
+	r := Resolver{Search: config.Search, Dots: config.Ndots}
+	if len(r.Search) == 0 {
+		host, _ := os.Hostname() // An unknown name has no domain.
+		_, domain, _ := strings.Cut(host, ".")
+		r.Search = []string{domain}
+	}
+	// systemd-resolved writes "search ." for no domain.
+	r.Search = slices.DeleteFunc(r.Search, func(domain string) bool { return domain == "" || domain == "." })
+	for _, server := range config.Servers {
+		if ip, err := netip.ParseAddr(server); err == nil {
+			r.Servers = append(r.Servers, netip.AddrPortFrom(ip, serverPort))
 		}
 	}
-	for line := range strings.Lines(text) {
-		words := strings.Fields(line)
-		if len(words) < 2 {
-			continue
-		}
-		switch words[0] {
-		case "nameserver":
-			if ip, err := netip.ParseAddr(words[1]); err == nil {
-				r.Servers = append(r.Servers, netip.AddrPortFrom(ip, 53))
-			}
-		case "domain", "search":
-			r.Search = words[1:]
-		case "options":
-			r.options(words[1:])
-		}
-	}
-	return r
-}
-
-// options applies the option ndots, which is at most 15. It ignores others.
-func (r *Resolver) options(words []string) {
-	for _, word := range words {
-		text, ok := strings.CutPrefix(word, "ndots:")
-		if n, err := strconv.Atoi(text); ok && err == nil {
-			r.Dots = min(max(n, 0), 15)
-		}
-	}
+	return r, nil
 }
 
 // Hosts returns the addresses that /etc/hosts has for a name, in its order.

@@ -10,14 +10,14 @@ import (
 func TestResolvConf(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"servers", "# comment\nnameserver 192.0.2.53\nnameserver fe80::1%eth0\nnameserver nonsense\nnameserver\n; nameserver 192.0.2.54\nsearch .\n",
-			"[192.0.2.53:53 [fe80::1%eth0]:53] [.] 1"},
+			"[192.0.2.53:53 [fe80::1%eth0]:53] [] 1"},
 		{"the last of domain and search", "domain a.example\nsearch b.example c.example\n", "[] [b.example c.example] 1"},
-		{"options", "search .\noptions rotate ndots:3\n", "[] [.] 3"},
-		{"invalid options", "search .\noptions ndots:99\noptions ndots:x\n", "[] [.] 15"},
+		{"options", "search .\noptions rotate ndots:3\n", "[] [] 3"},
+		{"invalid options", "search .\noptions ndots:x\noptions ndots:99\n", "[] [] 15"},
 	} {
-		r := parseResolvConf(tt.text)
-		if got := fmt.Sprint(r.Servers, r.Search, r.Dots); got != tt.want {
-			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
+		r, err := parseResolvConf(tt.text)
+		if got := fmt.Sprint(r.Servers, r.Search, r.Dots); got != tt.want || err != nil {
+			t.Errorf("%s: got %s, %v, want %s", tt.name, got, err, tt.want)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func FuzzSystemFiles(f *testing.F) {
 	f.Add("nameserver 192.0.2.53\noptions ndots:2\n")
 	f.Add("127.0.0.1 localhost\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		if r := parseResolvConf(text); r.Dots < 0 || r.Dots > 15 {
+		if r, _ := parseResolvConf(text); r.Dots < 0 || r.Dots > 15 {
 			t.Errorf("%d dots", r.Dots)
 		}
 		for _, ip := range addressesIn(text, "localhost") {

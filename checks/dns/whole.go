@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"net/netip"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
+	miekg "github.com/miekg/dns"
 )
 
 const (
@@ -17,44 +16,33 @@ const (
 
 	// maxConfirmTime is how long to wait for TCP if the answer over UDP will do. Firewalls may drop it.
 	maxConfirmTime = time.Second
-
-	// maxMessageSize is the limit of a message over TCP, in bytes.
-	maxMessageSize = math.MaxUint16
 )
 
 var errTooLong = errors.New("the answer does not fit into a DNS message of 64 KiB; " +
 	"split the records over several names, or use another kind of source, such as source.consul")
 
-// fills reports whether a message with that many records has no room for two more within a limit in bytes.
-func (m Message) fills(limit, records int) bool {
-	if records < minCutRecords {
+// fills reports whether a message has no room for two more records within a limit in bytes.
+func (m Message) fills(limit int) bool {
+	if len(m.Records) < minCutRecords {
 		return false
 	}
-	size := len(m.data)
-	roomForTwo := 2 * size / records
-	return size <= limit && size+roomForTwo > limit
+	roomForTwo := 2 * m.size / len(m.Records)
+	return m.size <= limit && m.size+roomForTwo > limit
 }
 
-// readWhole returns the records of a final answer, unless even that is a part. Consul cuts an answer that is
-// too long for TCP to a random selection, and does not always set the truncation flag.
-func readWhole(m Message) ([]dnsmessage.Resource, error) {
-	records, err := readRecords(m)
-	if m.Truncated || m.fills(maxMessageSize, len(records)) {
-		return nil, errTooLong
-	}
-	return records, err
-}
+// isCut reports whether even a final answer is a part. Consul cuts an answer that is too long for TCP to a random
+// selection, and does not always set the truncation flag.
+func (m Message) isCut() bool { return m.Truncated || m.fills(miekg.MaxMsgSize) }
 
 // confirm returns the whole of an answer that came over UDP without the truncation flag. Its size does not prove
 // that it is whole, because servers also limit the number of records, so any answer with several is requested
 // over TCP. If that fails, the first answer counts, unless it is so full that it was probably cut.
-func (q Query) confirm(ctx context.Context, to netip.AddrPort, wire []byte, first Message) (Message, error) {
-	records, err := readRecords(first)
-	if err != nil || len(records) < minCutRecords {
-		return first, err
+func (q Query) confirm(ctx context.Context, to netip.AddrPort, first Message) (Message, error) {
+	if len(first.Records) < minCutRecords {
+		return first, nil
 	}
-	if first.fills(q.EDNS, len(records)) {
-		whole, err := q.overTCP(ctx, to, wire)
+	if first.fills(q.EDNS) {
+		whole, err := q.over(ctx, tcp, to)
 		if err != nil {
 			return whole, fmt.Errorf("the answer over UDP is full and may be a part, and TCP failed: %w", err)
 		}
@@ -62,7 +50,8 @@ func (q Query) confirm(ctx context.Context, to netip.AddrPort, wire []byte, firs
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxConfirmTime)
 	defer cancel()
-	if whole, err := q.overTCP(ctx, to, wire); err == nil && whole.RCode == dnsmessage.RCodeSuccess {
+	whole, err := q.over(ctx, tcp, to)
+	if err == nil && whole.Rcode == miekg.RcodeSuccess {
 		return whole, nil
 	}
 	return first, nil

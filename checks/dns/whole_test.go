@@ -17,8 +17,8 @@ func TestAMessageIsFullIfTwoMoreRecordsWouldNotFit(t *testing.T) {
 		{limit, 2, false},
 	}
 	for _, tt := range tests {
-		m := Message{data: make([]byte, tt.size)}
-		if got := m.fills(limit, tt.records); got != tt.want {
+		m := Message{size: tt.size, Records: make([]Record, tt.records)}
+		if got := m.fills(limit); got != tt.want {
 			t.Errorf("%d records in %d bytes: got %v, want %v", tt.records, tt.size, got, tt.want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	miekg "github.com/miekg/dns"
 	"golang.org/x/net/dns/dnsmessage"
 
 	"luavs/checks/dns"
@@ -55,7 +56,8 @@ func cuttingServer(t *testing.T, overUDP, overTCP int) netip.AddrPort {
 			}
 			query, err := dns.Receive(conn)
 			if err == nil && overTCP > 0 {
-				dns.Send(conn, answer(query, overTCP))
+				client := miekg.Conn{Conn: conn}
+				client.Write(answer(query, overTCP))
 			}
 			conn.Close()
 		}

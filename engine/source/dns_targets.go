@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"golang.org/x/net/dns/dnsmessage"
-
 	"luavs/checks/dns"
 	"luavs/engine/model"
 )
@@ -24,7 +22,7 @@ func resolveTargets(ctx context.Context, answer dns.Answer, names Names) (model.
 }
 
 // targetEntries converts sorted SRV records. Each priority after the lowest gets the tag tier, counted from 1.
-func targetEntries(records []*dnsmessage.SRVResource) []Entry {
+func targetEntries(records []dns.Record) []Entry {
 	var entries []Entry
 	var tags model.Tags
 	tier := 0
@@ -36,7 +34,7 @@ func targetEntries(records []*dnsmessage.SRVResource) []Entry {
 		}
 		// A weight of 0 means "no preference" here, but "no connections" in IPVS.
 		weight := max(1, int(srv.Weight))
-		entry := Entry{Host: srv.Target.String(), Member: model.Member{Weight: weight, Tags: tags}}
+		entry := Entry{Host: string(srv.Host), Member: model.Member{Weight: weight, Tags: tags}}
 		entry.SetPort(srv.Port)
 		entries = append(entries, entry)
 	}
@@ -55,19 +53,18 @@ func firstAtEachAddr(servers []model.Member) []model.Member {
 
 // targets returns SRV records by priority, in an order that does not depend on that of the answer. It leaves out
 // those that say that the service is not available.
-func targets(answer dns.Answer) []*dnsmessage.SRVResource {
+func targets(answer dns.Answer) []dns.Record {
 	const notAvailable = "."
-	var records []*dnsmessage.SRVResource
-	for _, record := range answer.Records {
-		srv := record.Body.(*dnsmessage.SRVResource)
-		if srv.Target.String() != notAvailable {
+	var records []dns.Record
+	for _, srv := range answer.Records {
+		if srv.Host != notAvailable {
 			records = append(records, srv)
 		}
 	}
-	slices.SortFunc(records, func(a, b *dnsmessage.SRVResource) int {
+	slices.SortFunc(records, func(a, b dns.Record) int {
 		return cmp.Or(
 			cmp.Compare(a.Priority, b.Priority),
-			cmp.Compare(a.Target.String(), b.Target.String()),
+			cmp.Compare(a.Host, b.Host),
 			cmp.Compare(a.Port, b.Port),
 			cmp.Compare(b.Weight, a.Weight),
 		)

@@ -97,12 +97,12 @@ func TestTargetsAreResolvedConcurrently(t *testing.T) {
 }
 
 func TestPrioritiesBecomeTiers(t *testing.T) {
-	answer := dns.Answer{Records: []dnsmessage.Resource{
-		{Body: srvRecord(50, 1, "d.")},
-		{Body: srvRecord(20, 7, "c.")},
-		{Body: srvRecord(10, 0, "b.")},
-		{Body: srvRecord(10, 5, "a.")},
-		{Body: srvRecord(0, 0, ".")},
+	answer := dns.Answer{Records: []dns.Record{
+		{Priority: 50, Weight: 1, Host: "d."},
+		{Priority: 20, Weight: 7, Host: "c."},
+		{Priority: 10, Weight: 0, Host: "b."},
+		{Priority: 10, Weight: 5, Host: "a."},
+		{Priority: 0, Weight: 0, Host: "."},
 	}}
 
 	entries := targetEntries(targets(answer))

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
-
 	"luavs/checks/dns"
 	"luavs/ipvs"
 )
@@ -89,12 +87,7 @@ func (n Names) lookupInDNS(ctx context.Context, name string) ([]netip.Addr, time
 // addresses returns the addresses in an answer.
 func addresses(a dns.Answer) (all []netip.Addr) {
 	for _, r := range a.Records {
-		switch body := r.Body.(type) {
-		case *dnsmessage.AResource:
-			all = append(all, netip.AddrFrom4(body.A))
-		case *dnsmessage.AAAAResource:
-			all = append(all, netip.AddrFrom16(body.AAAA))
-		}
+		all = append(all, r.Addr)
 	}
 	return distinct(all)
 }

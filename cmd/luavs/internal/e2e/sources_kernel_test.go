@@ -17,8 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
-
 	"luavs/checks/dns"
 )
 
@@ -107,7 +105,7 @@ CONF`, dir)
 	eventually(s.l.t, "the name server answers", func() bool {
 		ctx, cancel := context.WithTimeout(s.l.t.Context(), time.Second)
 		defer cancel()
-		_, err := resolver.Lookup(ctx, dnsmessage.MustNewName("www.example."), dnsmessage.TypeA)
+		_, err := resolver.Lookup(ctx, "www.example.", dns.A)
 		return err == nil
 	})
 }

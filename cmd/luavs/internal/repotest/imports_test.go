@@ -37,6 +37,7 @@ func fences() map[string][]string {
 		"github.com/hashicorp/serf":       {"luavs/engine/source"},
 		"github.com/hashicorp/memberlist": {"luavs/engine/share/internal/gossip"},
 		"github.com/mdlayher/genetlink":   {"luavs/ipvs"},
+		"github.com/miekg/dns":            {"luavs/checks/dns"},
 		"github.com/fsnotify/fsnotify":    {"luavs/checks/filewatch"},
 		"github.com/go-sql-driver/mysql":  {"luavs/checks/database"},
 		"github.com/jackc/pgx":            {"luavs/checks/database"},
