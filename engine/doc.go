@@ -11,9 +11,6 @@
 //   - [Engine.Status] reports their state, and [Engine.Order] takes an operator's command.
 //   - [Previewer.Preview] calculates what "luavs plan" prints.
 //
-// Each name of the form "Config = model.Config" in the index is an alias that is kept for compatibility with earlier
-// releases. Use the name on the right, which has the documentation.
-//
 // # Overview
 //
 //	other goroutines ──▶ inbox ──▶ loop ◀── schedule.Queue: what is due

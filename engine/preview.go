@@ -23,13 +23,6 @@ import (
 // previewConcurrency is how many servers of a service a preview checks concurrently.
 const previewConcurrency = 64
 
-// Preview is [Previewer.Preview] with no other setting than Probe.
-//
-// Deprecated: Use [Previewer.Preview], which can also take the kernel's settings and the running daemon into account.
-func Preview(ctx context.Context, c model.Config, table ipvs.Table, probe bool) ([]plan.Step, error) {
-	return Previewer{Probe: probe}.Preview(ctx, c, table)
-}
-
 // A Previewer calculates what "luavs plan" prints. Its zero value runs no checks, and knows of no running daemon.
 type Previewer struct {
 	// Sysctls holds the kernel's IPVS settings, on which some rules of rotation depend.

@@ -96,13 +96,6 @@ func (r Running) Refused(c model.Config, have ipvs.Table) (model.Config, []ipvs.
 	return c, refused
 }
 
-// Gone is [Previewer.Gone] with no other setting than Running.
-//
-// Deprecated: Use [Previewer.Gone].
-func (r Running) Gone(have ipvs.Table, isSelected func(policy string) bool, configs ...model.Config) []plan.Step {
-	return Previewer{Running: r}.Gone(have, isSelected, configs...)
-}
-
 // Gone returns the steps that delete the daemon's services which none of the configs declares, given the kernel's table
 // (have). It only considers the services of policies for which isSelected returns true.
 // It passes to Noted which connections the steps cut.

@@ -78,7 +78,7 @@ func TestAPreviewDeletesServicesThatAreNotDeclaredAnyMore(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			steps := runningServices(t, tt.daemon).Gone(tabletest.Table(tt.kernel), isFarm, farms(1))
+			steps := Previewer{Running: runningServices(t, tt.daemon)}.Gone(tabletest.Table(tt.kernel), isFarm, farms(1))
 
 			expectSteps(t, steps, tt.want)
 		})

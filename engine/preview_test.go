@@ -39,7 +39,7 @@ const (
 // mustPreview returns the steps for a config on a kernel with the given table.
 func mustPreview(t *testing.T, config model.Config, table string, probe bool) []plan.Step {
 	t.Helper()
-	steps, err := Preview(t.Context(), config, tabletest.Table(table), probe)
+	steps, err := Previewer{Probe: probe}.Preview(t.Context(), config, tabletest.Table(table))
 	must(t, err)
 	return steps
 }
@@ -204,7 +204,7 @@ func TestAPreviewLeavesOutOnlyTheServiceWhosePolicyFunctionFails(t *testing.T) {
 		return nil, errors.New("web.lua:3: oops")
 	})
 
-	steps, err := Preview(t.Context(), config, nil, withoutProbes)
+	steps, err := Previewer{Probe: withoutProbes}.Preview(t.Context(), config, nil)
 
 	const want = "farm: virtual server web: web.lua:3: oops"
 	if !strings.Contains(errorText(err), want) {
@@ -325,7 +325,7 @@ func TestAPreviewWhoseProbesAreCancelledHasNoSteps(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 
-	steps, err := Preview(ctx, farm(fails), tabletest.Table("1 wrr: 1=1 2=3"), withProbes)
+	steps, err := Previewer{Probe: withProbes}.Preview(ctx, farm(fails), tabletest.Table("1 wrr: 1=1 2=3"))
 
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got the error %v, want %v", err, context.Canceled)

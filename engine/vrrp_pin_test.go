@@ -235,7 +235,7 @@ func TestAPinSurvivesARestartAndIsHiddenFromStatusAndPreview(t *testing.T) {
 			r.Errorf("the status shows the weight %d, want the declared one, 1", got)
 		}
 
-		steps, err := Preview(r.Context(), r.config(), mustTable(r.T, r.kernel), withoutProbes)
+		steps, err := Previewer{Probe: withoutProbes}.Preview(r.Context(), r.config(), mustTable(r.T, r.kernel))
 		must(r.T, err)
 		expectSteps(r.T, steps, "")
 	})

@@ -25,6 +25,7 @@ import (
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/reload"
 )
 
@@ -77,8 +78,8 @@ func loadExample(t *testing.T, file string) *reload.Policy {
 	t.Helper()
 	loaded, err := reload.Load(t.Context(), []string{withSecret(t, file)}, luaapi.Options{
 		StrictSockets: true,
-		Allow: luaapi.Permissions{
-			Programs: luaapi.Programs{Allowed: true},
+		Allow: host.Permissions{
+			Programs: host.Programs{Allowed: true},
 			Folders:  []string{"/proc/sys/net/ipv4"},
 			Sockets:  []string{"/run/docker.sock"},
 			Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")},

@@ -4,15 +4,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
-	"luavs/luaapi/host"
 	"luavs/luaapi/internal/sources"
-)
-
-// These aliases let callers fill in [Options] without importing package host.
-type (
-	Kernel      = host.Kernel
-	Permissions = host.Permissions
-	Programs    = host.Programs
 )
 
 // IsScriptSource reports whether a source of servers is written in Lua. In a policy test, such a source can run as it

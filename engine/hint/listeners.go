@@ -94,11 +94,6 @@ func (l Listeners) Accepts(at netip.AddrPort) bool {
 	return l[at] || l[any6] || acceptsAsIPv4
 }
 
-// Of is [Sockets.Of] for the listeners of TCP.
-func (l Listeners) Of(of ipvs.ServiceKey, addr netip.AddrPort, forward ipvs.ForwardMethod) string {
-	return Sockets{ipvs.TCP: func() Listeners { return l }}.Of(of, addr, forward)
-}
-
 // Sockets has a function for each protocol whose listeners are known. It returns nil if they cannot be read.
 type Sockets map[ipvs.Protocol]func() Listeners
 

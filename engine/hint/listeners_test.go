@@ -66,15 +66,17 @@ func TestServersThatNoProgramAccepts(t *testing.T) {
 		{"", "10.0.0.1:80", "192.168.0.1:80", ipvs.Direct, ""},
 	} {
 		key := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort(tt.vip))
-		got := at(tt.listeners).Of(key, netip.MustParseAddrPort(tt.server), tt.forward)
+		got := overTCP(at(tt.listeners)).Of(key, netip.MustParseAddrPort(tt.server), tt.forward)
 		if !strings.HasPrefix(got, tt.want) || tt.want == "" && got != "" {
 			t.Errorf("%+v: got %q", tt, got)
 		}
 	}
-	if got := Listeners(nil).Of(ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80")), netip.MustParseAddrPort("127.0.0.1:80"), ipvs.Local); got != "" {
+	if got := overTCP(nil).Of(ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80")), netip.MustParseAddrPort("127.0.0.1:80"), ipvs.Local); got != "" {
 		t.Errorf("without a list: got %q", got)
 	}
 }
+
+func overTCP(l Listeners) Sockets { return Sockets{ipvs.TCP: func() Listeners { return l }} }
 
 func TestAUDPServerThatListensOnlyOnLoopback(t *testing.T) {
 	socket, err := net.ListenPacket("udp", "127.0.0.1:0")

@@ -10,18 +10,6 @@ import (
 	"luavs/ipvs"
 )
 
-// Preview returns the servers of a [PreviewList].
-//
-// Deprecated: Use [PreviewList] and [List.Resolve].
-func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (servers []model.Server, sources []model.SourceView) {
-	l, sources := PreviewList(ctx, service, in, nil, poll)
-	all, _ := l.Resolve()
-	for _, d := range all {
-		servers = append(servers, *d.Server)
-	}
-	return servers, sources
-}
-
 // PreviewList returns the list that a service would have: its declared servers and those that its sources
 // list. With poll, each source runs once, and has a view. A source that does not run, or fails, counts as
 // listing the known servers, and all others that the kernel has in rotation.

@@ -21,7 +21,7 @@ func TestAWarningLeavesAPreviewCompleteUnlessTheListIsPartial(t *testing.T) {
 			Spec:    ipvs.Service{ServiceKey: tabletest.VIP(1)},
 			Sources: []model.Discovery{{ID: "consul", Source: list, Timeout: time.Minute}},
 		}
-		_, sources := Preview(t.Context(), service, nil, true)
+		_, sources := PreviewList(t.Context(), service, nil, nil, true)
 		if got := sources[0]; got.Problem != "no leader" || got.Complete == partial {
 			t.Errorf("partial is %v: got %+v", partial, got)
 		}

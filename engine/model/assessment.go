@@ -54,9 +54,6 @@ type Assessment struct {
 
 	// KeptOutBy is the owner of the [Mark] that keeps the server out.
 	KeptOutBy Owner
-
-	// WorkedOnBy always equals KeptOutBy. It remains for programs written against earlier releases.
-	WorkedOnBy Owner
 }
 
 // A DownReason says why the health of a server is down.
@@ -91,7 +88,6 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 
 	a.KeptOut = srv.Mark.Kind != ""
 	a.KeptOutBy = srv.Mark.Owner
-	a.WorkedOnBy = srv.Mark.Owner
 
 	member, _ := plan.Find(v.Members, addr)
 	isSelected := member.Weight > 0

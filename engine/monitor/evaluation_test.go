@@ -171,7 +171,7 @@ func TestAResponseEndsIsolationWhateverItsEvaluation(t *testing.T) {
 	loop.startRun(server.monitors[0])
 	loop.deliver()
 
-	expect(t, "isolated", loop.set.IsIsolated(time.Now()), false)
+	expect(t, "isolated", loop.set.IsIsolated(), false)
 }
 
 func TestARunOnDemandLeavesOutTheEvaluator(t *testing.T) {

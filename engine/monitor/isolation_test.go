@@ -210,7 +210,7 @@ func TestSilentServersBeginAnotherHoldUntilAnotherHasRespondedTwiceInARow(t *tes
 				report(result, fifth)
 			}
 
-			if got := loop.set.IsIsolated(now); got != tt.wantHold {
+			if got := loop.set.IsIsolated(); got != tt.wantHold {
 				t.Errorf("isolated is %v, want %v", got, tt.wantHold)
 			}
 		})

@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 
 	"luavs/engine/health"
@@ -78,5 +79,23 @@ func TestALostQuorumSaysWhetherClientsAreServed(t *testing.T) {
 		if !isAffected || got.BelowQuorum != want {
 			t.Errorf("%s: got %+v, want BelowQuorum = %v", servers, got, want)
 		}
+	}
+}
+
+func TestALastingSuspicionSaysThatTheServerIsNotDown(t *testing.T) {
+	s := &status.ServiceStatus{Servers: []status.ServerStatus{
+		{Name: "web1", Addr: "192.168.0.1:80", Suspect: &status.SuspectStatus{Reason: "refused"}},
+		{Name: "web2", Addr: "192.168.0.2:80", Suspect: &status.SuspectStatus{Reason: "refused", Lasting: true}},
+	}}
+
+	var lasting []string
+	for _, p := range RowOf("", s).Problems {
+		if p.Effect == "suspect for over a minute, but not down" {
+			lasting = append(lasting, p.Server)
+		}
+	}
+
+	if !slices.Equal(lasting, []string{"web2"}) {
+		t.Errorf("got %q, want only web2", lasting)
 	}
 }

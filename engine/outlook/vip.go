@@ -39,16 +39,6 @@ func whyUnfit(s vrrp.Status) string {
 	return cmp.Or(s.Unfit, starting)
 }
 
-// VIPProblems returns what is wrong with a vrrp or an announce. A yield that has worked is no problem.
-//
-// Deprecated: Use [DirectorProblems], which includes the problems of all VIPs.
-func VIPProblems(s vrrp.Status) (all []string) {
-	for _, p := range vipProblems(s) {
-		all = append(all, p.Evidence)
-	}
-	return all
-}
-
 // unfit returns why the director should not get clients by its checks, or "".
 func (t *Tally) unfit(s status.Status) string {
 	switch {

@@ -98,17 +98,6 @@ func onStep(t time.Time, interval time.Duration) time.Time {
 	return t.Add(-sinceStep)
 }
 
-// OnLongStep moves a run back to the last step. It does not move a run that follows a cron line.
-//
-// Deprecated: [Runs.Second] and [Runs.Third] already return times that are on a step.
-func (r Runs) OnLongStep(due time.Time) time.Time {
-	interval, hasInterval := r.Schedule.(model.Every)
-	if !hasInterval {
-		return due
-	}
-	return onStep(due, time.Duration(interval))
-}
-
 // Next returns when the next run is due after one that was due at last. Missed runs are skipped.
 func (r Runs) Next(last, now time.Time) time.Time {
 	e, ok := r.Schedule.(model.Every)

@@ -99,7 +99,12 @@ func TestAPreviewCallsTheCombinerOnlyIfChecksHaveRun(t *testing.T) {
 	d := declare(1)
 	d.Combiner = fixedCombiner(fail)
 	passed := []*monitor.Monitor{monitor.FromResult(&d.Checks[0], pass, time.Now())}
+	viewAfter := func(results []*monitor.Monitor) *model.ServerView {
+		srv := New(&model.Service{}, Declaration{Server: d.Server})
+		srv.UseResults(t.Context(), results)
+		return srv.View(nil)
+	}
 
-	expect(t, "state", Preview(t.Context(), &model.Service{}, d.Server, passed).State, health.StateDown)
-	expect(t, "result without checks", Preview(t.Context(), &model.Service{}, d.Server, nil).Combined, nil)
+	expect(t, "state", viewAfter(passed).State, health.StateDown)
+	expect(t, "result without checks", viewAfter(nil).Combined, nil)
 }

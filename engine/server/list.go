@@ -23,12 +23,6 @@ func (l List) Find(addr netip.AddrPort) *Server {
 	return nil
 }
 
-// IsDown reports whether there is a server at addr, and its health is down.
-func (l List) IsDown(addr netip.AddrPort) bool {
-	srv := l.Find(addr)
-	return srv != nil && srv.Health() == health.StateDown
-}
-
 // Up returns the destinations of the servers that are up, sorted by address. They are what a service without a policy
 // function puts in rotation.
 func (l List) Up() []ipvs.Destination {

@@ -33,12 +33,8 @@ var (
 func TestAListFindsServersByAddressAndState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		list := listOf(t, dead, healthy)
-		stranger := declare(9).Destination.Addr
 
 		expect(t, "found", list.Find(list[1].Addr()).Name(), "web2")
-		expect(t, "web1 is down", list.IsDown(list[0].Addr()), true)
-		expect(t, "web2 is down", list.IsDown(list[1].Addr()), false)
-		expect(t, "an unknown server is down", list.IsDown(stranger), false)
 		expect(t, "up", list.Up(), []ipvs.Destination{list[1].Destination()})
 	})
 }

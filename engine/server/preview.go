@@ -8,18 +8,6 @@ import (
 	"luavs/engine/monitor"
 )
 
-// Preview returns the view that a server would have after one run of each of its checks. It is for dry runs such as
-// "luavs plan", which have no loop to schedule the checks.
-//
-// Deprecated: Use [New], [Server.UseResults] and [Server.View].
-func Preview(
-	ctx context.Context, service *model.Service, decl *model.Server, checks []*monitor.Monitor,
-) *model.ServerView {
-	srv := New(service, Declaration{Server: decl})
-	srv.UseResults(ctx, checks)
-	return srv.View(nil)
-}
-
 // UseResults gives a new server its state in a dry run, from checks that were made with [monitor.FromResult]. It calls
 // the server's Combiner, if there is one, and waits for it. Without any checks, the server is up.
 func (srv *Server) UseResults(ctx context.Context, checks []*monitor.Monitor) {

@@ -76,7 +76,7 @@ func TestAServerContinuesAfterARestart(t *testing.T) {
 		} {
 			f := restart(t, tt.saved, tt.kernel, initiallyUp)
 			expect(t, name+": state", f.State(), tt.state)
-			expect(t, name+": passed over", f.PassedOver(), tt.passedOver)
+			expect(t, name+": passed over", f.passedOver, tt.passedOver)
 
 			f.report(pass)
 			expect(t, name+": state after a pass", f.State(), health.StateUp)

@@ -53,11 +53,6 @@ type Precedent struct {
 // IsProblem reports whether clients are affected.
 func (f Finding) IsProblem() bool { return f.Severity == SeverityProblem }
 
-// Summary returns the effect and the evidence in one line.
-func (f Finding) Summary() string {
-	return strings.TrimSuffix(f.Effect, ".") + " (" + f.Evidence + ")"
-}
-
 // Remedy returns the fix in one line, or the advice if no command fixes it.
 func (f Finding) Remedy() string {
 	commands := strings.Join(f.Fix, "; ")

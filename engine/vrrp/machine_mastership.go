@@ -3,7 +3,6 @@ package vrrp
 import (
 	"fmt"
 	"net/netip"
-	"strings"
 	"time"
 )
 
@@ -112,14 +111,6 @@ func (m *machine) noteRival(now time.Time, a advert) {
 	r.overlapped = r.overlapped || !isLastWord
 }
 
-// returned follows the address of a former master in the reason why the present one repeats its event.
-const returned = " has returned as a backup"
-
-// IsReturn reports whether the reason of a master event says only that an earlier master is a backup now.
-//
-// Deprecated: use [Change.IsReturn], which does not depend on the wording.
-func IsReturn(reason string) bool { return strings.HasSuffix(reason, returned) }
-
 // endRivalry repeats the event master once the rival is silent, so that a long split brain causes only one event.
 func (m *machine) endRivalry(now time.Time) {
 	r := m.rivalry
@@ -129,7 +120,7 @@ func (m *machine) endRivalry(now time.Time) {
 	if r.overlapped {
 		m.reason = fmt.Sprintf("%v was also master, and has stepped down", r.rival)
 	} else {
-		m.reason = r.rival.String() + returned
+		m.reason = r.rival.String() + " has returned as a backup"
 	}
 	m.out.repeatMaster = true
 	m.out.sawReturn = !r.overlapped

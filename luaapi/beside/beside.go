@@ -160,11 +160,6 @@ func (f File) Sum() Sum { return sumOf(f.on.read(f.name)) }
 // Changed reports whether the file has changed since it was requested.
 func (f File) Changed() bool { return f.Sum() != f.sum }
 
-// IsOtherVersionOf reports whether two requests were for the same name, and found different contents.
-//
-// Deprecated: Compare the [Folder.Contents] of two loads.
-func (f File) IsOtherVersionOf(other File) bool { return f.name == other.name && f.sum != other.sum }
-
 // Missing reports whether the file could not be read when it was requested.
 func (f File) Missing() bool { return f.sum == Sum{} }
 

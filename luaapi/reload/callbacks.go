@@ -2,10 +2,9 @@ package reload
 
 import "strings"
 
-// callbacks are the functions through which the daemon follows reloads. Either may be nil.
+// callbacks lets the daemon follow reloads.
 type callbacks struct {
-	onLoad   func() (done func())
-	onChange func()
+	onChange func() // may be nil
 
 	// lastReported is the state of the set that onChange already knows.
 	lastReported changeSummary
@@ -25,10 +24,6 @@ func (s *Set) OnChange(f func()) {
 	s.callbacks.lastReported = s.summary()
 }
 
-// OnLoad sets a function that is called before policies are reloaded. The function that it returns is called
-// afterwards. Call it before Run.
-func (s *Set) OnLoad(f func() (done func())) { s.callbacks.onLoad = f }
-
 func (s *Set) summary() changeSummary {
 	return changeSummary{
 		activations: s.activations.Load(),
@@ -44,12 +39,4 @@ func (c *callbacks) reportChange(current changeSummary) {
 	}
 	c.lastReported = current
 	c.onChange()
-}
-
-// reportLoad calls onLoad, and returns the function to call when the reload is over.
-func (c *callbacks) reportLoad() (done func()) {
-	if c.onLoad == nil {
-		return func() {}
-	}
-	return c.onLoad()
 }

@@ -7,15 +7,11 @@ import (
 	"luavs/engine/logtest"
 )
 
-func TestCallbacksFollowLoadsAndChanges(t *testing.T) {
+func TestCallbacksFollowChanges(t *testing.T) {
 	var calls logtest.Text
 	observed := twoFiles
 	observed.configure = func(s *Set) {
 		s.OnChange(func() { fmt.Fprint(&calls, "change ") })
-		s.OnLoad(func() func() {
-			fmt.Fprint(&calls, "load ")
-			return func() { fmt.Fprint(&calls, "done ") }
-		})
 	}
 	observed.simulate(t, func(t *testing.T, b *testbed) {
 		calls.Take()
@@ -25,10 +21,10 @@ func TestCallbacksFollowLoadsAndChanges(t *testing.T) {
 			want   string
 		}{
 			{"the same text", func() { b.write("a.lua", service(1, 1)) }, ""},
-			{"a new version", func() { b.write("a.lua", service(1, 2)) }, "load done change "},
+			{"a new version", func() { b.write("a.lua", service(1, 2)) }, "change "},
 			{"a removal", func() { b.remove("b.lua") }, "change "},
-			{"an error", func() { b.write("a.lua", syntaxError) }, "load done change "},
-			{"a retry with the same error", func() { pass(retryAfter) }, "load done "},
+			{"an error", func() { b.write("a.lua", syntaxError) }, "change "},
+			{"a retry with the same error", func() { pass(retryAfter) }, ""},
 		} {
 			step.change()
 			pass(2 * absenceGrace)

@@ -46,7 +46,7 @@ func TestAFailedRenewalIsReported(t *testing.T) {
 				for range polls {
 					b.inRun(b.set.poll)
 				}
-				return b.set.CertificateProblems()
+				return model.EvidenceOf(b.set.OpenProblems(time.Now()), model.ProblemTLSFilesInvalid)
 			}
 			used := certificates.path("used")
 			mismatch := used + ".crt and " + used + ".key: certificate: tls: private key does not match public key"

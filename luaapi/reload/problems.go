@@ -39,13 +39,6 @@ func (s *Set) Problems() []string {
 	return model.EvidenceOf(s.rejectionProblems(), model.ProblemPolicyRejected)
 }
 
-// CertificateProblems describes the TLS files of the active policies that cannot be used, sorted.
-//
-// Deprecated: Look for [model.ProblemTLSFilesInvalid] in [Set.OpenProblems].
-func (s *Set) CertificateProblems() []string {
-	return model.EvidenceOf(s.OpenProblems(time.Now()), model.ProblemTLSFilesInvalid)
-}
-
 func (s *Set) rejectionProblems() []model.Problem {
 	if all := s.problems.Load(); all != nil {
 		return slices.Clone(*all)

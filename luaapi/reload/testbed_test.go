@@ -45,7 +45,7 @@ type setup struct {
 	// print receives the lines that policies print. They are logged by default.
 	print func(line string)
 
-	allow      luaapi.Permissions
+	allow      host.Permissions
 	savesState bool
 
 	// configure may change each Set before it starts.

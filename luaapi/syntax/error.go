@@ -26,14 +26,6 @@ func (e *Error) Error() string {
 	return s
 }
 
-// Detail returns Error and, on lines of its own, the excerpt.
-func (e *Error) Detail() string {
-	if e.Excerpt == "" {
-		return e.Error()
-	}
-	return e.Error() + "\n" + e.Excerpt
-}
-
 // Errors are the mistakes of a file, at least one, sorted by position.
 type Errors []*Error
 

@@ -100,14 +100,14 @@ func mistake(t *testing.T, src string) string {
 	return strings.Join(all, "\n")
 }
 
-func TestDetailShowsTheLine(t *testing.T) {
+func TestAnErrorShowsTheLine(t *testing.T) {
 	_, err := Parse("policies/web.lua", []byte("\ufefff()\n\tx += 1\n"))
 	var e *Error
 	if !errors.As(err, &e) {
 		t.Fatal(err)
 	}
 	want := "policies/web.lua:2: Lua has no `+=` (write x = x + ...)\n     2 | \tx += 1\n       | \t  ^"
-	if got := e.Detail(); got != want {
+	if got := e.Error() + "\n" + e.Excerpt; got != want {
 		t.Errorf("shows\n%s\nwant\n%s", got, want)
 	}
 }
@@ -172,8 +172,6 @@ func FuzzParse(f *testing.F) {
 			c.FieldLine(1, "a", 1)
 		case !errors.As(err, &e) || len(err.(Errors)) > maxErrors || e.Line < 1 || e.Message == "" || strings.HasPrefix(e.Message, parserFailed):
 			t.Errorf("%q gives %#v", src, err)
-		default:
-			_ = e.Detail()
 		}
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"luavs/docs"
 	"luavs/ipvs"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // recordExamples puts the Lua examples of the documentation into one archive, and
@@ -79,7 +80,7 @@ var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
 // loads loads a policy that may do everything.
 func loads(t *testing.T, path, text string) {
-	allow := luaapi.Permissions{Programs: luaapi.Programs{Allowed: true}, Folders: []string{"/"}, Env: []string{"SITE"}, Routes: true}
+	allow := host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, Env: []string{"SITE"}, Routes: true}
 	allow.AnySocket = true
 	allow.Networks = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}
 	// A policy must declare something; some examples only show a function.

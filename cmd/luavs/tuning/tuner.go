@@ -36,13 +36,3 @@ func (t *Tuner) Run(ctx context.Context) {
 		}
 	}
 }
-
-// Busy does nothing.
-//
-// Deprecated: The process always uses all CPUs.
-func (t *Tuner) Busy() {}
-
-// Loading does nothing, and neither does done.
-//
-// Deprecated: Policies are loaded with the usual settings.
-func (t *Tuner) Loading() (done func()) { return func() {} }

@@ -13,8 +13,8 @@ type Needs struct {
 	// Proxy is true if the policy loads only with --dataplane proxy. That is no permission, so it is not among the flags.
 	Proxy bool
 
-	programs, users, files, env, addresses []string
-	routes                                 bool
+	programs, users, files, addresses []string
+	routes                            bool
 }
 
 // Programs lets the policy run the programs in a directory.
@@ -25,9 +25,6 @@ func (n *Needs) User(name string) { n.users = append(n.users, name) }
 
 // Files lets the policy read the files in a directory.
 func (n *Needs) Files(dir string) { n.files = append(n.files, dir) }
-
-// Env lets the policy read an environment variable.
-func (n *Needs) Env(name string) { n.env = append(n.env, name) }
 
 // Address lets the policy hold a VIP.
 func (n *Needs) Address(ip netip.Addr) { n.addresses = append(n.addresses, ip.String()) }
@@ -50,9 +47,6 @@ func (n *Needs) Arguments() (all []string) {
 	}
 	for _, dir := range distinct(n.files) {
 		all = append(all, "--allow-files="+dir)
-	}
-	for _, name := range distinct(n.env) {
-		all = append(all, "--allow-env="+name)
 	}
 	for _, ip := range distinct(n.addresses) {
 		all = append(all, "--allow-address="+ip)

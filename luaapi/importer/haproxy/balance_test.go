@@ -13,7 +13,7 @@ func importPair(t *testing.T, directives, options string) *draft.Policy {
 	t.Helper()
 	text := fmt.Sprintf("listen db\nbind 10.0.0.1:80\n%s\nserver a 192.168.0.1 check %s\nserver b 192.168.0.2 check\n", directives, options)
 	p := &draft.Policy{}
-	if err := Import(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+	if err := importAlone(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -54,7 +54,7 @@ func TestTheFrontendSetsTheTimeoutOfItsClients(t *testing.T) {
 	const text = "defaults\ntimeout client 30s\ntimeout server 8h\n" +
 		"frontend f\nbind 10.0.0.1:80\ntimeout client 2h\ndefault_backend db\nbackend db\nserver a 192.168.0.1\n"
 	p := &draft.Policy{}
-	if err := Import(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+	if err := importAlone(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if report := strings.Join(p.Report(), "\n"); !strings.Contains(report, "ipvsadm --set 7200 0 0") {
@@ -121,7 +121,7 @@ func TestABackendWithSeveralVirtualServersSaysThatTheyChooseSeparately(t *testin
 	} {
 		text := fmt.Sprintf("listen db\nbind 10.0.0.1:80\n%s\nserver a 192.168.0.1%s\nserver b 192.168.0.2%[2]s%s\n", tt.directives, tt.serverPort, tt.after)
 		p := &draft.Policy{}
-		if err := Import(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+		if err := importAlone(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
 			t.Fatal(err)
 		}
 		hasNote := strings.Contains(p.Text(), "separately")

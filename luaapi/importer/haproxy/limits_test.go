@@ -12,7 +12,7 @@ import (
 func changesOf(t *testing.T, file string) string {
 	t.Helper()
 	p := &draft.Policy{}
-	err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+	err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 	if err != nil || !p.Complete() {
 		t.Fatalf("%s: want a complete policy, got %v\n%s", file, err, p.Text())
 	}

@@ -58,7 +58,7 @@ func TestASettingIsReportedOnlyWhereItsLossHasAnEffect(t *testing.T) {
 func TestTheNotesOnLogsAndWeightsChangeNoCode(t *testing.T) {
 	codeOf := func(file string) string {
 		p := &draft.Policy{}
-		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -77,7 +77,7 @@ func TestAServerOfTheOtherFamilyNeedsTheProxy(t *testing.T) {
 	const file = "listen web\nbind [fd00::1]:80\nserver a 192.168.0.1:80"
 	p := &draft.Policy{}
 
-	err := Import(p, []draft.File{{Path: "f", Text: file}}, resolve)
+	err := importAlone(p, []draft.File{{Path: "f", Text: file}}, resolve)
 
 	if err != nil || !p.Complete() || !p.Needs.Proxy || !strings.Contains(p.Text(), `real_server "192.168.0.1:80"`) {
 		t.Errorf("want a complete policy for the proxy, got %v, %+v\n%s", err, p.Needs, p.Text())

@@ -40,13 +40,6 @@ type backend struct {
 	rules                    []*line // of the method
 }
 
-// Import converts the files of a machine of which nothing is known.
-//
-// Deprecated: Use [ImportFrom], which also knows the machine's environment and addresses.
-func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
-	return ImportFrom(&draft.Machine{})(p, files, resolve)
-}
-
 // ImportFrom returns a function that converts the files of a certain machine. It writes a virtual server for each
 // address that leads to a backend, and a monitor for each other backend.
 func ImportFrom(m *draft.Machine) func(*draft.Policy, []draft.File, draft.Resolver) error {

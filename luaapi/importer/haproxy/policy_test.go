@@ -12,6 +12,9 @@ import (
 	"luavs/luaapi/importer/draft"
 )
 
+// importAlone converts the files of a machine of which nothing is known.
+var importAlone = ImportFrom(&draft.Machine{})
+
 func resolve(name string) ([]netip.Addr, error) {
 	if name != "web1" {
 		return nil, errors.New("no such host")
@@ -129,7 +132,7 @@ func TestAShortTimeoutCheckGetsANote(t *testing.T) {
 		p := &draft.Policy{}
 		text := strings.ReplaceAll(web+directives+serverA+"check inter 3s", "|", "\n")
 
-		err := ImportFrom(&draft.Machine{})(p, []draft.File{{Path: "f", Text: text}}, resolve)
+		err := importAlone(p, []draft.File{{Path: "f", Text: text}}, resolve)
 
 		got := regexp.MustCompile(note + `\w+`).FindString(p.Text())
 		if err != nil || got != want {
@@ -266,7 +269,7 @@ func TestWhatBecomesOfAddressesThatLeaveDNS(t *testing.T) {
 	} {
 		p := &draft.Policy{}
 
-		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(tt.file, "|", "\n")}}, resolve)
+		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(tt.file, "|", "\n")}}, resolve)
 
 		if got := strings.Count(p.Text(), tt.text); err != nil || got != tt.want {
 			t.Errorf("%s: got %s %d times and %v, want it %d times in\n%s", tt.file, tt.text, got, err, tt.want, p.Text())
@@ -342,7 +345,7 @@ func TestACheckPathWithAnUnknownVariableIsOnlyAWarning(t *testing.T) {
 
 	p := &draft.Policy{}
 	file := draft.File{Path: "f", Text: strings.ReplaceAll(backend+path, "|", "\n")}
-	err := Import(p, []draft.File{file}, resolve)
+	err := importAlone(p, []draft.File{file}, resolve)
 	if err != nil || !strings.Contains(p.Text(), "PATH=VALUE") {
 		t.Errorf("want a note that asks for the variable, got %v\n%s", err, p.Text())
 	}
@@ -351,7 +354,7 @@ func TestACheckPathWithAnUnknownVariableIsOnlyAWarning(t *testing.T) {
 func TestDroppedOptionsOfBindAreNamed(t *testing.T) {
 	p := &draft.Policy{}
 	file := draft.File{Path: "f", Text: "listen web\nbind 10.0.0.1:80 v4v6 maxconn 10\nserver a 192.168.0.1"}
-	err := ImportFrom(&draft.Machine{})(p, []draft.File{file}, resolve)
+	err := importAlone(p, []draft.File{file}, resolve)
 	if err != nil || !p.Complete() || !strings.Contains(p.Text(), "bind maxconn 10:") {
 		t.Errorf("want a complete policy that names maxconn, got %v\n%s", err, p.Text())
 	}
@@ -371,7 +374,7 @@ func TestABackendBehindADecisionIsNotCalledUnused(t *testing.T) {
 	const backends = "default_backend web\nbackend web\nserver a 192.168.0.1:80\nbackend api\nserver b 192.168.0.2:80"
 	for rule, want := range map[string]draft.Level{"": draft.Explained, "use_backend api if { path_beg /api }": draft.Changed} {
 		p := &draft.Policy{}
-		err := Import(p, []draft.File{{Path: "f", Text: "frontend f\nbind 10.0.0.1:80\nmode http\n" + rule + "\n" + backends}}, resolve)
+		err := importAlone(p, []draft.File{{Path: "f", Text: "frontend f\nbind 10.0.0.1:80\nmode http\n" + rule + "\n" + backends}}, resolve)
 		i := slices.IndexFunc(p.Notes, func(n draft.Note) bool { return strings.HasPrefix(n.Text, "backend api:") })
 		if err != nil || i < 0 || p.Notes[i].Level != want {
 			t.Errorf("%q: want level %d, got %v, %v", rule, want, p.Notes, err)
@@ -413,7 +416,7 @@ func TestOnlyAKnownOptionIsSaidToHaveNoEffect(t *testing.T) {
 		section + "|defaults|default-server healthcheck leader" + web + serverA + "check": draft.Impossible,
 	} {
 		p := &draft.Policy{}
-		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 
 		got := draft.LeftOut
 		for _, note := range p.Notes {
@@ -453,7 +456,7 @@ func TestTheNoteForVerifyhostNamesTheCureForACommonName(t *testing.T) {
 		file := web + serverA + "check check-ssl ca-file /ca " + options
 		p := &draft.Policy{}
 
-		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 
 		got := strings.Contains(fmt.Sprint(p.Notes), "only a Common Name, set verify_name = false")
 		if err != nil || got != want || !p.Complete() {

@@ -12,7 +12,6 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/engine/admin"
-	"luavs/luaapi"
 	"luavs/luaapi/host"
 	"luavs/luaapi/reload"
 )
@@ -21,7 +20,7 @@ import (
 const nobody = "nobody"
 
 // allowFlags returns the flags for what policies may use on the machine.
-func allowFlags(allowed *luaapi.Permissions) []cli.Flag {
+func allowFlags(allowed *host.Permissions) []cli.Flag {
 	return allowFlagsWith(allowed, refuseAbsent, refuseAbsent)
 }
 
@@ -34,7 +33,7 @@ func refuseAbsent(_ string, cause error) error { return cause }
 func acceptAbsent(string, error) error { return nil }
 
 // allowFlagsWith takes one rule for the directories and users of programs, and one for the directories of files.
-func allowFlagsWith(allowed *luaapi.Permissions, absent, absentFiles absenceRule) []cli.Flag {
+func allowFlagsWith(allowed *host.Permissions, absent, absentFiles absenceRule) []cli.Flag {
 	return []cli.Flag{
 		allowExecFlag{funcFlag("allow-exec", "let policies run programs; with =DIR, only those in that directory (repeatable)", func(value string) error {
 			return allowPrograms(&allowed.Programs, value, absent)
@@ -91,7 +90,7 @@ func checkDir(path string) error {
 // permissions returns what the flags allow. Call it after parsing them. Listen is the value of --listen, or empty.
 //
 // Commands such as luavs try run a policy's code too, and often as root, so they also keep it from the daemon's sockets.
-func permissions(p luaapi.Permissions, listen string) luaapi.Permissions {
+func permissions(p host.Permissions, listen string) host.Permissions {
 	p.OwnSockets = admin.Sockets(cmp.Or(listen, defaultSocket))
 	if len(p.Programs.Users) == 0 && os.Geteuid() == 0 {
 		p.Programs.Users = []string{nobody}
@@ -107,13 +106,13 @@ func (allowExecFlag) TakesValue() bool { return false }
 func (f allowExecFlag) String() string { return "--allow-exec[=DIR]\t" + f.Usage }
 
 // allowPrograms allows the programs in a directory, or all programs if the flag has no value.
-func allowPrograms(programs *luaapi.Programs, value string, absent absenceRule) error {
+func allowPrograms(programs *host.Programs, value string, absent absenceRule) error {
 	switch value {
 	case "true":
 		programs.Allowed = true
 		return nil
 	case "false":
-		*programs = luaapi.Programs{Users: programs.Users}
+		*programs = host.Programs{Users: programs.Users}
 		return nil
 	}
 	if err := absent.checkDir(value); err != nil {

@@ -11,7 +11,7 @@ import (
 
 	"luavs/checks"
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/reload"
 	"luavs/luaapi/trust"
 )
@@ -26,7 +26,7 @@ type ownershipReview struct {
 
 // newOwnershipReview predicts the daemon that runs as a user. If this machine lacks that user, it predicts a daemon
 // with the privileges of this process.
-func newOwnershipReview(daemonUser string, flags luaapi.Permissions) *ownershipReview {
+func newOwnershipReview(daemonUser string, flags host.Permissions) *ownershipReview {
 	daemon, _ := user.Lookup(daemonUser)
 	if daemon == nil {
 		flags = permissions(flags, "") // a daemon that is root runs programs as nobody

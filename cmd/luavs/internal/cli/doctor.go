@@ -18,14 +18,14 @@ import (
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 type doctorOptions struct {
 	dataplane daemon.Dataplane
 	socket    string
 	share     []string
-	allowed   luaapi.Permissions
+	allowed   host.Permissions
 	server    netip.Addr
 	clients   []netip.Addr
 	silenced  []diagnosis.Name

@@ -18,7 +18,7 @@ import (
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 func TestTheDoctorDoesNotDenyAnUnconfirmedFinding(t *testing.T) {
@@ -51,7 +51,7 @@ func TestDoctorWithoutIPVS(t *testing.T) {
 		{"--dataplane proxy", ExitUsage, "does not use"},
 	} {
 		var out bytes.Buffer
-		env := Env{Out: &out, Err: &out, OpenKernel: func() (luaapi.Kernel, func() error, error) { return nil, nil, ipvs.ErrUnavailable }}
+		env := Env{Out: &out, Err: &out, OpenKernel: func() (host.Kernel, func() error, error) { return nil, nil, ipvs.ErrUnavailable }}
 		args := append([]string{"doctor", "--passive", "--listen", filepath.Join(dir, "none"), dir}, strings.Fields(c.flags)...)
 		if code := Main(args, env); code != c.code || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: want exit code %d and %q, got %d and\n%s", c.flags, c.code, c.want, code, &out)
@@ -112,7 +112,7 @@ func TestDoctorBesideADaemon(t *testing.T) {
 		daemon := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(status) })}
 		go daemon.Serve(listener)
 		var out bytes.Buffer
-		env := Env{Out: &out, Err: &out, OpenKernel: func() (luaapi.Kernel, func() error, error) { return nil, nil, ipvs.ErrUnavailable }}
+		env := Env{Out: &out, Err: &out, OpenKernel: func() (host.Kernel, func() error, error) { return nil, nil, ipvs.ErrUnavailable }}
 		code := Main(append([]string{"doctor", "--passive", "--listen", socket}, strings.Fields(c.flags)...), env)
 		daemon.Close()
 		if code != ExitOK || !strings.Contains(out.String(), c.want) || c.unwanted != "" && strings.Contains(out.String(), c.unwanted) {

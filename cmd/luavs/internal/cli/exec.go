@@ -11,6 +11,7 @@ import (
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // maxScript limits a script, in bytes.
@@ -19,7 +20,7 @@ const maxScript = 1 << 20
 type execOptions struct {
 	dataplane daemon.Dataplane
 	code      *string // nil without -e
-	allowed   luaapi.Permissions
+	allowed   host.Permissions
 }
 
 func execCommand() command {

@@ -9,14 +9,14 @@ import (
 
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/notify"
 )
 
 type notifyOptions struct {
 	test    bool
 	socket  string
-	allowed luaapi.Permissions
+	allowed host.Permissions
 }
 
 func notifyCommand() command {

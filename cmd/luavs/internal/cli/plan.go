@@ -22,7 +22,7 @@ import (
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/rehearse"
 	"luavs/luaapi/reload"
 )
@@ -36,7 +36,7 @@ type planOptions struct {
 	marks     checkpath.Marks
 	probe     bool
 	outage    rehearse.Outage
-	allowed   luaapi.Permissions
+	allowed   host.Permissions
 }
 
 func planCommand() command {

@@ -8,7 +8,7 @@ import (
 	"luavs/checks/checktest"
 	"luavs/engine/model"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 func TestPreviewReplaces(t *testing.T) {
@@ -44,7 +44,7 @@ func TestTheFirstPlanBeginsWithItsChanges(t *testing.T) {
 	checktest.Write(t, "web.lua", []byte(`virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" {} }`))
 	var screen strings.Builder
 	env := Env{Out: &screen, Err: &screen}
-	env.OpenKernel = func() (luaapi.Kernel, func() error, error) { return ipvs.NewMemory(), func() error { return nil }, nil }
+	env.OpenKernel = func() (host.Kernel, func() error, error) { return ipvs.NewMemory(), func() error { return nil }, nil }
 
 	code := Main([]string{"plan", "--listen", "absent.sock", "web.lua"}, env)
 

@@ -23,6 +23,7 @@ import (
 	"luavs/engine/source"
 	"luavs/ipvs"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/syntax"
 )
 
@@ -40,7 +41,7 @@ end
 try_monitor "try" { check = tried, try_server "%v" }`
 
 type tryOptions struct {
-	allowed luaapi.Permissions
+	allowed host.Permissions
 	verbose bool
 }
 

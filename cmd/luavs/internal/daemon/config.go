@@ -9,7 +9,7 @@ import (
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/ipvs/proxy"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // Config has the settings of the daemon. docs/reference/commands.md describes the flag of each.
@@ -24,7 +24,7 @@ type Config struct {
 	NoWatch bool
 
 	// Allow says which programs, files and other resources of the machine the policies may use.
-	Allow luaapi.Permissions
+	Allow host.Permissions
 
 	// Dataplane selects what forwards the traffic.
 	Dataplane Dataplane

@@ -10,6 +10,7 @@ import (
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // A Dataplane is what forwards the traffic.
@@ -28,10 +29,10 @@ const (
 )
 
 // A KernelOpener opens IPVS, and returns a function that closes it. Tests wrap [OpenKernel] to inject faults.
-type KernelOpener func() (luaapi.Kernel, func() error, error)
+type KernelOpener func() (host.Kernel, func() error, error)
 
 // OpenKernel opens the IPVS of this network namespace.
-func OpenKernel() (luaapi.Kernel, func() error, error) {
+func OpenKernel() (host.Kernel, func() error, error) {
 	c, err := ipvs.Dial()
 	if err != nil {
 		return nil, nil, err
@@ -41,7 +42,7 @@ func OpenKernel() (luaapi.Kernel, func() error, error) {
 
 // Open opens the data plane, and returns a function that closes it. A kernel without IPVS is an error, not a
 // reason to use one of the others.
-func (d Dataplane) Open(openKernel KernelOpener, o proxy.Options) (luaapi.Kernel, func() error, error) {
+func (d Dataplane) Open(openKernel KernelOpener, o proxy.Options) (host.Kernel, func() error, error) {
 	switch d {
 	case Kernel:
 		return openKernel()
@@ -60,7 +61,7 @@ func (d Dataplane) Open(openKernel KernelOpener, o proxy.Options) (luaapi.Kernel
 // PolicyOptions returns the options with which a policy may declare just what the data plane can forward. The kernel may
 // be a simulation of it. [Memory] accepts what either of the others does, so it suits commands that do not know which
 // will run the policy.
-func (d Dataplane) PolicyOptions(kernel luaapi.Kernel, allow luaapi.Permissions) luaapi.Options {
+func (d Dataplane) PolicyOptions(kernel host.Kernel, allow host.Permissions) luaapi.Options {
 	return luaapi.Options{Kernel: kernel, ForIPVS: d == Kernel, Allow: allow}
 }
 
@@ -78,7 +79,7 @@ func (d Dataplane) AssumedSysctls() hint.Sysctls {
 
 // prepareSimulation lets a simulated table run policies for the proxy too, and gives it the kernel setting that the
 // package installs. Hints would otherwise advise a sysctl command, which cannot change that table.
-func prepareSimulation(kernel luaapi.Kernel) error {
+func prepareSimulation(kernel host.Kernel) error {
 	memory, isSimulated := kernel.(*ipvs.Memory)
 	if !isSimulated {
 		return nil

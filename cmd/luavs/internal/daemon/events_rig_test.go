@@ -22,7 +22,6 @@ import (
 	"luavs/engine/logtest"
 	"luavs/engine/model"
 	"luavs/ipvs"
-	"luavs/luaapi"
 	"luavs/luaapi/host"
 )
 
@@ -88,7 +87,7 @@ func (r *eventRig) start() {
 		config.OnExit = Flush
 	}
 	log := slog.New(slog.NewTextHandler(&r.logged, nil))
-	var kernel luaapi.Kernel = r.kernel
+	var kernel host.Kernel = r.kernel
 	if r.lan != nil {
 		kernel = r.lan
 	}

@@ -7,7 +7,6 @@ import (
 	"luavs/engine/admin"
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
-	"luavs/luaapi"
 	"luavs/luaapi/host"
 )
 
@@ -44,7 +43,7 @@ func (p *process) vipsForPeers() []vrrp.Status {
 // Simulate assembles the same daemon as [Run], but one that opens no socket and handles no signal, so that it can run
 // in virtual time. It returns the functions behind the admin socket, and one that runs the daemon until its context is
 // cancelled.
-func Simulate(c Config, s Surroundings, kernel luaapi.Kernel, log *slog.Logger) (*admin.Server, func(context.Context) error, error) {
+func Simulate(c Config, s Surroundings, kernel host.Kernel, log *slog.Logger) (*admin.Server, func(context.Context) error, error) {
 	p, err := newSimulated(c, s, kernel, log)
 	if err != nil {
 		return nil, nil, err
@@ -52,7 +51,7 @@ func Simulate(c Config, s Surroundings, kernel luaapi.Kernel, log *slog.Logger) 
 	return p.newAdminServer(p.newMetricsSource()), p.run, nil
 }
 
-func newSimulated(c Config, s Surroundings, kernel luaapi.Kernel, log *slog.Logger) (*process, error) {
+func newSimulated(c Config, s Surroundings, kernel host.Kernel, log *slog.Logger) (*process, error) {
 	p := &process{config: c, log: log, surroundings: s, supervisor: &supervisor{}}
 	if err := p.openState(context.Background()); err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 
 	"luavs/cmd/luavs/internal/cli"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // faultsVariable is the environment variable with the path of a file. The file says which share of the
@@ -24,7 +24,7 @@ const faultsVariable = "LUAVS_TEST_FAULTS"
 // or returns an incomplete table. The file has the share of failures, from 0 to 1; without a file
 // nothing fails.
 type faultyKernel struct {
-	luaapi.Kernel
+	host.Kernel
 	file string
 }
 
@@ -34,7 +34,7 @@ func breakDataplane(env *cli.Env, file string) {
 		return
 	}
 	open := env.OpenKernel
-	env.OpenKernel = func() (luaapi.Kernel, func() error, error) {
+	env.OpenKernel = func() (host.Kernel, func() error, error) {
 		k, end, err := open()
 		return faultyKernel{k, file}, end, err
 	}

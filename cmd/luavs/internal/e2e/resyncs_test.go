@@ -8,7 +8,7 @@ import (
 	"luavs/cmd/luavs/internal/cli"
 	"luavs/engine/plan"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // resyncsVariable is the environment variable that makes a daemon of a test report its resyncs.
@@ -27,7 +27,7 @@ type resyncReporter struct {
 // reportResyncs makes the kernel of a command report to its standard output, which a daemon does not use.
 func reportResyncs(env *cli.Env) {
 	open, out := env.OpenKernel, env.Out
-	env.OpenKernel = func() (luaapi.Kernel, func() error, error) {
+	env.OpenKernel = func() (host.Kernel, func() error, error) {
 		kernel, end, err := open()
 		if err != nil {
 			return nil, nil, err

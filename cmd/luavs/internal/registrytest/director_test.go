@@ -18,6 +18,7 @@ import (
 	"luavs/engine/logtest"
 	"luavs/engine/status"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // A director runs a policy with one virtual server on a simulated kernel. The policy has no checks, so nothing is sent
@@ -68,7 +69,7 @@ func (d *director) follow(source string) {
 
 // run runs a policy until the test ends.
 func (d *director) run(text string) {
-	allow := luaapi.Permissions{Folders: []string{d.dir}}
+	allow := host.Permissions{Folders: []string{d.dir}}
 	policy, err := luaapi.Load(d.t.Context(), "policy.lua", []byte(text), luaapi.Options{Log: d.log(), Kernel: d.kernel.Memory, Allow: allow})
 	if err != nil {
 		d.t.Fatal(err)

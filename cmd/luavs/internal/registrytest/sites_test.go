@@ -11,6 +11,7 @@ import (
 	. "luavs/cmd/luavs/internal/registrytest"
 	"luavs/engine/state"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/reload"
 )
 
@@ -24,7 +25,7 @@ func (d *director) runSites(r *Registry) {
 		"http://127.0.0.1:8500", r.URL, "TOKEN_FILE = nil", fmt.Sprintf("TOKEN_FILE = %q", d.write("token", Token)), "check.tcp {}", "nil",
 	).Replace(string(text)))
 	set := reload.New([]string{path}, d.engine, luaapi.Options{
-		Log: d.log(), Kernel: d.kernel.Memory, Store: state.Volatile(), Allow: luaapi.Permissions{Folders: []string{d.dir}},
+		Log: d.log(), Kernel: d.kernel.Memory, Store: state.Volatile(), Allow: host.Permissions{Folders: []string{d.dir}},
 	})
 	var running sync.WaitGroup
 	d.t.Cleanup(running.Wait)

@@ -1,8 +1,6 @@
 package repotest
 
 import (
-	"go/ast"
-	"go/token"
 	"os/exec"
 	"slices"
 	"strings"
@@ -107,35 +105,6 @@ func TestPoliciesDoNotDependOnTheEngine(t *testing.T) {
 	}
 	if slices.Contains(strings.Fields(string(out)), "luavs/engine") {
 		t.Error("luavs/luaapi must not depend on luavs/engine")
-	}
-}
-
-// The aliases remain for programs of earlier releases. A reader should meet only one name for each thing.
-func TestNothingUsesTheAliasesOfTheEngine(t *testing.T) {
-	definedIn := map[string]string{}
-	uses := map[token.Position]string{}
-	inspectProject(t, func(node ast.Node, file *token.File) {
-		selector, isSelector := node.(*ast.SelectorExpr)
-		if !isSelector {
-			return
-		}
-		pkg, isName := selector.X.(*ast.Ident)
-		switch {
-		case !isName:
-		case strings.HasSuffix(file.Name(), "engine/aliases.go"):
-			definedIn[selector.Sel.Name] = pkg.Name
-		case pkg.Name == "engine":
-			uses[file.Position(node.Pos())] = selector.Sel.Name
-		}
-	})
-
-	if len(definedIn) == 0 {
-		t.Fatal("found no aliases")
-	}
-	for position, name := range uses {
-		if pkg, isAlias := definedIn[name]; isAlias {
-			t.Errorf("%s: write %s.%s instead of its alias in package engine", position, pkg, name)
-		}
 	}
 }
 

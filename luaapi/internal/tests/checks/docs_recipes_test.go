@@ -16,6 +16,7 @@ import (
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/internal/recorded"
 	"luavs/luaapi/scripttest"
@@ -84,7 +85,7 @@ func expectRecipe(t *testing.T, recipe string, servers ports, want string) {
 func runRecipe(t *testing.T, recipe string, servers ports) map[string]string {
 	t.Helper()
 	src := servers.rewritePortFields(t, recipe)
-	anyVIP := luaapi.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}}
+	anyVIP := host.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}}
 	options := luaapi.Options{Log: policytest.DiscardLog, Allow: anyVIP}
 	policy, err := luaapi.Load(t.Context(), "recipe.lua", []byte(src), options)
 	if err != nil {
