@@ -23,8 +23,7 @@ func mayNamePauses(o engine.Order) bool {
 func (s *Server) resume(ctx context.Context, o engine.Order) (reply OrderReply, err error) {
 	paused, others, err := s.resolve(ctx, o)
 	if err != nil {
-		// The Pause of another program may not understand the question, which must not keep a server out.
-		return s.submit(ctx, o)
+		return reply, err
 	}
 	if len(paused) == 0 {
 		reply, err = s.submit(ctx, o)

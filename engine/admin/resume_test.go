@@ -64,21 +64,3 @@ func TestTheNameOfAPauseIsNotPassedOnAsAnOrder(t *testing.T) {
 		t.Errorf("got the error %v and the end of the pauses %q, want only that of web", err, ended)
 	}
 }
-
-// The Pause of a program that was written for 0.11.0 rejects a request without names.
-func TestAServerIsResumedEvenIfPauseCannotResolveNames(t *testing.T) {
-	s := &Server{
-		Order: func(context.Context, engine.Order) ([]engine.Ordered, error) {
-			return []engine.Ordered{{Name: "web1"}}, nil
-		},
-		Pause: func(context.Context, engine.PauseRequest) (PauseReply, error) {
-			return PauseReply{}, errors.ErrUnsupported
-		},
-	}
-
-	reply, err := s.order(t.Context(), orderRequest{Order: engine.Order{Do: engine.DoResume, Server: "web1"}})
-
-	if err != nil || len(reply.Servers) != 1 {
-		t.Errorf("got %+v and the error %v, want the server", reply, err)
-	}
-}
