@@ -14,12 +14,9 @@ import (
 	"luavs/checks/servertest"
 )
 
-// commitWithOnlySockets is 0.11.0, the last release whose proxy passes nothing but its sockets to a successor.
-const commitWithOnlySockets = "e24135d8"
-
 func TestExtendedTheProxyHandsOverToAndFromARealRelease(t *testing.T) {
 	servertest.Extended(t)
-	earlier := buildRelease(t, commitWithOnlySockets)
+	earlier := buildLastRelease(t)
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	dir, addr := t.TempDir(), servertest.Port(t).String()

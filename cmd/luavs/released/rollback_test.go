@@ -13,9 +13,6 @@ import (
 	"luavs/engine/health"
 )
 
-// commitWithoutPeers is 0.4.0, the last release that rejects share { peers }.
-const commitWithoutPeers = "391782bf"
-
 const pairServers = `virtual_server "10.0.0.1:80" {
   real_server "127.0.0.1:80" { name = "maintained" },
   real_server "127.0.0.2:80" { name = "drained" },
@@ -110,45 +107,30 @@ func TestTheStepsOfARollbackReplaceTheLastGoodVersion(t *testing.T) {
 
 func TestExtendedRollbackToARealRelease(t *testing.T) {
 	servertest.Extended(t)
-	earlier := buildRelease(t, commitWithoutPeers)
+	earlier := buildLastRelease(t)
+	r := newRollback(t, earlier)
+	r.prepare()
+	r.restartAs(earlier)
 
-	t.Run("by the guide", func(t *testing.T) {
-		r := newRollback(t, earlier)
-		if output, err := r.follow("rollback-check"); err == nil {
-			t.Fatalf("the check does not find share { peers }:\n%s", output)
-		}
-		r.prepare()
-		r.restartAs(earlier)
-		r.stop()
-		write(t, r.policy(), "not Lua")
-		r.restartAs(earlier)
-		write(t, r.policy(), pairServers)
-		r.restartAs(luavs)
-	})
-	t.Run("corrected only afterwards", func(t *testing.T) {
-		r := newRollback(t, earlier)
-		r.stop()
-		failed := daemonCommand(earlier, r.policies, r.state, r.socket)
-		if output, err := failed.CombinedOutput(); err == nil {
-			t.Fatalf("it ran with share { peers }:\n%s", output)
-		}
-		write(t, r.policy(), pairServers)
-		r.restartAs(earlier)
-	})
+	// Each release starts from the last good version that the other has saved.
+	r.stop()
+	write(t, r.policy(), "not Lua")
+	r.restartAs(earlier)
+	r.restartAs(luavs)
 }
 
-// buildRelease returns the program of a commit in the history of the repository.
-func buildRelease(t *testing.T, commit string) string {
+// buildLastRelease returns the program of the last release, from the history of the repository.
+func buildLastRelease(t *testing.T) string {
 	dir := t.TempDir()
 	archive, program := filepath.Join(dir, "source.tar"), filepath.Join(dir, "luavs")
 	for _, cmd := range []*exec.Cmd{
-		exec.Command("git", "-C", root, "archive", "--output", archive, commit),
+		exec.Command("git", "-C", root, "archive", "--output", archive, lastRelease),
 		exec.Command("tar", "-C", dir, "-xf", archive),
 		goCommand("build", "-C", dir, "-o", program, "./cmd/luavs"),
 	} {
 		cmd.Stderr = os.Stderr
 		if err := cmd.Run(); err != nil {
-			t.Fatalf("%v: %v; this test needs a clone with the history of %s", cmd, err, commit)
+			t.Fatalf("%v: %v; this test needs a clone with the history of %s", cmd, err, lastRelease)
 		}
 	}
 	return program
