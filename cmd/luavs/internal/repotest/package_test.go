@@ -53,8 +53,8 @@ verify_package() { dpkg --verify luavs; }
 const withRPM = `
 rm /usr/bin/deb-systemd-invoke
 rpm() { command rpm --dbpath /mnt/rpmdb "$@"; }
-change() { rpm --nodeps "$@" 2>&1 | tee said; test "${PIPESTATUS[0]}" = 0; not grep 'scriptlet failed' said; }
-install_package() { change --upgrade "$1"; }
+change() { rpm --nodeps "$@" 2>&1 | tee said; test "${PIPESTATUS[0]}" = 0 && ! grep 'scriptlet failed' said; }
+install_package() { change --upgrade --replacepkgs "$1"; }
 remove_package() { change --erase luavs; }
 verify_package() { rpm --verify --nodeps luavs || true; }
 `
@@ -91,15 +91,26 @@ not systemctl reload luavs
 rm /etc/luavs/broken.lua
 systemctl reload luavs
 
-: a user for programs
+: a user for programs, and a variable without which a policy does not load
 useradd --system --no-create-home luavs-programs
-echo "LUAVS_FLAGS=\"$flags --exec-user luavs-programs\"" >/etc/default/luavs
+printf 'SITE=shop\nLUAVS_FLAGS="%s"\n' "$flags --exec-user luavs-programs --allow-env SITE" >/etc/default/luavs
+echo 'assert(env.get "SITE" == "shop")' >>/etc/luavs/programs.lua
 mkdir /etc/systemd/system/luavs.service.d
 cp user.conf /etc/systemd/system/luavs.service.d/
 printf '[Service]\nStandardError=append:/mnt/log\n' >/etc/systemd/system/luavs.service.d/log.conf
 systemctl daemon-reload
 systemctl restart luavs
 wait_for shows 'exit code 0: luavs-programs$'
+
+: an upgrade that would reject a policy leaves the daemon running
+pid=$(systemctl show -P MainPID luavs)
+echo 'broken {' >/etc/luavs/rejected.lua
+install_package newer >refusal 2>&1 && exit 1
+grep rejected.lua refusal
+grep 'previous version is still running' refusal
+test "$(systemctl show -P MainPID luavs)" = "$pid"
+(ask)
+rm /etc/luavs/rejected.lua
 
 : an upgrade to a newer version
 luavs maintenance 192.168.31.102
@@ -117,6 +128,7 @@ systemctl stop luavs
 grep 'msg="stopped;' log
 
 : a reload works with another admin socket
+rm /etc/luavs/programs.lua
 echo "LUAVS_FLAGS=\"$flags --listen /run/luavs/other.sock\"" >/etc/default/luavs
 systemctl start luavs
 systemctl reload luavs
