@@ -78,13 +78,13 @@ test: root setup ## install what is missing, then lint and test (as root on Debi
 	@.ci/stages 'race lint unit kernel' simulations
 	@echo "make test passed. Before a release, also run make test-all and make test-release."
 
-# These packages check the repository and the promises of earlier releases, so they are left to make test.
+# These packages check the repository and the promises to users of the last release, so they are left to make test.
 NOT_QUICK := luavs/cmd/luavs/released luavs/cmd/luavs/internal/repotest
 
 test-quick: go-found ## the tests that need neither root nor servers
 	LUAVS_TEST_ALL= $(GO_TEST) -short $$(go list -e ./... | grep -vxF $(NOT_QUICK:%=-e %))
 	@echo "The quick tests passed. Left out: long simulations and other slow tests, tests that need root"
-	@echo "or an installed program, the checks of the repository and of compatibility with earlier releases,"
+	@echo "or an installed program, the checks of the repository and of compatibility with the last release,"
 	@echo "lint, the race detector and kernel tests. make test runs them."
 
 # The pattern goes through the environment as it was typed, because it may contain $ and |.
@@ -272,7 +272,7 @@ race-all builds: export ALL := 1
 race-all: ## the race detector on the other packages too, on the simulations and on the extended tests
 	@$(RACE_TEST) -tags extended $(filter-out $(BUILDING),$(TESTED))
 
-builds: ## the tests that run make dist, or compile an earlier release
+builds: ## the tests that run make dist, or compile the last release
 	@$(GO_TEST) -run '$(BUILDS)' $(BUILDING)
 
 fuzz: ## each fuzz target with FUZZ_AMOUNT inputs (or a time: FUZZ_AMOUNT=10m)
@@ -287,7 +287,7 @@ test-all: root setup ## make test with the extended tests: packaging, more real 
 	@.ci/stages 'race lint unit kernel' 'simulations cross'
 	@.ci/registries report
 
-test-release: root setup ## what a release needs after make test-all: the full race run, make dist, old releases, vulnerabilities, fuzzing
+test-release: root setup ## what a release needs after make test-all: the full race run, make dist, the last release, vulnerabilities, fuzzing
 	@.ci/stages 'race-all builds vulnerabilities fuzz'
 
 test-boot: root ## install the Debian package on Linux 6.12 with systemd in QEMU, reboot, and send traffic (as root on Debian)
