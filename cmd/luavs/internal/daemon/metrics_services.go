@@ -41,7 +41,7 @@ type serverFigures struct {
 	// name is empty if the server is known only by its address.
 	name string
 
-	// weight is the server's effective weight. A server that is down or drained keeps it.
+	// weight is that in the IPVS table.
 	weight uint32
 
 	active, inactive         uint32
@@ -80,7 +80,7 @@ func figuresOf(s *status.ServiceStatus, row outlook.Row, perServer bool, now tim
 func serverFiguresOf(service *status.ServiceStatus, s *status.ServerStatus, withTraffic bool) serverFigures {
 	figures := serverFigures{
 		addr:     s.Addr,
-		weight:   uint32(s.Serves),
+		weight:   uint32(weightInTable(service, s)),
 		active:   s.Active,
 		inactive: s.Inactive,
 		state:    s.State,
@@ -99,6 +99,22 @@ func serverFiguresOf(service *status.ServiceStatus, s *status.ServerStatus, with
 		figures.stats = new(s.Stats)
 	}
 	return figures
+}
+
+// weightInTable returns the weight that the kernel has for a server. The effective weight of the status differs from
+// it for a server that is out, and while the kernel rejects a change.
+func weightInTable(service *status.ServiceStatus, s *status.ServerStatus) int {
+	if !s.Serving {
+		return 0
+	}
+	if service.View != nil && service.View.Rejected != nil {
+		for _, d := range service.View.Rejected.Destinations {
+			if d.Addr.String() == s.Addr {
+				return d.Weight
+			}
+		}
+	}
+	return s.Serves
 }
 
 // allFigures has the figures of all virtual servers.
@@ -195,7 +211,7 @@ func (all allFigures) serverMetrics() []metrics.Family {
 	return []metrics.Family{
 		all.serverGauge("luavs_server_up", "Whether the real server is up.",
 			func(s serverFigures) float64 { return boolValue(s.state == health.StateUp) }),
-		all.serverGauge("luavs_server_weight", "Weight of the real server while it is in rotation.",
+		all.serverGauge("luavs_server_weight", "Weight of the real server in the IPVS table, or 0 if it is not there.",
 			func(s serverFigures) float64 { return float64(s.weight) }),
 		all.serverGauge("luavs_server_active_connections", "Active connections, as counted by the kernel.",
 			func(s serverFigures) float64 { return float64(s.active) }),

@@ -102,6 +102,33 @@ func expectSample(t *testing.T, text, line string) {
 	}
 }
 
+func TestTheWeightOfAServerIsThatInTheKernel(t *testing.T) {
+	const addr, intended, actual = "192.168.0.1:80", 7, 3
+	inKernel := ipvs.Destination{Addr: netip.MustParseAddrPort(addr), Weight: actual}
+	rejected := &ipvs.Entry{Destinations: []ipvs.DestinationEntry{{Destination: inKernel}}}
+	for name, tt := range map[string]struct {
+		isServing bool
+		rejected  *ipvs.Entry
+		want      string
+	}{
+		"in rotation":           {true, nil, "7"},
+		"out":                   {false, nil, "0"},
+		"with a refused weight": {true, rejected, "3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			service := status.ServiceStatus{
+				Servers: []status.ServerStatus{{Addr: addr, Serves: intended, Serving: tt.isServing}},
+				View:    &model.ServiceView{Rejected: tt.rejected},
+			}
+			all := status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{service}}}}
+
+			_, text := scrape(t, all, metrics.NewRegistry())
+
+			expectSample(t, text, `luavs_server_weight{policy="",service="",name="",server="`+addr+`"} `+tt.want)
+		})
+	}
+}
+
 func TestEachLineIsValidAndNoSeriesIsRepeated(t *testing.T) {
 	const (
 		label  = `[a-z_]+="(?:[^"\\\n]|\\["\\n])*"`
