@@ -44,7 +44,11 @@ func (f SecretFile) Or(inline string) (string, error) {
 	if err != nil {
 		return "", check.Faultf(check.Local, "%s: %v", f.Field, err)
 	}
-	kind, secret := "password", strings.TrimRight(string(textfile.Decode([]byte(text))), "\r\n")
+	decoded := textfile.Decode([]byte(text))
+	if err := textfile.Check(decoded); err != nil {
+		return "", check.Faultf(check.Local, "%s: %s: %v", f.Field, f.Path, err)
+	}
+	kind, secret := "password", strings.TrimRight(string(decoded), "\r\n")
 	if f.Token {
 		kind, secret = "token", strings.TrimSpace(secret)
 	}

@@ -2,43 +2,32 @@ package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
+	"errors"
 	"fmt"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
-// Decode returns a text without a byte order mark and without the Ctrl-Z that DOS puts at its end. UTF-16
-// becomes UTF-8. If all lines end with CR, they end with LF. Other bytes stay, and so does raw.
+// Decode returns a text without its byte order mark. If that is the mark of UTF-16, the text becomes UTF-8. Other
+// bytes stay, and so does raw.
 func Decode(raw []byte) []byte {
-	text := raw
-	if order := utf16Order(raw); order != nil {
-		units := make([]uint16, len(raw)/2)
-		for i := range units {
-			units[i] = order.Uint16(raw[2*i:])
-		}
-		text = []byte(string(utf16.Decode(units)))
-	}
-	text = bytes.TrimSuffix(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\x1a"))
-	if bytes.IndexByte(text, '\n') < 0 {
-		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
-	}
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), raw) // Invalid UTF-16 becomes U+FFFD, not an error.
 	return text
 }
 
-// utf16Order returns the byte order of UTF-16, which begins with its mark or with two characters of
-// ASCII, and nil for other texts.
-func utf16Order(raw []byte) binary.ByteOrder {
-	if len(raw) < 2 || len(raw)%2 != 0 {
-		return nil
-	}
-	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		isASCII := func(at int) bool { return at < len(raw) && order.Uint16(raw[at:])-1 < utf8.RuneSelf-1 }
-		hasMark := order.Uint16(raw) == '\ufeff'
-		beginsWithASCII := isASCII(0) && isASCII(2)
-		if hasMark || beginsWithASCII {
-			return order
-		}
+// Check returns an error for a decoded file that a reader of lines would misread without noticing.
+func Check(text []byte) error {
+	const ctrlZ = "\x1a"
+	content := bytes.TrimSpace(text)
+	switch {
+	case bytes.ContainsRune(content, 0):
+		return errors.New("it has NUL bytes, so it is not text, or is UTF-16 without a byte order mark: save it as UTF-8")
+	case bytes.HasSuffix(content, []byte(ctrlZ)):
+		return errors.New("it ends with Ctrl-Z, as files of DOS do: remove that character")
+	case bytes.ContainsRune(content, '\r') && !bytes.ContainsRune(content, '\n'):
+		return errors.New("its lines end with CR alone: save it with LF or CRLF")
 	}
 	return nil
 }

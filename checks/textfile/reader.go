@@ -43,6 +43,9 @@ type Reader struct {
 // otherwise JSON.
 func (r Reader) Read(name string, raw []byte) error {
 	text := Decode(raw)
+	if err := Check(text); err != nil {
+		return err
+	}
 	extension := strings.ToLower(filepath.Ext(name))
 	if extension != ".csv" || !r.AllowsRawCells {
 		if err := CheckUTF8(text); err != nil {

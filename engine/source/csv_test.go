@@ -8,7 +8,7 @@ func TestCSV(t *testing.T) {
 		{"a header", "addr,port,weight,name\n192.168.0.1,80,3,web1\n", web},
 		{"Excel", "\ufeffServer;IP Address;Port;Weight;;\r\nweb1;192.168.0.1;80;3,00;;\r\n;;;;;\r\n", web},
 		{"a declared separator", "sep=;\nhost;name;weight\n192.168.0.1:80;web1;3", web},
-		{"tabs and comments", "name\taddr\tnotes\t#rack\tweight\rweb1\t192.168.0.1:80\t\t7\t3\r", web},
+		{"tabs and comments", "name\taddr\tnotes\t#rack\tweight\nweb1\t192.168.0.1:80\t\t7\t3\n", web},
 		{"a short row", "addr,weight\n::1", "[::1]:0*1"},
 		{
 			"tags and a state",

@@ -44,7 +44,11 @@ func dataLoad(h *host.Host, L *lua.LState) int {
 		L.RaiseError("data.load: %v", err)
 	}
 	if format == ".txt" {
-		L.Push(textLines(L, string(textfile.Decode(text))))
+		text = textfile.Decode(text)
+		if err := textfile.Check(text); err != nil {
+			L.RaiseError("data.load: %s: %v", name, err)
+		}
+		L.Push(textLines(L, string(text)))
 		return 1
 	}
 	value, err := decodeData(L, name, text)

@@ -56,7 +56,7 @@ func (s *scanner) foreignOperator(rest string, col int) {
 	}
 	switch r, size := utf8.DecodeRuneInString(rest); {
 	case r == 0:
-		s.fail(s.line, col, `"\x00" is not Lua`, "this is not a text file?")
+		s.fail(s.line, col, `"\x00" is not Lua`, "the file is not text, or is UTF-16 without a byte order mark; save it as UTF-8")
 		s.pos = len(s.src)
 	case strings.ContainsRune(typographicQuotes, r):
 		s.typographicString(r, size, col)

@@ -53,7 +53,11 @@ func (r *lineReader) include(at draft.Position, pattern, comment string) error {
 		if err := r.add(piece{at: at, comment: strings.TrimSpace("from " + path + " " + comment)}); err != nil {
 			return err
 		}
-		if err := r.file(path, string(textfile.Decode(text))); err != nil {
+		text = textfile.Decode(text)
+		if err := textfile.Check(text); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		if err := r.file(path, string(text)); err != nil {
 			return err
 		}
 	}
