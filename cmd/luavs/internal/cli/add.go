@@ -24,7 +24,7 @@ func addCommand() command {
 		example:  "luavs add 192.168.0.4:80 --service web --name web4",
 		flags: o.flags(
 			funcFlag("weight", "`WEIGHT` of the server (default: 1)", setWeight),
-			stringFlag("name", &o.order.Name, "`NAME` of the server"),
+			optionalStringFlag("name", &o.order.Name, "`NAME` of the server"),
 		),
 		run: func(args []string, env Env) error {
 			_, err := o.send(args[0], env, describeState)

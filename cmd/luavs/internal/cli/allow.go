@@ -35,9 +35,9 @@ func acceptAbsent(string, error) error { return nil }
 // allowFlagsWith takes one rule for the directories and users of programs, and one for the directories of files.
 func allowFlagsWith(allowed *host.Permissions, absent, absentFiles absenceRule) []cli.Flag {
 	return []cli.Flag{
-		allowExecFlag{funcFlag("allow-exec", "let policies run programs; with =DIR, only those in that directory (repeatable)", func(value string) error {
+		allowExecFlag{switchFlag{funcFlag("allow-exec", "let policies run programs; with =DIR, only those in that directory (repeatable)", func(value string) error {
 			return allowPrograms(&allowed.Programs, value, absent)
-		})},
+		})}},
 		funcFlag("exec-user", "run programs as this `USER`, by default nobody if luavs runs as root (repeat it for other users that policies may choose)", func(name string) error {
 			if err := absent.checkUser(name); err != nil {
 				return err
@@ -99,10 +99,8 @@ func permissions(p host.Permissions, listen string) host.Permissions {
 }
 
 // allowExecFlag is --allow-exec[=DIR], the only flag whose value is optional.
-type allowExecFlag struct{ *cli.GenericFlag }
+type allowExecFlag struct{ switchFlag }
 
-func (allowExecFlag) IsBoolFlag() bool { return true }
-func (allowExecFlag) TakesValue() bool { return false }
 func (f allowExecFlag) String() string { return "--allow-exec[=DIR]\t" + f.Usage }
 
 // allowPrograms allows the programs in a directory, or all programs if the flag has no value.
@@ -123,8 +121,12 @@ func allowPrograms(programs *host.Programs, value string, absent absenceRule) er
 
 // checkAllowExec refuses "--allow-exec DIR" if DIR holds no policy. The user meant --allow-exec=DIR, but the
 // flag without a value would allow every program.
-func (line commandLine) checkAllowExec() error {
-	for _, word := range line.afterAllowExec {
+func checkAllowExec(words []string) error {
+	for i, word := range words {
+		followsFlag := i > 0 && (words[i-1] == "--allow-exec" || words[i-1] == "-allow-exec")
+		if !followsFlag {
+			continue
+		}
 		looksLikeDir := filepath.IsAbs(word) && !strings.Contains(word, ".lua")
 		isDir := checkDir(word) == nil || looksLikeDir
 		if isDir && !reload.HasPolicies(word) {

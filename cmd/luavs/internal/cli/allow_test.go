@@ -47,12 +47,14 @@ func TestAllowExecWithASpace(t *testing.T) {
 		"run policies -allow-exec scripts":           true,
 		"run --allow-exec /not/mounted/yet policies": true,
 		"check policies":                             true, // because of the daemon's flags
-		"run --allow-exec=scripts policies":          false,
+		"run --allow-exec=/scripts policies":         false,
 		"run --allow-exec policies other.lua":        false,
 		"run --allow-exec /missing.lua policies":     false,
 		"run --allow-exec scripts":                   false,
 	} {
-		_, err := normalize(strings.Fields(line), Env{DaemonFlagsFile: "flags"})
+		words := strings.Fields(line)
+		c, _ := findCommand(words[0])
+		_, err := c.read(words[1:], "flags")
 		if (err != nil) != wantRefusal || wantRefusal && !strings.Contains(err.Error(), "write --allow-exec=") {
 			t.Errorf("%s: got %v, want a refusal with advice: %v", line, err, wantRefusal)
 		}

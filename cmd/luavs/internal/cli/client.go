@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -26,20 +25,8 @@ const (
 // listenVariable names the default socket of the commands that talk to a daemon. The daemon itself ignores it.
 const listenVariable = "LUAVS_LISTEN"
 
-// networkAddress matches a port or an IPv4 address alone, and anything with a colon before its first slash.
-var networkAddress = regexp.MustCompile(`^[0-9.]+$|^[^/]*:`)
-
 // localSocket returns the socket of the daemon on this machine, for a command without --listen.
-//
-// Releases up to 0.16.0 did not read [listenVariable], so a script may keep the value of a flag such as --api or
-// --proxy-listen in it. A network address is therefore ignored.
-func localSocket() string {
-	path := os.Getenv(listenVariable)
-	if path == "" || networkAddress.MatchString(path) {
-		return defaultSocket
-	}
-	return path
-}
+func localSocket() string { return cmp.Or(os.Getenv(listenVariable), defaultSocket) }
 
 // maxAPIFile limits the file of [fileVariable], in bytes.
 const maxAPIFile = 64 << 10
@@ -115,9 +102,13 @@ func readAPIFile(path string) (map[string]string, error) {
 }
 
 // parseAPIFile returns the variables in the text of a file, which may have been saved on Windows.
-func parseAPIFile(path string, text []byte) (map[string]string, error) {
+func parseAPIFile(path string, raw []byte) (map[string]string, error) {
+	text := textfile.Decode(raw)
+	if err := textfile.Check(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
 	variables := map[string]string{}
-	for i, line := range strings.Split(string(textfile.Decode(text)), "\n") {
+	for i, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue

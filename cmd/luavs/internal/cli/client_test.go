@@ -58,17 +58,17 @@ func FuzzParseAPIFile(f *testing.F) {
 	})
 }
 
-func TestTheListenVariableCountsUnlessItIsANetworkAddress(t *testing.T) {
+func TestTheListenVariableCountsWhateverItLooksLike(t *testing.T) {
 	for value, want := range map[string]string{
 		"/tmp/a:b/luavs.sock": "/tmp/a:b/luavs.sock",
 		"build/luavs.sock":    "build/luavs.sock",
 		"1.sock":              "1.sock",
 		"":                    defaultSocket,
-		"9756":                defaultSocket,
-		"0.0.0.0":             defaultSocket,
-		"127.0.0.1:9756":      defaultSocket,
-		"::":                  defaultSocket,
-		"https://lb1:9756":    defaultSocket,
+		"9756":                "9756",
+		"0.0.0.0":             "0.0.0.0",
+		"127.0.0.1:9756":      "127.0.0.1:9756",
+		"::":                  "::",
+		"https://lb1:9756":    "https://lb1:9756",
 	} {
 		t.Setenv(listenVariable, value)
 

@@ -55,11 +55,30 @@ func printCompletion(shell string, env Env) error {
 		_, err := io.WriteString(env.Out, bashCompletion)
 		return err
 	}
-	err := newRoot(env).Run(context.Background(), []string{"luavs", libraryCompletion, shell})
+	err := runCompleter([]string{libraryCompletion, shell}, env)
 	if err == nil && shell == "fish" {
 		_, err = io.WriteString(env.Out, fishFiles)
 	}
 	return err
+}
+
+// runCompleter lets the library print candidates or a script. It runs none of the commands.
+func runCompleter(args []string, env Env) error {
+	root := &cli.Command{
+		Name:                       "luavs",
+		Writer:                     env.Out,
+		ErrWriter:                  env.Err,
+		HideHelpCommand:            true,
+		EnableShellCompletion:      true,
+		ShellCompletionCommandName: libraryCompletion,
+		ExitErrHandler:             func(context.Context, *cli.Command, error) {}, // Main decides the exit code
+	}
+	for _, g := range groups() {
+		for _, c := range g.commands {
+			root.Commands = append(root.Commands, &cli.Command{Name: c.name, Usage: c.summary, Flags: c.flags, ShellComplete: complete})
+		}
+	}
+	return root.Run(context.Background(), append([]string{"luavs"}, args...))
 }
 
 // complete prints the candidates for the next argument of a command.

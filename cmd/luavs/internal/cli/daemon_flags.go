@@ -1,19 +1,49 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v3"
 )
 
-// daemonFlagsFor returns those of the daemon's flags in a file that a command has too.
+// daemonFlagsFor returns those of the daemon's flags in a file that a command has too, each as --name=value.
 func daemonFlagsFor(c command, file string) ([]string, error) {
+	words, err := readDaemonFlags(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %v", file, err) // not wrapped: the command line is right
+	}
+	var shared []string
+	var recorder command
+	for _, flag := range runCommand().flags {
+		recorder.flags = append(recorder.flags, recordingFlag(flag, func(word string) {
+			if c.flagOf(word) != nil {
+				shared = append(shared, word)
+			}
+		}))
+	}
+	_, err = recorder.parse(words)
+	return shared, err
+}
+
+// recordingFlag returns a flag with the syntax of another, which passes each of its uses to record as --name=value.
+func recordingFlag(like cli.Flag, record func(word string)) cli.Flag {
+	name := like.Names()[0]
+	flag := optionalFuncFlag(name, "", func(value string) error {
+		record("--" + name + "=" + value)
+		return nil
+	})
+	if like.(cli.DocGenerationFlag).TakesValue() {
+		return flag
+	}
+	return switchFlag{flag}
+}
+
+// readDaemonFlags returns the words of the daemon's flags in a file, unless luavs run would refuse them.
+func readDaemonFlags(file string) ([]string, error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -25,37 +55,17 @@ func daemonFlagsFor(c command, file string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := runCommand()
-	line, err := run.split(words)
-	if err != nil {
-		return nil, err
-	}
-	if err := errors.Join(run.validate(line.flags), line.checkAllowExec()); err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(line.flags, func(word string) bool { return c.flagOf(word) == nil }), nil
+	_, err = runCommand().parse(words)
+	return words, errors.Join(err, checkAllowExec(words))
 }
 
 // daemonSocket returns the value of --listen among the daemon's flags in a file, or "". It is for a command that has
 // no such flag.
 func daemonSocket(file string) (string, error) {
 	var socket string
-	reader := command{name: "run", flags: []cli.Flag{listenFlag(&socket)}}
-	flags, err := daemonFlagsFor(reader, file)
-	if err == nil {
-		err = reader.validate(flags)
-	}
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", file, err)
-	}
-	return socket, nil
-}
-
-// validate parses the values of flags without running the command.
-func (c command) validate(flags []string) error {
-	parser := c.build(Env{})
-	parser.Action = func(context.Context, *cli.Command) error { return nil }
-	return parser.Run(context.Background(), append([]string{c.name}, flags...))
+	reader := command{name: "run", flags: []cli.Flag{listenFlag(&socket)}, likeDaemon: true}
+	_, err := reader.read(nil, file)
+	return socket, err
 }
 
 // daemonFlags returns the words of the last line LUAVS_FLAGS=... as systemd reads it. Quotes within the

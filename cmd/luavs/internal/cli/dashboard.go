@@ -35,7 +35,7 @@ func dashboardCommand() command {
 			stringFlag("as", &o.key.Name, "`NAME` of the key in the event history (default: your user name)"),
 			boolFlag("see-only", &o.key.SeeOnly, "create a read-only key"),
 			boolFlag("list", &o.list, "list the keys"),
-			nameFlag("revoke", &o.revoke, "revoke all keys with this `NAME`"),
+			stringFlag("revoke", &o.revoke, "revoke all keys with this `NAME`"),
 		},
 		run: withClient(&o.socket, o.run),
 	}

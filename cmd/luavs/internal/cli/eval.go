@@ -35,7 +35,7 @@ func evalCommand() command {
 	o := &evalOptions{}
 	return command{
 		name:      "eval",
-		operands:  operands{syntax: "[CODE]", max: 1},
+		operands:  operands{syntax: "[CODE]", max: 1, endsWithText: true},
 		summary:   "Run Lua code inside a running policy, or open a prompt there",
 		example:   "luavs eval 'services.web:down()'",
 		rawOutput: true, // for the prompt; results are made safe below

@@ -33,7 +33,7 @@ func execCommand() command {
 		rawOutput: true,
 		flags: append([]cli.Flag{
 			dataplaneFlag(&o.dataplane),
-			funcFlag("e", "run this `CODE` instead of a file", o.setCode),
+			optionalFuncFlag("e", "run this `CODE` instead of a file", o.setCode),
 		}, allowFlags(&o.allowed)...),
 		run: o.run,
 	}

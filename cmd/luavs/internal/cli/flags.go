@@ -25,7 +25,7 @@ func listenFlag(socket *string) cli.Flag {
 }
 
 func socketFlag(socket *string, usage string) cli.Flag {
-	return &cli.StringFlag{Name: "listen", Usage: usage, DefaultText: defaultSocket, Destination: socket}
+	return &cli.StringFlag{Name: "listen", Usage: usage, DefaultText: defaultSocket, Destination: socket, Validator: refuseBlank}
 }
 
 func dataplaneFlag(d *daemon.Dataplane) cli.Flag {
@@ -46,6 +46,13 @@ func shareFlag(fields *[]string) cli.Flag {
 // A word in back quotes names the value in the help.
 
 func stringFlag(name string, value *string, usage string) cli.Flag {
+	flag := optionalStringFlag(name, value, usage)
+	flag.Validator = refuseBlank
+	return flag
+}
+
+// optionalStringFlag accepts an empty value. It is for flags without which a command does no more than with them.
+func optionalStringFlag(name string, value *string, usage string) *cli.StringFlag {
 	return &cli.StringFlag{Name: name, Usage: usage, Value: *value, DefaultText: *value, Destination: value}
 }
 
@@ -87,7 +94,7 @@ type textValue interface {
 }
 
 func textFlag(name string, value textValue, usage string) cli.Flag {
-	flag := funcFlag(name, usage, func(text string) error { return value.UnmarshalText([]byte(text)) })
+	flag := optionalFuncFlag(name, usage, func(text string) error { return value.UnmarshalText([]byte(text)) })
 	initial, _ := value.MarshalText() // without it, the help shows no default
 	flag.DefaultText = strings.ToLower(string(initial))
 	return flag
@@ -121,6 +128,16 @@ func durationFlag(name string, value *time.Duration, accepted durationRange, usa
 
 // funcFlag calls set for each use of the flag, in the order of the command line.
 func funcFlag(name, usage string, set setter) *cli.GenericFlag {
+	return optionalFuncFlag(name, usage, func(text string) error {
+		if err := refuseBlank(text); err != nil {
+			return err
+		}
+		return set(text)
+	})
+}
+
+// optionalFuncFlag is like funcFlag, but passes on an empty value.
+func optionalFuncFlag(name, usage string, set setter) *cli.GenericFlag {
 	return &cli.GenericFlag{Name: name, Usage: usage, Value: set}
 }
 
@@ -131,14 +148,19 @@ func (set setter) Set(text string) error { return set(text) }
 func (set setter) Get() any              { return set }
 func (set setter) String() string        { return "" }
 
-// nameFlag is like stringFlag, but refuses an empty name. With an unset variable, a script would otherwise do what the
-// command does without the flag, such as ending the maintenance of others, or creating a key instead of revoking one.
-func nameFlag(flag string, name *string, usage string) cli.Flag {
-	return funcFlag(flag, usage, func(text string) error {
-		if text == "" {
-			return errors.New("want a name, such as deploy")
-		}
-		*name = text
-		return nil
-	})
+// A switchFlag takes a value only after an equals sign. Without one, its value is "true".
+type switchFlag struct{ *cli.GenericFlag }
+
+func (switchFlag) IsBoolFlag() bool { return true }
+func (switchFlag) TakesValue() bool { return false }
+
+// refuseBlank keeps a script with an unset variable from doing what the command does without the flag, such as acting
+// on every virtual server, or on another daemon.
+func refuseBlank(value string) error {
+	if isBlank(value) {
+		return errors.New("it is empty, perhaps because a variable is not set; give a value, or omit the flag")
+	}
+	return nil
 }
+
+func isBlank(word string) bool { return strings.TrimSpace(word) == "" }

@@ -80,7 +80,7 @@ func (o *keyOptions) run(args []string, env Env) error {
 }
 
 func (o *keyOptions) request(args []string) (admin.KeyRequest, error) {
-	hasName := len(args) == 2 && args[1] != ""
+	hasName := len(args) == 2
 	switch action := args[0]; {
 	case action == "create" && hasName:
 		return admin.KeyRequest{New: o.newKey(args[1])}, nil

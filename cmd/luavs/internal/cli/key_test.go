@@ -6,7 +6,7 @@ import (
 )
 
 func TestOnlyCreateAndRevokeTakeTheNameOfAKey(t *testing.T) {
-	for _, args := range [][]string{{"create"}, {"create", ""}, {"revoke"}, {"list", "deploy"}, {"show", "deploy"}} {
+	for _, args := range [][]string{{"create"}, {"revoke"}, {"list", "deploy"}, {"show", "deploy"}} {
 		_, err := new(keyOptions).request(args)
 
 		if _, isUsage := errors.AsType[usageError](err); !isUsage {

@@ -80,14 +80,6 @@ func Main(args []string, env Env) int {
 	return exitCode(err, terminal.Writer{Writer: daemon.ErrorOutput(env.Err)})
 }
 
-func dispatch(args []string, env Env) error {
-	args, err := normalize(args, env)
-	if err != nil {
-		return err
-	}
-	return newRoot(env).Run(context.Background(), append([]string{"luavs"}, args...))
-}
-
 // untilSignal returns a context that ends with SIGTERM or SIGINT. Its cause names the signal.
 func untilSignal() (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)

@@ -58,7 +58,7 @@ func (o *orderOptions) expiryText(now time.Time) string {
 }
 
 func whyFlag(reason *string) cli.Flag {
-	return stringFlag("why", reason, "`REASON` to show in the status and the event history")
+	return optionalStringFlag("why", reason, "`REASON` to show in the status and the event history")
 }
 
 // send sends the order for a server, and prints each server that it has changed.

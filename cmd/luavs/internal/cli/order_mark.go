@@ -43,7 +43,7 @@ func tagFlag(tags *map[string]string) cli.Flag {
 }
 
 func (o *markOptions) ownerFlag(usage string) cli.Flag {
-	return nameFlag("owner", &o.order.Owner, usage)
+	return stringFlag("owner", &o.order.Owner, usage)
 }
 
 func (o *markOptions) timeoutFlag() cli.Flag {

@@ -68,10 +68,8 @@ func serveOneEvent(t *testing.T) (socket string) {
 func TestASlipInAScriptGetsAWarning(t *testing.T) {
 	socket := serveTwoServers(t, &atomic.Bool{})
 	for line, wantsWarning := range map[string]bool{
-		"weight a 2 --service=":    true,
-		"weight a 2 --service=web": false,
-		"status --trouble nosuch":  true,
-		"status --trouble web":     false,
+		"status --trouble nosuch": true,
+		"status --trouble web":    false,
 	} {
 		var out, errs strings.Builder
 

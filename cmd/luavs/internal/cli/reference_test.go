@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -24,8 +23,9 @@ const referenceIntro = `# Command reference
 
 Each command has its syntax, an example and its flags. A shared flag is described only once.
 
-- Flags take one dash or two, and may come before or after the arguments. After '--', the next word is an argument even if
-  it begins with a dash.
+- Flags take one dash or two, and may come before or after the arguments. After '--', every word is an argument.
+- An empty name, path or limit is an error, so that a script with an unset variable does not act on more than it means to.
+  Omit the flag to get its default.
 - 'SERVER' is [the address or the name](operations.md#commands) of a real server. 'PATH' is a policy file or a directory of them.
 - Durations are written as in policies: '500ms', '90s', '2h', '1d12h'.
 - The [exit code](operations.md#exit-codes) is 0 for success, 1 for a failure or an error in a policy, and 2 for an invalid command line.
@@ -95,8 +95,8 @@ func TestEveryExampleParses(t *testing.T) {
 		for _, c := range g.commands {
 			example, _, _ := strings.Cut(c.example, " > ")
 			args, isOwn := strings.CutPrefix(example, "luavs "+c.name)
-			line, err := c.split(shellWord.FindAllString(args, -1))
-			if err := errors.Join(err, c.validate(line.flags), c.checkOperands(line.operands)); err != nil || !isOwn {
+			_, err := c.read(shellWord.FindAllString(args, -1), "")
+			if err != nil || !isOwn {
 				t.Errorf("example of %s: %q: %v", c.name, c.example, err)
 			}
 		}

@@ -20,14 +20,14 @@ func reportCommand() command {
 	o := &reportOptions{}
 	return command{
 		name:     "report",
-		operands: operands{syntax: "SERVER pass|degraded|fail [TEXT]", min: 2, max: unlimited, noun: "server"},
+		operands: operands{syntax: "SERVER pass|degraded|fail [TEXT]", min: 2, max: unlimited, noun: "server", endsWithText: true},
 		summary:  "Report the health of a server to its check.ttl",
 		example:  `luavs report web1 fail "disk full"`,
 		flags: []cli.Flag{
 			listenFlag(&o.socket),
 			stringFlag("service", &o.report.Service, "report only to this `SERVICE`, such as \"tcp 10.0.0.1:80\" or its name (default: all)"),
 			stringFlag("check", &o.report.Check, "`NAME` of the check, if the server has more than one check.ttl"),
-			stringFlag("weight", &o.report.Weight, "`WEIGHT` that the server should have, such as 50 or 50%"),
+			optionalStringFlag("weight", &o.report.Weight, "`WEIGHT` that the server should have, such as 50 or 50%"),
 		},
 		run: withClient(&o.socket, o.run),
 	}

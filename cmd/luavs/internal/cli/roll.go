@@ -25,7 +25,7 @@ func rollCommand() command {
 	o := &rollOptions{Options: roll.Options{Batch: 1, Timeout: defaultRollTimeout}}
 	return command{
 		name:        "roll",
-		operands:    operands{syntax: "SERVICE -- COMMAND...", min: 2, max: unlimited, noun: "virtual server"},
+		operands:    operands{syntax: "SERVICE -- COMMAND...", min: 2, max: unlimited, noun: "virtual server", endsWithText: true},
 		summary:     "Drain each server in turn, run a command for it, and wait until it is healthy again",
 		example:     `luavs roll www --deadline 5m -- sh -c 'ssh "$LUAVS_SERVER_IP" sudo ./deploy'`,
 		runsProgram: true,

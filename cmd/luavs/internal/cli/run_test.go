@@ -24,12 +24,9 @@ func TestUnitCommand(t *testing.T) {
 		t.Errorf("EnvironmentFile=%s; the command lacks its flags: %s", u["EnvironmentFile"], u["ExecStart"])
 	}
 	run := runCommand()
-	line, err := run.split(own)
-	if err != nil || !slices.Equal(line.operands, []string{"/etc/luavs"}) {
-		t.Errorf("paths %v, %v", line.operands, err)
-	}
-	if err := run.validate(line.flags); err != nil {
-		t.Fatal(err)
+	paths, err := run.parse(own)
+	if err != nil || !slices.Equal(paths, []string{"/etc/luavs"}) {
+		t.Errorf("paths %v, %v", paths, err)
 	}
 	socket := run.flagOf("--listen").(*cli.StringFlag).Destination
 	state := run.flagOf("--state").(*cli.StringFlag).Destination

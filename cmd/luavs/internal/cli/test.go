@@ -44,7 +44,7 @@ func testCommand() command {
 			boolFlag("v", &o.verbose, "print the timeline of every test"),
 			boolFlag("strict", &o.strict, "fail a test that has a NOTE, such as one for a Lua check that it did not evaluate"),
 			durationFlag("timeout", &o.timeout, positiveDuration, "fail a test that takes longer than this `DURATION` of real time"),
-			stringFlag("junit", &o.junit, "also write the results to this `FILE` as JUnit XML"),
+			optionalStringFlag("junit", &o.junit, "also write the results to this `FILE` as JUnit XML"),
 		},
 		run: o.run,
 	}

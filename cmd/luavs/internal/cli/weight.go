@@ -26,14 +26,14 @@ func (o *orderOptions) weigh(args []string, env Env) error {
 	weight, err := strconv.Atoi(args[1])
 	percent, isPercent := check.ParsePercent(args[1])
 	switch {
-	case err == nil:
+	case err == nil && weight >= 0:
 		o.order.Weight = &weight
 	case isPercent:
 		o.order.Percent = &percent
 	case args[1] == "reset":
 		o.order.Reset = true
 	default:
-		return usagef("weight: expected an integer after the server, as in luavs weight web1 3, a percentage such as 50%%, or reset")
+		return usagef("weight: expected an integer of 0 or more after the server, as in luavs weight web1 3, a percentage such as 50%%, or reset")
 	}
 	now := time.Now()
 	_, err = o.send(args[0], env, func(s engine.Ordered) string {
