@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
 	"luavs/engine/health"
 	"luavs/engine/metrics"
 	"luavs/engine/outlook"
+	"luavs/engine/plan"
 	"luavs/engine/status"
 	"luavs/ipvs/proxy"
 )
@@ -107,14 +109,14 @@ func weightInTable(service *status.ServiceStatus, s *status.ServerStatus) int {
 	if !s.Serving {
 		return 0
 	}
-	if service.View != nil && service.View.Rejected != nil {
-		for _, d := range service.View.Rejected.Destinations {
-			if d.Addr.String() == s.Addr {
-				return d.Weight
-			}
-		}
+	if service.View == nil || service.View.Rejected == nil {
+		return s.Serves
 	}
-	return s.Serves
+	addr, _ := netip.ParseAddrPort(s.Addr) // The status has formatted it.
+	if actual := plan.DestinationAt(service.View.Rejected, addr); actual != nil {
+		return actual.Weight
+	}
+	return 0
 }
 
 // allFigures has the figures of all virtual servers.
