@@ -32,10 +32,6 @@ func (p *Policy) problems() []model.Problem {
 // CurrentHints gives the engine the hints that depend on the state of the director. It does not block.
 func (d *dispatcher) CurrentHints() []string { return d.rt.alerts.Hints() }
 
-// failures describes the failed functions and items among [Policy.problems], for the status fields that earlier
-// releases have published as plain text.
-func (p *Policy) failures() []string { return model.FailuresOf(p.problems()) }
-
 // raisedProblems holds the problems that built-in Lua code has raised with [runtime.setProblem]. It is safe for
 // concurrent use.
 type raisedProblems struct {

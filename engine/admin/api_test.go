@@ -218,13 +218,13 @@ func TestOneRateLimitLocksOutNobodyElse(t *testing.T) {
 	})
 }
 
-func TestKeysWithARoleSurviveARestartButNotADowngrade(t *testing.T) {
+func TestKeysWithARoleSurviveARestart(t *testing.T) {
 	saved := savedKeys{}
 	keys := NewKeys("", saved)
 	limited := secretOf(t, keys, Key{Name: "ci", Role: RoleReport, Services: &[]string{"web"}})
 	plain := secretOf(t, keys, Key{Name: "maria"})
 	if saved[hashOf(limited)] != nil || saved[hashOf(plain)] == nil {
-		t.Error("0.2.0 must find the dashboard key, and only that")
+		t.Error("want only the dashboard key to be saved under its bare hash")
 	}
 	key, valid := NewKeysWithoutDashboard(saved).Find(limited)
 	if !valid || !key.SeeOnly || key.Permissions() != "may report in web" {

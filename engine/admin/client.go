@@ -134,9 +134,7 @@ func (c *Client) refusal(res *http.Response, explanation string) error {
 		return fmt.Errorf("%s from a proxy or another web server at %s; check that it reaches the address of --api, and that `luavs run` is running", res.Status, c.path)
 	}
 	switch res.StatusCode {
-	case http.StatusBadRequest:
-		return badRequest(explanation)
-	case http.StatusConflict:
+	case http.StatusBadRequest, http.StatusConflict:
 		return errors.New(explanation)
 	case http.StatusLocked:
 		return lockedByRoll(explanation)
@@ -148,11 +146,6 @@ func (c *Client) refusal(res *http.Response, explanation string) error {
 	}
 	return fmt.Errorf("%s (%s from the daemon at %s)", explanation, res.Status, c.path)
 }
-
-// A badRequest is the daemon's explanation of a response with the status 400.
-type badRequest string
-
-func (e badRequest) Error() string { return string(e) }
 
 // A lockedByRoll is the daemon's explanation of a response with the status 423.
 type lockedByRoll string

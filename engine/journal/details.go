@@ -18,7 +18,7 @@ type result struct {
 	Did     string `json:"did"`
 }
 
-// A record is an entry as the journal keeps and saves it. Earlier versions ignore the details.
+// A record is an entry as the journal keeps and saves it.
 type record struct {
 	Entry
 	details

@@ -46,6 +46,7 @@ func service(name, letters string) status.ServiceStatus {
 			srv.State, srv.Reason, srv.Mark = health.StateDraining, "disk", &model.Mark{By: "maria"}
 		case 'Q', 'M', '?', '!', 'S':
 			s.Quorum, s.Problem = map[rune]model.Quorum{'Q': model.QuorumLost}[c], map[rune]string{'!': "no memory"}[c]
+			s.Reported = model.ProblemIf(model.ProblemDecisionProblem, s.Problem)
 			s.Monitor, s.Settled = c == 'M', c != '?'
 			continue
 		}
@@ -64,9 +65,11 @@ func site(services ...string) status.Status {
 
 func TestVerdicts(t *testing.T) {
 	refused, isolated, failing := site(".x"), site(".."), site(".v")
-	refused.Problems = []string{"p.lua:3: oops\nmore"}
-	isolated.Policies[0].Isolated, isolated.Policies[0].Problem = true, "none for 4s"
-	failing.Policies[0].Failures = []string{"f failed"}
+	refused.Reported = []model.Problem{model.NewProblem(model.ProblemPolicyRejected, "p.lua:3: oops\nmore").About("p.lua")}
+	isolated.Policies[0].Isolated = true
+	isolated.Reported = model.ProblemIf(model.ProblemIsolated, "none for 4s")
+	failing.Reported = model.ProblemIf(model.ProblemFunctionFailed, "f failed")
+	isolated.Reported[0].Policy, failing.Reported[0].Policy = "p.lua", "p.lua"
 	for want, s := range map[string]status.Status{
 		"well: All is well. 3 of 3 servers up":                                                                            site("..", "."),
 		"well: All is well. 0 of 0 servers up":                                                                            site("S"),

@@ -31,11 +31,11 @@ func Age(d time.Duration) string {
 }
 
 // ageRange returns how long several things have lasted, such as "4s to 87s". It gives only the age of the earliest if
-// the latest is within a tenth of that, or is unknown because an older daemon does not send it.
+// the latest is within a tenth of that.
 func ageRange(earliest, latest, now time.Time) string {
 	longest, shortest := now.Sub(earliest), now.Sub(latest)
 	isAlike := Age(shortest) == Age(longest) || longest-shortest <= longest/10
-	if latest.IsZero() || isAlike {
+	if isAlike {
 		return Age(longest)
 	}
 	return Age(shortest) + " to " + Age(longest)

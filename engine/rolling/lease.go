@@ -25,8 +25,8 @@ type lease struct {
 }
 
 // Claim acquires the lease, which keeps other rolls out until [Roll.Close]. It fails if another roll has one where this
-// one would drain, but not for other reasons, such as a daemon before 0.6.0, which knows no leases. Once it has
-// succeeded, further calls do nothing.
+// one would drain, but not for other reasons, because a roll is safe without a lease. Once it has succeeded, further
+// calls do nothing.
 func (r *Roll) Claim(ctx context.Context) error {
 	if r.lease.isHeld {
 		return nil
@@ -83,8 +83,8 @@ func (r *Roll) send(ctx context.Context, do commands.LeaseVerb, service string) 
 }
 
 // CheckAlone returns an error if another roll has drained a server of the rolled virtual server. The daemon refuses a
-// drain for the same reason, but an older one does not, nor one that hears of the other roll later. The group is nil if
-// the director shares nothing.
+// drain for the same reason, unless it hears of the other roll only later. The group is nil if the director shares
+// nothing.
 func (r *Roll) CheckAlone(group *share.Status) (err error) {
 	check := func(m model.Mark, server string, ip netip.Addr) {
 		if m.Owner != r.Owner {

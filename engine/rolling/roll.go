@@ -7,7 +7,7 @@
 //  2. calls [Roll.BeginUpdate] once it has drained, and updates it;
 //  3. calls [Roll.EndUpdate], resumes it, and waits for [Roll.HasRecovered].
 //
-// All answers come from the status that was last passed to [Roll.Observe], so they work with older daemons too.
+// All answers come from the status that was last passed to [Roll.Observe].
 // A machine is a list of servers: one of the rolled virtual server, followed by those that are drained with it.
 package rolling
 

@@ -18,18 +18,18 @@ type Vote struct {
 	Down     bool `json:"down,omitempty"`
 	Degraded bool `json:"degraded,omitempty"`
 
-	// Standby, Orphan and Busy are as in [checks.Result]. Directors set them since 0.4.0, 0.5.0 and 0.6.0.
+	// Standby, Orphan and Busy are as in [checks.Result].
 	Standby bool `json:"standby,omitempty"`
 	Orphan  bool `json:"orphan,omitempty"`
 	Busy    bool `json:"busy,omitempty"`
 
-	// RunID is as in [checks.Result]. Directors set it since 0.8.0.
+	// RunID is as in [checks.Result].
 	RunID check.RunID `json:"run_id,omitempty"`
 
-	// Contact is as in [checks.Result]. Directors set it since 0.9.0.
+	// Contact is as in [checks.Result].
 	Contact check.Contact `json:"contact,omitempty"`
 
-	// WithdrawnContact is as in [checks.Result]. Directors set it since 0.14.0.
+	// WithdrawnContact is as in [checks.Result].
 	WithdrawnContact check.Contact `json:"withdrawn_contact,omitempty"`
 
 	Advice checks.Advice `json:"advice,omitzero"`

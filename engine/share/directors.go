@@ -26,9 +26,6 @@ type presence struct {
 	directors map[string]director
 	names     []string
 
-	// hasKeyless is true if one of them runs 0.2.0, which has no ballot key.
-	hasKeyless bool
-
 	// leaders has the keys below leaders/, by job.
 	leaders map[string]etcd.Entry
 	reports drainReports
@@ -44,7 +41,7 @@ type director struct {
 	Abstains  bool   `json:"abstains,omitempty"`
 	Outvoted  bool   `json:"outvoted,omitempty"`
 
-	// ReportsDrains is false for 0.2.0.
+	// ReportsDrains is always true. Without it, a director of 0.18.0 cannot wait for the drains of this one.
 	ReportsDrains bool `json:"reports_drains,omitempty"`
 
 	// VIPs is empty if the director declares none, and nil if it does not say.
@@ -169,22 +166,12 @@ func (g *Group) updateRoster() {
 	g.names = names
 	g.updateKnownDirectors()
 
-	hasKeyless := slices.ContainsFunc(names, g.isKeyless)
-	if hasKeyless != g.hasKeyless {
-		g.hasKeyless = hasKeyless
-		for i := range g.buckets {
-			g.buckets[i].isUnsent = true
-		}
-	}
-
 	next := g.newRoster()
 	if !slices.Equal(next, g.roster) {
 		g.roster = next
 		g.recountAll()
 	}
 }
-
-func (p *presence) isKeyless(name string) bool { return p.directors[name].PublicKey == nil }
 
 func (g *Group) newRoster() roster {
 	var r roster
@@ -198,7 +185,6 @@ func (g *Group) newRoster() roster {
 			seed:      Hash(name),
 			isHeard:   g.isHeard(name),
 			ballotKey: d.ballotKey,
-			isKeyless: g.isKeyless(name),
 		})
 	}
 	return r

@@ -110,10 +110,7 @@ func (g *Group) drainProgress(k Key, revision int64, isUnsent bool) (p DrainProg
 	for _, name := range g.names {
 		report, hasReported := g.reports[name][k]
 		isCurrent := hasReported && !isUnsent && report.Revision >= revision
-		switch {
-		case !g.directors[name].ReportsDrains:
-			p.Unknown = append(p.Unknown, name+" runs a release that does not report drains; upgrade it")
-		case !isCurrent || !g.isHeard(name):
+		if !isCurrent || !g.isHeard(name) {
 			p.Pending = append(p.Pending, name)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"luavs/engine/share/internal/gossip"
 )
@@ -21,13 +20,8 @@ const (
 	recordOverhead = 150
 )
 
-// withholdsValues reports whether swaps leave out the stored values. A peer of 0.5.0 gets them in no other way.
-func (p *pair) withholdsValues() bool {
-	return p.g.Values.exceed(maxSwappedValues) && !slices.ContainsFunc(p.neighbours, (*neighbour).needsWholeStates)
-}
-
-// needsWholeStates reports whether the peer is known to run 0.5.0, which sends no digest.
-func (n *neighbour) needsWholeStates() bool { return n.writer != "" && n.digest == "" }
+// withholdsValues reports whether swaps leave out the stored values.
+func (p *pair) withholdsValues() bool { return p.g.Values.exceed(maxSwappedValues) }
 
 // exceed reports whether the committed records take more than some bytes in a state.
 func (r *Records) exceed(limit int) bool {

@@ -169,32 +169,3 @@ func TestADirectorSendsItsLastValuesWhenItStops(t *testing.T) {
 		c.expect("the value has arrived", has(lb2.Values, 0), true)
 	})
 }
-
-// An earlyPeer runs 0.5.0, which sends no digest and ignores bulk messages. It keeps the last state that it got.
-type earlyPeer struct{ last atomic.Pointer[gossip.State] }
-
-func (*earlyPeer) State() gossip.State                      { return gossip.State{Writer: "early"} }
-func (p *earlyPeer) Merge(s gossip.State)                   { p.last.Store(&s) }
-func (*earlyPeer) Swapped(netip.AddrPort, error)            {}
-func (*earlyPeer) Bulk(netip.AddrPort) (gossip.State, bool) { return gossip.State{}, false }
-func (*earlyPeer) SentBulk(netip.AddrPort, error)           {}
-func (*earlyPeer) MergeBulk(gossip.State)                   {}
-
-func TestAPeerOfAnEarlierReleaseGetsWholeStates(t *testing.T) {
-	withPeers(t, func(c *cluster) {
-		link := c.slowDown()
-		c.start(1).putLargeValues(2)
-		peer := &earlyPeer{}
-		key, _ := gossip.ReadKey(c.spec.SecretFile)
-		node, err := gossip.Listen(slowHost{c.network.Host(addrOf(2)), link}, c.spec.Peers, peer)
-		if err != nil {
-			c.Fatal(err)
-		}
-
-		go node.Run(c.Context(), key)
-		time.Sleep(3 * time.Second)
-
-		c.expect("values in the state", len(peer.last.Load().Values), 2)
-		c.expect("the state has their versions", peer.last.Load().Seen != nil, true)
-	})
-}

@@ -62,7 +62,7 @@ func (p *poll) selectTarget(t *Target) {
 	p.observers = p.roster.observersOf(t.id, p.spec.Observers, p.observers)
 	p.votes = p.votes[:0]
 	for _, i := range p.observers {
-		number := p.roster[i].number(t)
+		number := p.roster[i].ballotKey.number(t)
 		p.votes = append(p.votes, p.ballots[i].find(number))
 	}
 }

@@ -175,14 +175,6 @@ func (r *Records) Get(k Key) (found Record, known bool) {
 	return s.record(), true
 }
 
-// IsLater reports whether etcd got the record of one key after that of another.
-func (r *Records) IsLater(k, than Key) bool {
-	r.g.mu.Lock()
-	defer r.g.mu.Unlock()
-	a, b := r.find(k), r.find(than)
-	return a != nil && b != nil && a.Revision > b.Revision
-}
-
 // Names returns the names that are known in a topic, sorted.
 func (r *Records) Names(topic string) (names []string) {
 	r.g.locked(func() { names = slices.Sorted(maps.Keys(r.topics[topic])) })

@@ -29,8 +29,6 @@ func TestRecordsReachTheOtherDirectorsInOrder(t *testing.T) {
 		c.expect("value", valueOf(lb2.Orders, 0), "7")
 		c.expect("names", lb2.Orders.Names("web"), "[0 1]")
 		c.expect("notifications", deliveries.Load(), 2)
-		c.expect("the second is later", lb2.Orders.IsLater(keyOf(1), keyOf(0)), true)
-		c.expect("one is later than itself", lb2.Orders.IsLater(keyOf(1), keyOf(1)), false)
 	})
 }
 

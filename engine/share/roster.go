@@ -25,17 +25,7 @@ type observer struct {
 	// isHeard is true if its votes are known to be fresh.
 	isHeard bool
 
-	// isKeyless is true if it runs 0.2.0, which has no ballotKey and lists all targets by ID.
 	ballotKey ballotKey
-	isKeyless bool
-}
-
-// number returns what stands for a target in its ballots.
-func (o observer) number(t *Target) uint64 {
-	if o.isKeyless {
-		return t.id
-	}
-	return o.ballotKey.number(t)
 }
 
 // rank is a random number for the pair of a director and a target: the finalizer of SplitMix64.

@@ -54,7 +54,7 @@ func (v *Voter) Add(id uint64, host netip.Addr, owner any) *Target {
 }
 
 // AddWithFingerprint is Add for a check with code or secrets. Only the votes of directors with the same
-// fingerprint count, and those of 0.2.0, which has none. The fingerprint is not revealed to etcd.
+// fingerprint count. The fingerprint is not revealed to etcd.
 func (v *Voter) AddWithFingerprint(id uint64, fingerprint string, host netip.Addr, owner any) *Target {
 	t := &Target{Owner: owner, voter: v, id: id, fingerprint: fingerprint, host: host}
 	v.locked(func() { t.bucket().add(t) })

@@ -57,7 +57,7 @@ func (g *Group) writeBallot(to *batch, bucket uint8) etcd.Write {
 	return w
 }
 
-// ownBallot returns the votes of this director. While one of 0.2.0 takes part, they are also listed by id.
+// ownBallot returns the votes of this director.
 func (g *Group) ownBallot(b *bucket) (own ballot) {
 	byNumber := map[uint64]*Vote{}
 	for _, t := range b.targets {
@@ -65,9 +65,6 @@ func (g *Group) ownBallot(b *bucket) (own ballot) {
 			continue
 		}
 		byNumber[g.keyring.ballot.number(t)] = t.own
-		if g.hasKeyless {
-			byNumber[t.id] = t.own
-		}
 	}
 	for _, number := range slices.Sorted(maps.Keys(byNumber)) {
 		own = own.with(number, *byNumber[number])

@@ -11,7 +11,7 @@ import (
 
 // This file passes calls of vs:decide() between directors. They travel with the values, so that they never arrive first.
 
-// decisionsPrefix begins the topic in which each director announces its calls. Earlier releases ignore it.
+// decisionsPrefix begins the topic in which each director announces its calls.
 const decisionsPrefix = "luavs decide/"
 
 // announcementTTL is how long a director may be cut off without missing an announcement.

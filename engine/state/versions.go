@@ -27,7 +27,7 @@ type Version struct {
 	// Since is when this version was first applied.
 	Since time.Time `json:"since"`
 
-	// Followed has the values of data.follow that the policy used. Releases before 0.3.0 ignore it.
+	// Followed has the values of data.follow that the policy used.
 	Followed json.RawMessage `json:"followed,omitempty"`
 }
 

@@ -79,11 +79,7 @@ func (s ServerStatus) StateReason() string {
 	for _, r := range s.Why {
 		texts = append(texts, r.Text)
 	}
-	switch {
-	case len(s.Why) > 0:
-	case s.Suspect != nil: // The daemon is too old to send Why.
-		texts = append(texts, s.Suspect.Reason)
-	default:
+	if len(s.Why) == 0 {
 		texts = append(texts, s.Reason, s.WeightReason)
 	}
 	isEmpty := func(text string) bool { return text == "" }

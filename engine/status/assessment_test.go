@@ -52,11 +52,8 @@ func TestTheReasonOfAState(t *testing.T) {
 		"ok":                  {Reason: "ok"},
 		"slow; in slow start": {Reason: "ok", WeightReason: "in slow start", Why: reasons},
 		"being removed; ok":   {Reason: "ok", Removed: true},
-
-		// An older daemon sends no list of reasons.
-		"resets":            {Reason: "ok", Suspect: &SuspectStatus{Reason: "resets"}},
-		"in slow start":     {WeightReason: "in slow start"},
-		"ok; in slow start": {Reason: "ok", WeightReason: "in slow start"},
+		"in slow start":       {WeightReason: "in slow start"},
+		"ok; in slow start":   {Reason: "ok", WeightReason: "in slow start"},
 	}
 	for want, srv := range tests {
 		expect(t, "the reason", srv.StateReason(), want)

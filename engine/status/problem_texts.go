@@ -1,16 +1,9 @@
 package status
 
-import (
-	"slices"
-	"strings"
+import "luavs/engine/model"
 
-	"luavs/engine/model"
-)
-
-// Before 0.4.0, a status had no list of problems, but a field with a text for each of some kinds. This file converts
-// between the two, for older clients and older daemons. A new kind of problem gets no such field.
-
-// SetOpen sets the problems that are not about one virtual server, and the released fields that show them as text.
+// SetOpen sets the problems that are not about one virtual server, and the fields that show some of them as text.
+// A new kind of problem gets no such field.
 func (s *Status) SetOpen(all []model.Problem) {
 	s.Open = all
 	s.Problems = append([]string{}, model.EvidenceOf(all, model.ProblemPolicyRejected)...) // a list in JSON, even if it is empty
@@ -36,36 +29,4 @@ func firstEvidence(all []model.Problem, names ...model.ProblemName) string {
 		return texts[0]
 	}
 	return ""
-}
-
-// ProblemsOfTexts is the reverse of [Status.SetOpen], for the status of an older daemon.
-func (s *Status) ProblemsOfTexts() (all []model.Problem) {
-	for _, text := range s.Problems {
-		file, _, _ := strings.Cut(text, ":")
-		all = append(all, model.NewProblem(model.ProblemPolicyRejected, text).About(file))
-	}
-	all = append(all, model.ProblemIf(model.ProblemStateLost, s.StateLoss)...)
-	all = append(all, model.ProblemIf(model.ProblemStateUnwritable, s.State)...)
-	for _, text := range s.TLSProblems {
-		all = append(all, model.NewProblem(model.ProblemTLSFilesInvalid, text).About(text))
-	}
-	for i := range s.Policies {
-		all = append(all, s.Policies[i].problemsOfTexts()...)
-	}
-	return all
-}
-
-func (p *PolicyStatus) problemsOfTexts() []model.Problem {
-	ofChecks := model.ProblemChecksLate
-	if p.Isolated {
-		ofChecks = model.ProblemIsolated
-	}
-	all := slices.Concat(model.ProblemIf(ofChecks, p.Problem), model.ProblemIf(model.ProblemPolicyRestarted, p.Restarted))
-	for _, text := range p.Failures {
-		all = append(all, model.NewProblem(model.ProblemFunctionFailed, text).About(text))
-	}
-	for i := range all {
-		all[i].Policy = p.Name
-	}
-	return all
 }

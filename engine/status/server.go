@@ -29,7 +29,7 @@ type ServerStatus struct {
 	Force  *Force       `json:"force,omitempty"`
 
 	// Why lists the rules that apply to the server: first to its state, then to its weight, then to its rotation. It is
-	// empty if the server is simply up and in rotation at its declared weight. Daemons up to 0.10.0 do not send it.
+	// empty if the server is simply up and in rotation at its declared weight.
 	Why []Reason `json:"why,omitempty"`
 
 	// Flaps counts how often the server went down recently, and Held is the end of its last hold-down.
@@ -128,7 +128,7 @@ type CheckStatus struct {
 	// Votes are the results of the directors that run this check for a cluster.
 	Votes []share.Opinion `json:"votes,omitempty"`
 
-	// DisplayName is the label of the check if that differs from Check. Daemons before 0.5.0 do not send it.
+	// DisplayName is the label of the check if that differs from Check.
 	DisplayName string `json:"label,omitempty"`
 }
 

@@ -15,7 +15,7 @@ type Status struct {
 	Policies []PolicyStatus        `json:"policies"`
 	Paths    checkpath.PathFigures `json:"paths"`
 
-	// These repeat some of Open as text, for older clients. In this order, they say which policy files were
+	// These repeat some of Open as text. In this order, they say which policy files were
 	// rejected, why the state cannot be saved, which saved state was lost, and which TLS files cannot be used.
 	Problems    []string `json:"problems"`
 	State       string   `json:"state_problem,omitempty"`
@@ -46,7 +46,7 @@ type Status struct {
 	// Director is the name of this director in its cluster.
 	Director string `json:"-"`
 
-	// Dataplane is the daemon's value of --dataplane. It is empty in releases before 0.11.0.
+	// Dataplane is the daemon's value of --dataplane.
 	Dataplane string `json:"dataplane,omitempty"`
 
 	// Diagnosing is true while Findings may still be incomplete.

@@ -84,15 +84,15 @@ func TestAMasterThatResignsIsNotSilent(t *testing.T) {
 	})
 }
 
-// All releases drop a packet in silence if the ID in its header is not theirs.
-func TestEarlierVersionsIgnoreABarredDirector(t *testing.T) {
+// A VRRP router drops a packet in silence if the ID in its header is not its own.
+func TestOtherRoutersIgnoreABarredDirector(t *testing.T) {
 	for _, spec := range []Spec{testSpec(2), testSpec(3)} {
 		spec.ID = 200
 		p := spec.encodeBarred(host(3), host(2))
 
 		_, err := spec.decode(p)
 
-		expect(t, "is valid for this version", err == nil, true)
+		expect(t, "is valid for LuaVS", err == nil, true)
 		expect(t, "the ID in the header", p.body[idAt], byte(0))
 	}
 }

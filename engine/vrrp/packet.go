@@ -56,7 +56,7 @@ const (
 //   - A former master announces priority 1, so that the remaining master runs its handlers last.
 
 // farewellMark is appended to the last advertisement of a director that stops cleanly, which has priority 0. VRRP has
-// no such message. Only directors that greet send it, and earlier versions of LuaVS take it for a greeting.
+// no such message. Only directors that greet send it.
 const farewellMark = "bye!"
 
 // passingMark is appended in the same way to the greetings of a backup with [Health.SomePass].
@@ -67,7 +67,7 @@ const passingMark = "pass"
 const failedMark = "dead"
 
 // barredMark is appended by a director that is running, but must not take the VIPs. Its ID follows the mark, and the
-// header has noID instead. Earlier versions therefore ignore the packet, and do not count on a successor.
+// header has noID instead. Other VRRP routers therefore ignore the packet, and do not count on a successor.
 const (
 	barredMark = "out"
 	noID       = 0

@@ -93,9 +93,6 @@ func (p *Proxy) adopt(key ipvs.ServiceKey) (*listener, error) {
 		return nil, fmt.Errorf("take over the socket of %v: %w", key, err)
 	}
 	l := &listener{fd: fd, tag: newListenerTag(), addr: nameOf(int32(fd)), datagrams: key.Protocol == ipvs.UDP, adopted: true}
-	if l.datagrams {
-		l.requestLocalAddresses() // an earlier version may have opened it
-	}
 	return l, nil
 }
 

@@ -17,7 +17,7 @@ import (
 // them has run the notifier as master ever since, because a false page is better than a lost one.
 //
 // A false page therefore remains possible:
-//   - Without share, with etcd, or with a peer on 0.15.0 or earlier.
+//   - Without share, or with etcd.
 //   - If the cut leaves the link up, the director restarts meanwhile, or its checks still fail after inquiryTime.
 //   - If only the link to the servers was down, and share takes over 15 seconds to reconnect.
 //   - If the director was master, and the page became due within seconds of the failover.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/engine/model"
 	"luavs/luaapi/host"
 )
 
@@ -110,7 +111,7 @@ func TestAFailedNotifierIsAProblemUntilItDelivers(t *testing.T) {
 		d.restart(source)
 		advance(2 * time.Minute)
 
-		failures := strings.Join(d.policy.Config().Failures(), "\n")
+		failures := strings.Join(model.FailuresOf(d.policy.Config().Problems()), "\n")
 		wantContains(t, failures, "status 401; this remains a problem until a message or a test is delivered")
 		if got := takeChat(receivers); strings.Contains(got, resolution) {
 			t.Errorf("got %q in the chat, want no %q yet", got, resolution)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
+	"luavs/engine/model"
 	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/scripttest"
 )
@@ -88,7 +89,7 @@ var declarationKinds = map[string]declarationKind{
 		declaration: `on("down", function() assert(ID ~= "subject", "it broke") end)`,
 		want:        "it broke",
 		observe: func(b *testbed, index int) string {
-			failures := strings.Join(b.active("web.lua").Config().Failures(), "\n")
+			failures := strings.Join(model.FailuresOf(b.active("web.lua").Config().Problems()), "\n")
 			_, failure, _ := strings.Cut(failures, lineOf(index)+" failed")
 			return failure
 		},

@@ -110,14 +110,6 @@ func TestShareDrainIsUnknownWithoutEtcd(t *testing.T) {
 	})
 }
 
-func TestShareDrainIsUnknownWithADirectorThatDoesNotReport(t *testing.T) {
-	onSite(t, 2, idleWeb, func(s *site) {
-		s.writeToEtcd("directors/old", `{"version":"0.2.0","observers":3,"down_if":2,"greets":1000}`)
-		s.lb[0].drain(1)
-		s.lb[0].expectDrainOfFirst(time.Minute, "", "old runs a release that does not report drains")
-	})
-}
-
 func TestShareDrainDoesNotWaitForADirectorWithoutTheServer(t *testing.T) {
 	onSite(t, 2, idleWeb, func(s *site) {
 		s.lb[1].load(edit(idleWeb, `real_server "10.1.0.1:80", `, ""))
@@ -151,13 +143,5 @@ func TestShareClosureIgnoresTheReportOnAnEarlierClosure(t *testing.T) {
 		s.lb[0].command(engine.Order{Do: engine.DoReopen, Service: closeWeb.Service})
 		s.lb[0].command(closeWeb)
 		s.lb[0].expectDrainOfClosure(3*time.Second, "1", "")
-	})
-}
-
-func TestShareClosureIsUnknownWithAnOlderDirector(t *testing.T) {
-	onSite(t, 2, idleWeb, func(s *site) {
-		s.writeToEtcd("directors/old", `{"version":"0.17.0","observers":3,"down_if":2,"greets":1000,"reports_drains":true}`)
-		s.lb[0].command(closeWeb)
-		s.lb[0].expectDrainOfClosure(time.Minute, "", "old runs a release that does not report closures")
 	})
 }

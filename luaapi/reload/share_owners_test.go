@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"luavs/engine"
-	"luavs/engine/share"
 )
 
 // onFirstServer has the director's policy call a method of server 1.
@@ -41,32 +40,6 @@ func TestShareKeepsAMaintenanceThatWaitedForEtcd(t *testing.T) {
 		s.lb[1].onFirstServer("resume()")
 		s.etcd.Cut("0", false)
 		s.expectTables(time.Minute, withoutFirst)
-		s.expectNoWrites()
-	})
-}
-
-// A 0.2.0 director reads and writes one record for all marks of a server.
-func TestShareExchangesMarksWithADirectorThatKnowsNoOwners(t *testing.T) {
-	onSite(t, 3, idleWeb, func(s *site) {
-		s.lb[2].load(withLongLease(shareCluster))
-		old := s.lb[2].group.Orders
-		key := share.Key{Topic: "tcp 10.0.0.1:80", Name: "10.1.0.1:80/mark"}
-		for _, step := range []struct{ writes, reads, table string }{
-			{`{"do":"maintenance","by":"maria on 2"}`,
-				`{"do":"maintenance","by":"maria on 2","summary":true}`, withoutFirst},
-			{`{"do":"drain","by":"the policy on 2"}`,
-				`{"do":"drain","by":"the policy on 2","summary":true}`, withoutFirst},
-			{`{"do":"","by":"the policy on 2"}`,
-				`{"do":"maintenance","by":"maria on 2","summary":true}`, withoutFirst},
-			{`{"do":"","by":"maria on 2"}`,
-				`{"do":"","by":"maria on 2","summary":true}`, allSix},
-		} {
-			old.Put(key, []byte(step.writes), 0)
-			s.lb[0].expectTable(10*time.Second, step.table)
-			s.lb[1].expectTable(0, step.table)
-			got, _ := old.Get(key)
-			expect(s, "record after "+step.writes, string(got.Value), step.reads)
-		}
 		s.expectNoWrites()
 	})
 }

@@ -62,15 +62,23 @@ func TestShareAResumeCancelsOnlyWhatItHasSeen(t *testing.T) {
 	}
 }
 
-func TestShareAResumeOfTheLastReleaseDoesNotCancelALaterMaintenance(t *testing.T) {
-	onSite(t, 1, idleWeb, func(s *site) {
+func TestShareAStoredDrainWithoutAnOwnerHoldsUntilItIsResumed(t *testing.T) {
+	onSite(t, 2, idleWeb, func(s *site) {
 		s.lb[0].stop()
-		const key = "orders/tcp%2010.0.0.1:80/10.1.0.1:80/mark"
-		s.writeToEtcd(key, `{"value":{"do":"","by":"maria on old"},"by":"old"}`)
-		s.writeToEtcd(key+"/operator", `{"value":{"do":"maintenance","by":"maria on new"},"by":"new"}`)
+		s.lb[1].stop()
+		s.writeToEtcd("orders/tcp%2010.0.0.1:80/10.1.0.1:80/mark", `{"value":{"do":"maintenance","by":"maria on old"},"by":"old"}`)
 
 		s.lb[0].start()
-		s.expectTables(time.Minute, "2 3 4 5 6")
+		s.lb[1].start()
+		s.expectTables(time.Minute, withoutFirst)
+
+		s.lb[1].command(engine.Order{Do: engine.DoResume, Server: address(1)})
+		s.expectTables(time.Minute, allSix)
+
+		s.lb[0].stop()
+		s.lb[0].start()
+		s.forgetTables()
+		s.expectOnlyTable(time.Minute, allSix)
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 	"luavs/engine/share/sharetest"
 )
 
-// A new director follows the orders, values, votes and leaders of one that runs a release.
+// A new director follows the orders, values and leaders that a release has left in etcd.
 func TestEtcdKeysAreRead(t *testing.T) {
 	servertest.Installed(t, "etcd-server")
 	eachSite(t, "etcd.txt", func(t *testing.T, dir string) {
@@ -29,10 +29,6 @@ func TestEtcdKeysAreRead(t *testing.T) {
 			`2 directors: new, old`, `old leads job`, `passes \S+ +up +\S+ +9 `,
 			`drained .*new kernel`, `maintained .*new disk`, `by-hand 127.0.0.8:80 +up +\S+ +8 `,
 		}
-		// Since 0.3.0, votes on a Lua check are readable only with a key that the running director sends.
-		if !strings.Contains(read(t, filepath.Join(dir, "etcd.txt")), `"public_key"`) {
-			patterns = append(patterns, `passes .*old up`, `fails .*old down`)
-		}
 		for _, pattern := range patterns {
 			d.untilPrints(pattern)
 		}
@@ -46,7 +42,9 @@ func TestEtcdGetsTheSameKeys(t *testing.T) {
 	servertest.Installed(t, "etcd-server")
 	dir := lastReleaseDir()
 	recordSiteOnce(t, dir)
-	recorded := etcdFields(t, readLines(t, filepath.Join(dir, "etcd.txt")))
+	// The last release writes a summary of marks when that is missing, and takes its commands from the keys of owners.
+	isSummary := func(line string) bool { return strings.Contains(line, `"summary":true`) }
+	recorded := etcdFields(t, slices.DeleteFunc(readLines(t, filepath.Join(dir, "etcd.txt")), isSummary))
 	t.Run("from new orders", func(t *testing.T) {
 		cluster := startEtcd(t)
 		d := start(t, dir, t.TempDir(), cluster.flags("old")...)

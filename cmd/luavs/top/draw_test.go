@@ -177,7 +177,7 @@ func TestWhatTheScreenShows(t *testing.T) {
 		"| WHAT HAPPENED":        func(s *screen) { s.width = sideFrom },
 		"search [web]":           func(s *screen) { typeKeys(s, "/web\r") },
 		"> sorry in rotation":    func(s *screen) { s.view.Service.Members = []status.MemberStatus{guest} },
-		"! no memory":            func(s *screen) { s.view.Service.Problem = "no memory" },
+		"! no memory":            func(s *screen) { s.view.Service.Open = model.ProblemIf(model.ProblemDecisionProblem, "no memory") },
 		"by alice":               func(s *screen) { s.view.Service.Servers[0].Mark = &model.Mark{By: "alice"} },
 		"x : outage": func(s *screen) {
 			problem := model.Problem{Severity: model.Critical, Evidence: "outage"}

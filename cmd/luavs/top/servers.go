@@ -66,7 +66,7 @@ func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
 	words := outlook.LinesOf(&sorted, s.view.Now)
 	layout := layOutServers(v, words[:len(v.Servers)], domain, s.view.Now, columns)
 	all := []line{{text: "  " + layout.row(v.Name, "ADDRESS", "STATE", "WEIGHT", "CONNS", "REASON"), style: bold}}
-	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, v.Problem, columns)...)
+	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, columns)...)
 	_, selected := s.choices()
 	lastReason := ""
 	for i, srv := range sorted.Servers {

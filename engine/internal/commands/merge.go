@@ -17,7 +17,8 @@ func (u *update) allKeys() []Key {
 }
 
 func (u *update) merge(k Key) {
-	if k == summaryKey(k.Server) {
+	if k.isOwnerless() {
+		u.adoptOwnerless(k)
 		return
 	}
 	if !u.isShared {
@@ -39,7 +40,7 @@ func (u *update) merge(k Key) {
 	u.others.setApplied(k, u.Get(k) != nil)
 }
 
-// publishOfflineChange publishes what has changed here while this director did not share, or ran an earlier version.
+// publishOfflineChange publishes what has changed here while this director did not share.
 func (u *update) publishOfflineChange(k Key) {
 	ours, theirs := u.Get(k), u.others.read(k)
 	isUnchangedThere := theirs.state == live && u.others.wasApplied(k)

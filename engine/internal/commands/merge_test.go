@@ -195,8 +195,6 @@ func TestOnlyAnOperatorsMarkWaitsForAnAbsentServer(t *testing.T) {
 func TestTheMessagesOfEarlierVersionsAreFollowed(t *testing.T) {
 	withPair(t, func(a, b *director) {
 		for _, step := range []struct{ setting, text, want string }{
-			{"mark", `{"do":"maintenance","by":"root on old"}`, "maintenance by operator"},
-			{"mark", `{"do":"","by":"root on old"}`, ""},
 			{"mark/operator deploy", `{"do":"drain","by":"root on old"}`, "drain by operator deploy"},
 			{"mark/operator deploy", `{"do":"ended"}`, "drain by operator deploy"},
 			{"mark/operator deploy", `{"do":""}`, ""},

@@ -11,11 +11,11 @@ import (
 	"luavs/engine/share"
 )
 
-// A message is the value of a shared record. Directors of all versions read it.
+// A message is the value of a shared record. It is stored and replicated, so fields are never renamed.
 type message struct {
 	model.Command
 
-	// Summary is true if the message only repeats another; see summary.go.
+	// Summary is true if the message only repeats another; see ownerless.go.
 	Summary bool `json:"summary,omitempty"`
 
 	// Was is the command that was invalidated. Versions before 0.6.0 leave it out.
@@ -76,7 +76,7 @@ const (
 	live
 	ended
 	invalidated
-	// expired is an invalidation of a command that has no time left. Versions before 0.8.0 treat it like any other.
+	// expired is an invalidation of a command that has no time left.
 	expired
 )
 

@@ -137,7 +137,6 @@ func (s *site) Put(k share.Key, value []byte, ttl time.Duration) {
 }
 
 func (s *site) Offer(k share.Key, value []byte, ttl time.Duration) { s.Put(k, value, ttl) }
-func (s *site) IsLater(k, than share.Key) bool                     { return s.revisions[k] > s.revisions[than] }
 func (s *site) IsSettled(share.Key) bool                           { return true }
 
 func (d *director) PutSoon(k share.Key, value []byte, ttl time.Duration) {

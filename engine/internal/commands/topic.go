@@ -15,7 +15,6 @@ type Records interface {
 	Names(topic string) []string
 	Revisions(topic string) share.Revisions
 	Get(share.Key) (share.Record, bool)
-	IsLater(k, than share.Key) bool
 	IsSettled(share.Key) bool
 	SetInUse(share.Key, bool) (was bool)
 	Put(share.Key, []byte, time.Duration)

@@ -16,7 +16,7 @@ var agreementRules = slices.Concat(rulesForUnchangedCode, []rule{
 // would then have the same key, one gets a new one. isNew says that our keys come only from the order in our file.
 func (l list) adopt(published list, isNew bool) (adopted list, hasNewKey bool) {
 	ours := l.withoutRemoved()
-	// Release 0.8.0 also publishes the removed namesakes of its declarations, which this omits.
+	// A list that 0.8.0 has stored also has the removed namesakes of its declarations, which this omits.
 	theirs := published.publishedOver(published)
 	ourTraits := ours.placedByKey()
 	ourTies, theirTies := ours.ties(), theirs.ties()

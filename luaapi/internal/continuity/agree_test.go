@@ -60,8 +60,7 @@ func TestKeysOfDirectorsWithDifferentFiles(t *testing.T) {
 	}
 }
 
-// Release 0.8.0 adopts nothing from a file that differs, so its keys have to prevail.
-func TestADirectorFollowsAPeerOfTheLastRelease(t *testing.T) {
+func TestADirectorFollowsAStoredListOfTheFirstFormat(t *testing.T) {
 	values := newValues()
 	replaced := activate(t, values, "Ag1")
 	latest := activate(t, values, "Ag1 Bg2")

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// topicPrefix begins the topic of each remedy. Releases up to 0.17.0 neither write nor read it.
+	// topicPrefix begins the topic of each remedy.
 	topicPrefix = "luavs repairs/"
 
 	// separator divides the name of a record into the case and the director, so that each record has only one writer.

@@ -71,14 +71,13 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 	}
 }
 
-func TestOnlyMarksWithAnOwnerAreListed(t *testing.T) {
+func TestAllMarksOfAServerAreListed(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		server status.ServerStatus
 		want   int
 	}{
 		{"no mark", status.ServerStatus{}, 0},
-		{"an old daemon", status.ServerStatus{Mark: finishedDrain}, 0},
 		{"two owners", status.ServerStatus{Mark: &model.Mark{Owner: "a"}, OtherMarks: []model.Mark{{Owner: "b"}}}, 2},
 	} {
 		if got := OwnedMarks(tt.server); len(got) != tt.want {

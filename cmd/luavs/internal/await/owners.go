@@ -10,9 +10,9 @@ import (
 	"luavs/engine/status"
 )
 
-// OwnedMarks returns all marks of a server. It returns none if the daemon is too old to report owners.
+// OwnedMarks returns all marks of a server.
 func OwnedMarks(srv status.ServerStatus) []model.Mark {
-	if srv.Mark == nil || srv.Mark.Owner == "" {
+	if srv.Mark == nil {
 		return nil
 	}
 	return append([]model.Mark{*srv.Mark}, srv.OtherMarks...)

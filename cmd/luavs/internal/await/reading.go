@@ -47,7 +47,7 @@ func (s Server) Key() Key { return Key{s.Service.Service, s.Addr} }
 // A Reading has the servers of one status.
 type Reading map[Key]Server
 
-// Index returns the servers of a status, which it keeps and completes.
+// Index returns the servers of a status, which it keeps.
 func Index(current status.Status) Reading {
 	all := Reading{}
 	for _, p := range current.Policies {
@@ -62,11 +62,6 @@ func (r Reading) add(service *status.ServiceStatus, inCluster bool) {
 	for i := range service.Servers {
 		s := Server{ServerStatus: &service.Servers[i], Service: service, InCluster: inCluster}
 		r[s.Key()] = s
-	}
-	for _, m := range service.Members { // daemons before 0.4.0 do not say who is serving
-		if s := r[Key{service.Service, m.Addr}]; s.IsListed() && m.Weight > 0 && s.Suspect == nil && len(service.Differs) == 0 {
-			s.Serving = true
-		}
 	}
 }
 

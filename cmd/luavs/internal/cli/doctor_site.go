@@ -144,17 +144,9 @@ func (o *doctorOptions) loadRunning(path string, dataplane daemon.Dataplane) ([]
 	return configsOf(policies), nil
 }
 
-// dataplane returns the data plane of the daemon, or IPVS if there is no daemon. Releases before 0.11.0 do not name
-// theirs, and show the proxy only by where it listens.
+// dataplane returns the data plane of the daemon, or IPVS if there is no daemon.
 func (d *directorState) dataplane() daemon.Dataplane {
-	listens := func(s status.ServiceStatus) bool { return s.ServedAt != "" }
-	switch {
-	case d.status.Dataplane != "":
-		return daemon.Dataplane(d.status.Dataplane)
-	case slices.ContainsFunc(servicesOf(d.status), listens):
-		return daemon.Proxy
-	}
-	return daemon.Kernel
+	return cmp.Or(daemon.Dataplane(d.status.Dataplane), daemon.Kernel)
 }
 
 // separateProxied moves the virtual servers of a daemon with the proxy out of the reach of the rules about IPVS.

@@ -20,7 +20,7 @@ func TestTheStatusShowsTheDrainsOfOtherDirectors(t *testing.T) {
 	}{
 		{name: "finished", mark: out, progress: &share.DrainProgress{}},
 		{name: "resumed"},
-		{name: "old daemon", mark: out},
+		{name: "no cluster", mark: out},
 		{
 			name: "pending", mark: out, progress: &share.DrainProgress{Pending: []string{"lb2", "lb3"}},
 			want: "  drain of 10.1.0.1:80 is still in progress on lb2, lb3\n",

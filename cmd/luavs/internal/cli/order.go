@@ -112,7 +112,7 @@ func withNew(all []string, text string) []string {
 
 func describeState(o engine.Ordered) string { return ordered(o, time.Now()) }
 
-// orderedLabel names a server as the status does, and its virtual server. An older daemon sends only the address.
+// orderedLabel names a server as the status does, and its virtual server.
 func orderedLabel(o engine.Ordered) string {
 	return label(status.ServerStatus{Name: o.Name, Addr: o.Server}) + " in " + orderedService(o)
 }

@@ -57,7 +57,7 @@ func (o *markOptions) sendFor(names []string, env Env) (admin.OrderReply, error)
 	case len(names) == 0 && o.tags == nil:
 		return admin.OrderReply{}, usagef("%s: no server given; usage: luavs %[1]s SERVER..., or luavs %[1]s --tag KEY=VALUE", o.order.Do)
 	case len(names) == 1:
-		single = names[0] // which older daemons understand too
+		single = names[0] // Only a single name can also stand for a VIP or a director.
 	case len(names) > 0:
 		o.order.Servers = &names
 	}

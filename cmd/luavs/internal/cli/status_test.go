@@ -13,6 +13,12 @@ import (
 	"luavs/engine/status"
 )
 
+func problemOfPolicy(policy string, name model.ProblemName, evidence string) model.Problem {
+	p := model.NewProblem(name, evidence)
+	p.Policy = policy
+	return p
+}
+
 func TestStatusForAPerson(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	member := status.MemberStatus{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}
@@ -21,9 +27,13 @@ func TestStatusForAPerson(t *testing.T) {
 		many[i] = member
 	}
 	var b strings.Builder
-	printStatus(&page{out: &b}, status.Status{Problems: []string{"a.lua:1: oops"}, Policies: []status.PolicyStatus{{
-		Name: "web.lua", Since: now.Add(-3*time.Hour - 12*time.Minute), Problem: "checks start 3s late",
-		Restarted: "2 times in a row, most recently because of a memory limit", Figures: status.Figures{LateP99: 175},
+	open := []model.Problem{
+		model.NewProblem(model.ProblemPolicyRejected, "a.lua:1: oops").About("a.lua"),
+		problemOfPolicy("web.lua", model.ProblemChecksLate, "checks start 3s late"),
+		problemOfPolicy("web.lua", model.ProblemPolicyRestarted, "2 times in a row, most recently because of a memory limit"),
+	}
+	printStatus(&page{out: &b}, status.Status{Open: open, Policies: []status.PolicyStatus{{
+		Name: "web.lua", Since: now.Add(-3*time.Hour - 12*time.Minute), Figures: status.Figures{LateP99: 175},
 		Usage: &model.Usage{
 			MemoryBytes: 25<<20 + 1, MemoryLimitBytes: 32 << 20, MemoryHint: "nearly full", CPUSeconds: 75.3,
 			Tasks: 3, TasksLimit: 50, Sockets: 2, SocketsLimit: 60,
@@ -31,7 +41,8 @@ func TestStatusForAPerson(t *testing.T) {
 		Services: []status.ServiceStatus{
 			{
 				Name: "web", Service: "tcp 10.0.0.1:80", Scheduler: "wrr", Settled: true,
-				Problem: "web.lua:3: \x1b[31mred\n" + strings.Repeat("x", 2000), Members: []status.MemberStatus{member},
+				Open:    model.ProblemIf(model.ProblemDecisionProblem, "web.lua:3: \x1b[31mred\n"+strings.Repeat("x", 2000)),
+				Members: []status.MemberStatus{member},
 				Servers: []status.ServerStatus{
 					{Name: "192.168.0.1:80", Addr: "192.168.0.1:80", Weight: 10, Serves: 5, State: health.StateUp, Since: now.Add(-41 * time.Second), Reason: "status 200"},
 					{Name: "web2", Addr: "192.168.0.2:80", Weight: 3, Serves: 3, State: health.StateDown, Since: now.Add(-90 * time.Second), Reason: "connection refused"},

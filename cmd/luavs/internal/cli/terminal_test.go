@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/terminal"
+	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
@@ -17,10 +18,18 @@ func hostile() string {
 
 func TestTextOfOthersMakesNoRowInTheStatus(t *testing.T) {
 	var b strings.Builder
-	printStatus(&page{out: &b}, status.Status{State: hostile(), Problems: []string{"a.lua:1: " + hostile()}, Policies: []status.PolicyStatus{{
-		Name: hostile(), Problem: hostile(), Restarted: hostile(), Failures: []string{hostile()},
+	open := []model.Problem{
+		model.NewProblem(model.ProblemPolicyRejected, "a.lua:1: "+hostile()).About("a.lua"),
+		model.NewProblem(model.ProblemStateUnwritable, hostile()),
+		problemOfPolicy(hostile(), model.ProblemChecksLate, hostile()),
+		problemOfPolicy(hostile(), model.ProblemPolicyRestarted, hostile()),
+		problemOfPolicy(hostile(), model.ProblemFunctionFailed, hostile()),
+	}
+	printStatus(&page{out: &b}, status.Status{Open: open, Policies: []status.PolicyStatus{{
+		Name: hostile(),
 		Services: []status.ServiceStatus{{
 			Name: hostile(), Service: hostile(), Scheduler: hostile(), Problem: hostile(), Hint: hostile(), Kept: []string{hostile()},
+			Open:     model.ProblemIf(model.ProblemDecisionProblem, hostile()),
 			Members:  []status.MemberStatus{{Addr: hostile(), Forward: hostile()}},
 			Draining: []status.DrainStatus{{Addr: hostile(), Why: hostile()}},
 			Sources:  []status.SourceStatus{{Source: hostile(), Problem: hostile()}},

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -37,8 +36,7 @@ func (o *orderOptions) weigh(args []string, env Env) error {
 	}
 	now := time.Now()
 	_, err = o.send(args[0], env, func(s engine.Ordered) string {
-		// A daemon before 0.6.0 does not return the weight, and accepts only an integer.
-		return fmt.Sprintf("%s: weight %d%s", orderedLabel(s), *cmp.Or(s.Weight, &weight), o.expiryText(now))
+		return fmt.Sprintf("%s: weight %d%s", orderedLabel(s), *s.Weight, o.expiryText(now))
 	})
 	return err
 }

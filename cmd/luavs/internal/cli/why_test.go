@@ -42,7 +42,7 @@ func TestWhyShowsOnlyTheProblemsThatConcernAVirtualServer(t *testing.T) {
 	}
 }
 
-// A daemon up to 0.10.0 sends no rules, and none applies to a server that is up and serves while its policy fails.
+// No rule applies to a server that is up and serves while its policy fails.
 func TestWhyShowsAnOverrideUnlessRulesExplainTheServer(t *testing.T) {
 	for _, rules := range [][]status.Reason{nil, {{Rule: "fail-open"}}} {
 		story := serverStory{Server: status.ServerStatus{Why: rules}, Override: "the override"}

@@ -3,17 +3,10 @@ package daemon
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"luavs/engine"
 	"luavs/engine/admin"
-	"luavs/engine/model"
-	"luavs/engine/share"
-	"luavs/engine/status"
 )
-
-// firstWithNotifierPauses is the first release in which a notifier can be paused.
-var firstWithNotifierPauses = share.Release{Major: 0, Minor: 15}
 
 // pause sets or ends pauses, and waits until they are saved and the other directors have them. The reply warns if not.
 func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.PauseReply, error) {
@@ -35,21 +28,8 @@ func (p *process) pause(ctx context.Context, r engine.PauseRequest) (admin.Pause
 		return admin.PauseReply{}, fmt.Errorf("%s: %w", verb, err)
 	}
 
-	var tooOld string
-	if !r.Resume {
-		tooOld = olderDirectorsWarning(p.group.Status(), verb, firstToObey(pauses))
-	}
 	notShared := p.replicationHint(ctx, p.group.Values)
-	return admin.PauseReply{Pauses: pauses, Warning: joinNonEmpty("\n", p.unsavedWarning(), notShared, tooOld)}, nil
-}
-
-// firstToObey returns the first release that obeys all of some pauses.
-func firstToObey(pauses []status.PauseStatus) share.Release {
-	isNotifier := func(p status.PauseStatus) bool { return p.Kind == model.PauseNotifier }
-	if slices.ContainsFunc(pauses, isNotifier) {
-		return firstWithNotifierPauses
-	}
-	return firstWithOverrides
+	return admin.PauseReply{Pauses: pauses, Warning: joinNonEmpty("\n", p.unsavedWarning(), notShared)}, nil
 }
 
 // resolvePauses returns the pauses that a resume stands for. A VIP that has yielded comes before a pause with its name.

@@ -139,7 +139,7 @@ func TestEveryKindOfNotifierObeysItsPause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := &inboxes{got: map[string][]string{}}
-			site := pausingSite{policy: notifyingPolicy, world: in.world(), versionOfLB1: "0.15.0", versionOfLB2: "0.15.0"}
+			site := pausingSite{policy: notifyingPolicy, world: in.world()}
 			site.run(t, func(lb1, lb2 *pausingDirector) {
 				t := lb1.T
 				lb1.command(engine.DoMaintenance, "early1")
@@ -179,18 +179,4 @@ func (d *pausingDirector) editPolicy() {
 	must(d.T, err)
 	must(d.T, os.WriteFile(file, append([]byte("\n"), source...), 0o600))
 	must(d.T, d.admin.Reload(d.Context()))
-}
-
-func TestThePauseOfANotifierWarnsOfADirectorThatIsTooOld(t *testing.T) {
-	in := &inboxes{got: map[string][]string{}}
-	site := pausingSite{policy: notifyingPolicy, world: in.world(), versionOfLB1: "0.15.0", versionOfLB2: "0.14.0"}
-	site.run(t, func(lb1, _ *pausingDirector) {
-		reply, err := lb1.admin.Pause(lb1.Context(), engine.PauseRequest{Names: notifierNames, For: "5m"})
-		must(lb1.T, err)
-
-		const want = "lb2 runs LuaVS 0.14.0, and ignores this pause until you upgrade it to 0.15.0 or later"
-		if reply.Warning != want {
-			lb1.Errorf("got the warning %q, want %q", reply.Warning, want)
-		}
-	})
 }

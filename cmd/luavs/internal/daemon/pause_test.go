@@ -40,13 +40,12 @@ type pausingDirector struct {
 
 // A pausingSite describes the directors lb1 and lb2. Only lb2 saves its state.
 type pausingSite struct {
-	policy                     string
-	world                      *host.World
-	versionOfLB1, versionOfLB2 string
+	policy string
+	world  *host.World
 }
 
-func withPausingDirectors(t *testing.T, versionOfLB2 string, test func(lb1, lb2 *pausingDirector)) {
-	site := pausingSite{policy: pausablePolicy, world: &host.World{}, versionOfLB1: "0.11.0", versionOfLB2: versionOfLB2}
+func withPausingDirectors(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
+	site := pausingSite{policy: pausablePolicy, world: &host.World{}}
 	site.run(t, test)
 }
 
@@ -60,7 +59,7 @@ func (s pausingSite) run(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
 			synctest.Test(t, func(t *testing.T) {
 				etcd, peers := sharetest.NewMemory(), sharetest.NewNetwork()
 				firstKernel, secondKernel := hosttest.NewLAN()
-				start := func(name, ip, version, stateDir string, kernel *hosttest.LANKernel) *pausingDirector {
+				start := func(name, ip, stateDir string, kernel *hosttest.LANKernel) *pausingDirector {
 					dir := t.TempDir()
 					policy := filepath.Join(dir, "web.lua")
 					must(t, os.WriteFile(policy, []byte(strings.ReplaceAll(shares, "DIR", dir)+s.policy), 0o600))
@@ -68,15 +67,15 @@ func (s pausingSite) run(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
 					d := &pausingDirector{T: t, world: s.world, kernel: kernel}
 					d.network = share.Options{Dial: etcd.Dialer(name), Host: peers.Host(netip.MustParseAddr(ip))}
 					d.config = Config{
-						Version: version, Director: name, Policies: []string{policy}, NoWatch: true, StateDir: stateDir,
+						Director: name, Policies: []string{policy}, NoWatch: true, StateDir: stateDir,
 						Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second,
 						Allow: host.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}},
 					}
 					d.start()
 					return d
 				}
-				lb1 := start("lb1", "10.0.0.2", s.versionOfLB1, noState, firstKernel)
-				lb2 := start("lb2", "10.0.0.3", s.versionOfLB2, filepath.Join(t.TempDir(), "state"), secondKernel)
+				lb1 := start("lb1", "10.0.0.2", noState, firstKernel)
+				lb2 := start("lb2", "10.0.0.3", filepath.Join(t.TempDir(), "state"), secondKernel)
 				defer func() {
 					lb1.stop()
 					lb2.stop()
@@ -128,7 +127,7 @@ func (d *pausingDirector) expectEvent(text string) {
 }
 
 func TestAPauseAndItsEndReachTheOtherDirector(t *testing.T) {
-	withPausingDirectors(t, "0.11.0", func(lb1, lb2 *pausingDirector) {
+	withPausingDirectors(t, func(lb1, lb2 *pausingDirector) {
 		lb2.expect("before the pause", 0, 1)
 
 		if warning := lb1.pause(engine.PauseRequest{For: "1h"}); warning != "" {
@@ -146,7 +145,7 @@ func TestAPauseAndItsEndReachTheOtherDirector(t *testing.T) {
 }
 
 func TestAPauseOutlastsARestartAndTheLossOfItsDirector(t *testing.T) {
-	withPausingDirectors(t, "0.11.0", func(lb1, lb2 *pausingDirector) {
+	withPausingDirectors(t, func(lb1, lb2 *pausingDirector) {
 		lb1.pause(engine.PauseRequest{For: "10m"})
 		lb1.stop()
 		lb2.stop()
@@ -164,14 +163,5 @@ func TestAPauseOutlastsARestartAndTheLossOfItsDirector(t *testing.T) {
 		lb2.expect("after the pause and another restart", 0, 1)
 		advance(time.Minute)
 		lb2.expect("a minute later", 1, 1)
-	})
-}
-
-func TestAPauseWarnsOfADirectorThatIsTooOld(t *testing.T) {
-	withPausingDirectors(t, "0.10.0", func(lb1, _ *pausingDirector) {
-		const want = "lb2 runs LuaVS 0.10.0, and ignores this pause until you upgrade it to 0.11.0 or later"
-		if got := lb1.pause(engine.PauseRequest{For: "1h"}); got != want {
-			lb1.Errorf("got the warning %q, want %q", got, want)
-		}
 	})
 }

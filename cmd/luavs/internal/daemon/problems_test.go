@@ -95,32 +95,27 @@ func TestEachInjectedProblemNamesATestOfItsSource(t *testing.T) {
 	}
 }
 
-// The status of an older daemon has no list of problems, but only fields with their text. SetOpen still fills those
-// fields, and a client must be able to rebuild the list from them.
-func TestAProblemCanBeRebuiltFromTheStatusFieldsOfOlderReleases(t *testing.T) {
-	for _, name := range []model.ProblemName{
-		model.ProblemPolicyRejected, model.ProblemStateLost, model.ProblemStateUnwritable, model.ProblemTLSFilesInvalid,
-		model.ProblemIsolated, model.ProblemChecksLate, model.ProblemPolicyRestarted, model.ProblemFunctionFailed,
+func TestTheStatusRepeatsSomeProblemsAsText(t *testing.T) {
+	var s status.Status
+	policy := func() status.PolicyStatus { return s.Policies[1] }
+	for name, field := range map[model.ProblemName]func() string{
+		model.ProblemPolicyRejected:  func() string { return strings.Join(s.Problems, "\n") },
+		model.ProblemStateLost:       func() string { return s.StateLoss },
+		model.ProblemStateUnwritable: func() string { return s.State },
+		model.ProblemTLSFilesInvalid: func() string { return strings.Join(s.TLSProblems, "\n") },
+		model.ProblemIsolated:        func() string { return policy().Problem },
+		model.ProblemChecksLate:      func() string { return policy().Problem },
+		model.ProblemPolicyRestarted: func() string { return policy().Restarted },
+		model.ProblemFunctionFailed:  func() string { return strings.Join(policy().Failures, "\n") },
 	} {
 		problem := model.NewProblem(name, "evidence")
 		problem.Policy = rigPolicy
-		s := status.Status{Policies: []status.PolicyStatus{
-			{Name: "other.lua"},
-			{Name: rigPolicy, Isolated: name == model.ProblemIsolated},
-		}}
+		s = status.Status{Policies: []status.PolicyStatus{{Name: "other.lua"}, {Name: rigPolicy}}}
+
 		s.SetOpen([]model.Problem{problem})
-		s.Open = nil
 
-		got := outlook.DirectorProblems(s)
-
-		if len(got) != 1 {
-			t.Fatalf("%s: the fields give %+v, want one problem", name, got)
-		}
-		if got[0].Name != name {
-			t.Errorf("the fields give the problem %s, want %s", got[0].Name, name)
-		}
-		if got[0].Evidence != problem.Evidence {
-			t.Errorf("%s: the fields give the evidence %q, want %q", name, got[0].Evidence, problem.Evidence)
+		if got := field(); got != problem.Evidence {
+			t.Errorf("%s: its field has %q, want %q", name, got, problem.Evidence)
 		}
 	}
 }

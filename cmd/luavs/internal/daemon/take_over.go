@@ -20,7 +20,7 @@ type predecessor struct {
 	sockets   proxy.Sockets
 	readyPipe *os.File
 
-	// stateSocket is nil if the predecessor offers no state, as up to release 0.11.0.
+	// stateSocket is nil after a normal start, and once a request for the state has failed.
 	stateSocket *os.File
 
 	// isRelieved is closed once this daemon accepts the clients.

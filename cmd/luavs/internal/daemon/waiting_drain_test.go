@@ -212,7 +212,7 @@ func TestAWaitingDrainUnderEachIntervention(t *testing.T) {
 // playBackup plays the procedure in a pair and in a cluster, with an intervention at one of its moments.
 func playBackup(t *testing.T, at backupMoment, intervene func(*backupSite), want backupResult) {
 	s := &backupSite{}
-	site := pausingSite{policy: backupPolicy, world: &host.World{HTTP: s}, versionOfLB1: "0.16.0", versionOfLB2: "0.16.0"}
+	site := pausingSite{policy: backupPolicy, world: &host.World{HTTP: s}}
 	site.run(t, func(lb1, lb2 *pausingDirector) {
 		t := lb1.T
 		s.reset(lb2, lb1)

@@ -134,7 +134,7 @@ func TestKernelAProxyHoldsAVIPOnlyWhileItRuns(t *testing.T) {
 	eventually(t, "the VIP of the last director expires", func() bool { return !master.holds() && !backup.holds() })
 }
 
-// A successor that gets no state, as from release 0.11.0, waits for a first server of each virtual server. It must stay
+// A successor that gets no state waits for a first server of each virtual server. It must stay
 // out of VRRP for that time.
 func TestKernelAFailingSuccessorOfAProxyMovesNoVIP(t *testing.T) {
 	p := startProxyPair(t)

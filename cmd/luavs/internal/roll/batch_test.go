@@ -73,7 +73,7 @@ func (d *recordingSite) Status(context.Context) (status.Status, error) {
 
 func (d *recordingSite) Order(_ context.Context, o engine.Order) ([]engine.Ordered, error) {
 	if o.Do != engine.DoDrain && o.Do != engine.DoResume {
-		return nil, errors.New("like a daemon before 0.6.0, this one knows no leases")
+		return nil, errors.New("this mock knows no leases")
 	}
 	words := []string{"resume", o.Service}
 	switch {

@@ -8,6 +8,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/luaapi/internal/policytest"
 )
 
@@ -64,7 +65,7 @@ cron("@yearly", { name = "hangs", timeout = "3s" }, function() pcall(sleep, "1h"
 			l.Expect("result of "+tt.job, fmt.Sprint(run.Result), tt.wantResult)
 			l.Expect("duration of "+tt.job, fmt.Sprint(run.Took()), tt.wantDuration)
 		}
-		l.ExpectCount("failures of the policy", len(l.Policy.Config().Failures()), 2)
+		l.ExpectCount("failures of the policy", len(model.FailuresOf(l.Policy.Config().Problems())), 2)
 	})
 }
 

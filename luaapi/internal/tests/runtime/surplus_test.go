@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/misuse"
 	"luavs/luaapi/internal/policytest"
@@ -48,7 +49,7 @@ every("1s", function() f(1, 2) end)`
 			l.Advance(5 * time.Second)
 
 			l.Expect("warnings", surplusWarnings(l), want)
-			l.Expect("failures", strings.Join(l.Policy.Config().Failures(), "\n"), "")
+			l.Expect("failures", strings.Join(model.FailuresOf(l.Policy.Config().Problems()), "\n"), "")
 		})
 	})
 }
