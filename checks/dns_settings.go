@@ -3,7 +3,6 @@ package checks
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -32,21 +31,21 @@ func (c DNS) Mistakes() error {
 	errs := []error{
 		c.Route.Mistakes(),
 		c.Proxy.Mistake(),
-		check.MistakeUnless(c.Proxy == "" || c.TCP, `proxy_protocol: needs transport = "tcp"`),
-		check.MistakeUnless(nameErr == nil, "name %q: %w", c.Name, nameErr),
-		check.MistakeUnless(isKnownType, "type %q: want one of %s", c.Type, strings.Join(dns.Types(), ", ")),
-		check.MistakeUnless(isValidEDNS, "edns %d: want %d to %d bytes", c.EDNS, minEDNS, maxEDNS),
-		check.MistakeUnless(c.MinAnswers >= 0, "min_answers %d: want 0 or more", c.MinAnswers),
+		check.MistakeUnless(c.Proxy == "" || c.TCP, "proxy_protocol", `needs transport = "tcp"`),
+		check.BadValueUnless(nameErr == nil, "name", c.Name, "%w", nameErr),
+		check.BadValueUnless(isKnownType, "type", c.Type, "want one of %s", strings.Join(dns.Types(), ", ")),
+		check.BadValueUnless(isValidEDNS, "edns", c.EDNS, "want %d to %d bytes", minEDNS, maxEDNS),
+		check.BadValueUnless(c.MinAnswers >= 0, "min_answers", c.MinAnswers, "want 0 or more"),
 	}
 	for _, code := range c.Codes {
 		if !slices.Contains(dns.Codes(), strings.ToUpper(code)) {
-			errs = append(errs, fmt.Errorf("rcode %q: want one of %s", code, strings.Join(dns.Codes(), ", ")))
+			errs = append(errs, check.BadValuef("rcode", code, "want one of %s", strings.Join(dns.Codes(), ", ")))
 		}
 	}
 	for _, answer := range c.Answers {
 		_, err := canonicalAnswer(c.typeName(), answer)
 		if err != nil && isKnownType {
-			errs = append(errs, fmt.Errorf("answer %q: %w", answer, err))
+			errs = append(errs, check.BadValuef("answer", answer, "%w", err))
 		}
 	}
 	return errors.Join(errs...)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/netip"
@@ -90,15 +89,15 @@ const maxGRPCService = 1000
 // mistakes joins the errors in the settings that the HTTP check does not find.
 func (settings GRPC) mistakes() error {
 	errs := []error{
-		check.MistakeUnless(len(settings.Service) <= maxGRPCService,
-			"service: %d bytes, want at most %d", len(settings.Service), maxGRPCService),
-		check.MistakeUnless(check.IsVisibleASCII(settings.Authority),
-			"authority %q: want a name or an address, perhaps with :port", settings.Authority),
+		check.MistakeUnless(len(settings.Service) <= maxGRPCService, "service",
+			"%d bytes, want at most %d", len(settings.Service), maxGRPCService),
+		check.BadValueUnless(check.IsVisibleASCII(settings.Authority), "authority", settings.Authority,
+			"want a name or an address, perhaps with :port"),
 	}
 	for _, name := range slices.Sorted(maps.Keys(settings.metadata())) {
 		isReserved := name == "Content-Type" || name == "Te" || strings.HasPrefix(name, "Grpc-")
 		if isReserved {
-			errs = append(errs, fmt.Errorf("headers: %s: the check sets it itself", name))
+			errs = append(errs, check.Mistakef("headers", "%s: the check sets it itself", name))
 		}
 	}
 	return errors.Join(errs...)

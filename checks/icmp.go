@@ -50,15 +50,15 @@ func (c ICMP) Mistakes() error {
 	effective := c.withDefaults()
 	return errors.Join(
 		c.Route.Mistakes(),
-		check.MistakeUnless(c.Port == 0, "port %d: ICMP has no ports", c.Port),
-		check.MistakeUnless(effective.Count >= 1 && effective.Count <= MaxPings,
-			"count %d: want 1 to %d", c.Count, MaxPings),
-		check.MistakeUnless(effective.Replies >= 1 && effective.Replies <= effective.Count,
-			"replies %d: want 1 to count, which is %d", c.Replies, effective.Count),
-		check.MistakeUnless(effective.Interval > 0, "interval %v: want a time above 0", c.Interval),
-		check.MistakeUnless(effective.Size >= MinPingSize && effective.Size <= MaxPingSize,
-			"size %d: want %d to %d bytes", c.Size, MinPingSize, MaxPingSize),
-		check.MistakeUnless(c.TTL >= 0 && c.TTL <= maxHops, "ttl %d: want 1 to %d", c.TTL, maxHops),
+		check.BadValueUnless(c.Port == 0, "port", c.Port, "ICMP has no ports"),
+		check.BadValueUnless(effective.Count >= 1 && effective.Count <= MaxPings, "count", c.Count,
+			"want 1 to %d", MaxPings),
+		check.BadValueUnless(effective.Replies >= 1 && effective.Replies <= effective.Count, "replies", c.Replies,
+			"want 1 to count, which is %d", effective.Count),
+		check.BadValueUnless(effective.Interval > 0, "interval", c.Interval, "want a time above 0"),
+		check.BadValueUnless(effective.Size >= MinPingSize && effective.Size <= MaxPingSize, "size", c.Size,
+			"want %d to %d bytes", MinPingSize, MaxPingSize),
+		check.BadValueUnless(c.TTL >= 0 && c.TTL <= maxHops, "ttl", c.TTL, "want 1 to %d", maxHops),
 	)
 }
 

@@ -52,14 +52,14 @@ type UDP struct {
 func (c UDP) Mistakes() error {
 	return errors.Join(
 		c.Route.Mistakes(),
-		check.MistakeUnless(len(c.Send) <= maxDatagram,
-			"send: %d bytes do not fit in a datagram; the limit is %d", len(c.Send), maxDatagram),
-		check.MistakeUnless(c.MinLength >= 0 && c.MinLength <= maxDatagram,
-			"min_length %d: want 0 to %d bytes", c.MinLength, maxDatagram),
-		check.MistakeUnless(c.MaxLength >= 0 && c.MaxLength <= maxDatagram,
-			"max_length %d: want 0 to %d bytes", c.MaxLength, maxDatagram),
-		check.MistakeUnless(c.MaxLength == 0 || c.MinLength <= c.MaxLength,
-			"max_length %d: is below min_length %d", c.MaxLength, c.MinLength),
+		check.MistakeUnless(len(c.Send) <= maxDatagram, "send",
+			"%d bytes do not fit in a datagram; the limit is %d", len(c.Send), maxDatagram),
+		check.BadValueUnless(c.MinLength >= 0 && c.MinLength <= maxDatagram, "min_length", c.MinLength,
+			"want 0 to %d bytes", maxDatagram),
+		check.BadValueUnless(c.MaxLength >= 0 && c.MaxLength <= maxDatagram, "max_length", c.MaxLength,
+			"want 0 to %d bytes", maxDatagram),
+		check.BadValueUnless(c.MaxLength == 0 || c.MinLength <= c.MaxLength, "max_length", c.MaxLength,
+			"is below min_length %d", c.MinLength),
 	)
 }
 

@@ -8,9 +8,16 @@ import (
 	"luavs/checks/check"
 )
 
-func TestMistakeUnless(t *testing.T) {
-	expect(t, "valid setting", check.MistakeUnless(true, "port %d", 1), nil)
-	expect(t, "invalid setting", fmt.Sprint(check.MistakeUnless(false, "port %d", 0)), "port 0")
+func TestAMistakeNamesItsField(t *testing.T) {
+	expect(t, "valid setting", check.MistakeUnless(true, "role", "needs a user"), nil)
+	expect(t, "valid value", check.BadValueUnless(true, "port", 1, "want 1 or more"), nil)
+	for want, err := range map[string]error{
+		"role: needs a user":      check.MistakeUnless(false, "role", "needs a %s", "user"),
+		"port 0: want 1 or more":  check.BadValueUnless(false, "port", 0, "want %d or more", 1),
+		`host "a\n": want a name`: check.BadValueUnless(false, "host", "a\n", "want a name"),
+	} {
+		expect(t, "text", fmt.Sprint(err), want)
+	}
 }
 
 func TestIsVisibleASCII(t *testing.T) {

@@ -68,7 +68,7 @@ func (p ProxyProtocol) Header() string {
 
 // Mistake returns an error if there is no such version.
 func (p ProxyProtocol) Mistake() error {
-	return check.MistakeUnless(p == "" || p == ProxyV1 || p == ProxyV2, "proxy_protocol %q: want v1 or v2", string(p))
+	return check.BadValueUnless(p == "" || p == ProxyV1 || p == ProxyV2, "proxy_protocol", p, "want v1 or v2")
 }
 
 // SendProxyHeader sends the header of p, if it has one.

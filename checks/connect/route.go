@@ -3,7 +3,6 @@ package connect
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"syscall"
@@ -47,7 +46,7 @@ func (r Route) Address(t check.Target) netip.AddrPort {
 // line of its own that begins with the name of the setting in a policy.
 func (r Route) Mistakes() error {
 	return errors.Join(
-		check.MistakeUnless(len(r.Interface) < unix.IFNAMSIZ, "interface %q: want a name of at most %d bytes", r.Interface, unix.IFNAMSIZ-1),
+		check.BadValueUnless(len(r.Interface) < unix.IFNAMSIZ, "interface", r.Interface, "want a name of at most %d bytes", unix.IFNAMSIZ-1),
 		r.familyMistake(r.Addr),
 	)
 }
@@ -56,7 +55,7 @@ func (r Route) Mistakes() error {
 func (r Route) familyMistake(addr netip.Addr) error {
 	hasBoth := r.Source.IsValid() && addr.IsValid()
 	if hasBoth && r.Source.Unmap().Is4() != addr.Unmap().Is4() {
-		return fmt.Errorf("source %v: of another address family than %v", r.Source, addr)
+		return check.BadValuef("source", r.Source, "of another address family than %v", addr)
 	}
 	return nil
 }

@@ -2,9 +2,10 @@ package credential
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"sync"
+
+	"luavs/checks/check"
 )
 
 // An input is a source with the name of its field in a policy.
@@ -42,7 +43,7 @@ func (f *followed[T]) read(textOf func(PEM) ([]byte, error)) ([][]byte, error) {
 		var err error
 		texts[i], err = textOf(in.PEM)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", in.field, err)
+			return nil, check.Mistakef(in.field, "%w", err)
 		}
 	}
 	return texts, nil

@@ -4,18 +4,18 @@ import (
 	"crypto/tls"
 	"encoding/pem"
 	"errors"
-	"fmt"
+
+	"luavs/checks/check"
 )
 
 // A Pair is the certificate of a client or a server, with its key. It is safe for concurrent use.
 type Pair struct{ files *followed[tls.Certificate] }
 
 // NewPair returns a pair, and an error unless it is valid now. Without a key, the certificate's text must contain it.
-// The error begins with the name of the field in a policy. A pair that comes with an error is empty until its files
-// become valid.
+// The error is a [check.Mistake]. A pair that comes with an error is empty until its files become valid.
 func NewPair(certificate, key PEM) (*Pair, error) {
 	if !certificate.IsSet() {
-		return nil, errors.New("certificate: the key needs its certificate")
+		return nil, check.Mistakef("certificate", "the key needs its certificate")
 	}
 	inputs := []input{{"certificate", certificate}}
 	if key.IsSet() {
@@ -33,14 +33,14 @@ func (p *Pair) Current() (pair *tls.Certificate, stale error) { return p.files.c
 func parsePair(texts [][]byte) (*tls.Certificate, error) {
 	certificates, err := certificatesIn(texts[0])
 	if err != nil {
-		return nil, fmt.Errorf("certificate: %w", err)
+		return nil, check.Mistakef("certificate", "%w", err)
 	}
 	key, err := keyIn(texts[len(texts)-1])
 	if len(texts) == 1 && errors.Is(err, errNoKey) {
-		return nil, errors.New("key: the certificate needs its key")
+		return nil, check.Mistakef("key", "the certificate needs its key")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("key: %w", err)
+		return nil, check.Mistakef("key", "%w", err)
 	}
 	var chain []byte
 	for _, c := range certificates {
@@ -48,7 +48,7 @@ func parsePair(texts [][]byte) (*tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(chain, pem.EncodeToMemory(key))
 	if err != nil {
-		return nil, fmt.Errorf("certificate: %w", err)
+		return nil, check.Mistakef("certificate", "%w", err)
 	}
 	return &pair, nil
 }

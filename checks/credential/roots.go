@@ -3,14 +3,15 @@ package credential
 import (
 	"crypto/x509"
 	"errors"
-	"fmt"
+
+	"luavs/checks/check"
 )
 
 // Roots are the authorities that a client trusts. They are safe for concurrent use.
 type Roots struct{ file *followed[x509.CertPool] }
 
-// NewRoots returns authorities, and an error unless they are valid now. The error begins with the name of the field in a
-// policy. Roots that come with an error are empty until their file becomes valid.
+// NewRoots returns authorities, and an error unless they are valid now. The error is a [check.Mistake].
+// Roots that come with an error are empty until their file becomes valid.
 func NewRoots(source PEM) (*Roots, error) {
 	file, err := follow(parseRoots, input{"roots", source})
 	return &Roots{file}, err
@@ -24,7 +25,7 @@ func (r *Roots) Current() (pool *x509.CertPool, stale error) { return r.file.cur
 func parseRoots(texts [][]byte) (*x509.CertPool, error) {
 	certificates, err := certificatesIn(texts[0])
 	if err != nil {
-		return nil, fmt.Errorf("roots: %w", err)
+		return nil, check.Mistakef("roots", "%w", err)
 	}
 	pool, usable := x509.NewCertPool(), false
 	var skipped error
@@ -41,7 +42,7 @@ func parseRoots(texts [][]byte) (*x509.CertPool, error) {
 		}
 	}
 	if !usable {
-		return nil, fmt.Errorf("roots: %w", skipped)
+		return nil, check.Mistakef("roots", "%w", skipped)
 	}
 	return pool, nil
 }

@@ -2,6 +2,7 @@ package credential
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"strings"
 	"unicode"
@@ -37,12 +38,26 @@ func (f SecretFile) Or(inline string) (string, error) {
 	if !f.IsSet() {
 		return inline, nil
 	}
+	secret, err := f.secret()
+	if err != nil {
+		return "", check.Faultf(check.Local, "%s: %v", f.Field, err)
+	}
+	return secret, nil
+}
+
+// Mistake returns a [check.Mistake] unless the file holds a valid secret now.
+func (f SecretFile) Mistake() error {
+	_, err := f.secret()
+	return check.MistakeUnless(err == nil, f.Field, "%w", err)
+}
+
+func (f SecretFile) secret() (string, error) {
 	text, err := f.read()
 	if f.Optional && errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	if err != nil {
-		return "", check.Faultf(check.Local, "%s: %v", f.Field, err)
+		return "", err
 	}
 	decoded := textfile.Decode([]byte(text))
 	if err := textfile.Check(decoded); err != nil {
@@ -53,7 +68,7 @@ func (f SecretFile) Or(inline string) (string, error) {
 		kind, secret = "token", strings.TrimSpace(secret)
 	}
 	if secret == "" || strings.ContainsFunc(secret, isControl) {
-		return "", check.Faultf(check.Local, "%s: %s must contain a %s on one line", f.Field, f.Path, kind)
+		return "", fmt.Errorf("%s must contain a %s on one line", f.Path, kind)
 	}
 	return secret, nil
 }

@@ -38,8 +38,8 @@ func (b bounds) unmetBy(c cell) string {
 func (b bounds) mistakes() error {
 	isOrdered := b.min == nil || b.max == nil || !(*b.min > *b.max)
 	return errors.Join(
-		check.MistakeUnless(isFinite(b.min) && isFinite(b.max), "expect: min and max must be finite numbers"),
-		check.MistakeUnless(isOrdered, "expect: min = %s is above max = %s, so no value could pass", showBound(b.min), showBound(b.max)))
+		check.MistakeUnless(isFinite(b.min) && isFinite(b.max), "expect", "min and max must be finite numbers"),
+		check.MistakeUnless(isOrdered, "expect", "min = %s is above max = %s, so no value could pass", showBound(b.min), showBound(b.max)))
 }
 
 func isFinite(bound *float64) bool {

@@ -45,16 +45,18 @@ func (set *Settings) mistakes() error {
 	errs := []error{set.Route.Mistakes(), set.Proxy.Mistake(), tlsclient.Mistakes(set.TLSSettings)}
 	var id check.Identity
 	tlsclient.AddSettings(&id, set.TLSSettings)
-	errs = append(errs, check.MistakeUnless(set.TLS || id.Len() == 0, "TLS: the settings%s need tls = true", check.Shorten(id.String(), 60)))
+	if !set.TLS && id.Len() > 0 {
+		errs = append(errs, fmt.Errorf("TLS: the settings%s need tls = true", check.Shorten(id.String(), 60)))
+	}
 	for _, field := range [][2]string{{"user", set.User}, {"password", set.Password}, {"database", set.Database}, {"query", set.Query}} {
-		errs = append(errs, check.MistakeUnless(!strings.Contains(field[1], "\x00"), "%s: has a zero byte", field[0]))
+		errs = append(errs, check.MistakeUnless(!strings.Contains(field[1], "\x00"), field[0], "has a zero byte"))
 	}
 	errs = append(errs,
-		check.MistakeUnless(set.Role == AnyRole || set.Role == Primary || set.Role == Replica, "role: want %q or %q", Primary, Replica),
-		check.MistakeUnless(set.MaxLag >= 0, "max_lag: want a positive duration"),
-		check.MistakeUnless(set.Query != "" || set.Column == "", "column: needs a query"),
-		check.MistakeUnless(set.Query != "" || !set.hasExpect(), "expect: needs a query"),
-		check.MistakeUnless(len(set.Expect) == 0 || !set.bounds().isSet(), "expect: want either values, or min and max"),
+		check.MistakeUnless(set.Role == AnyRole || set.Role == Primary || set.Role == Replica, "role", "want %q or %q", Primary, Replica),
+		check.MistakeUnless(set.MaxLag >= 0, "max_lag", "want a positive duration"),
+		check.MistakeUnless(set.Query != "" || set.Column == "", "column", "needs a query"),
+		check.MistakeUnless(set.Query != "" || !set.hasExpect(), "expect", "needs a query"),
+		check.MistakeUnless(len(set.Expect) == 0 || !set.bounds().isSet(), "expect", "want either values, or min and max"),
 		set.bounds().mistakes())
 	return errors.Join(errs...)
 }

@@ -39,7 +39,7 @@ func (w HeaderWant) mismatch(header http.Header) string {
 
 // mistake returns what is wrong with the setting itself.
 func (w HeaderWant) mistake() error {
-	return check.MistakeUnless(isToken(w.Name), "response_headers: %q is not a header name", w.Name)
+	return check.MistakeUnless(isToken(w.Name), "response_headers", "%q is not a header name", w.Name)
 }
 
 // String returns the text for an identity.

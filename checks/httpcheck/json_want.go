@@ -162,10 +162,10 @@ func (w JSONWant) mistake() error {
 	hasOrderedBounds := w.Min == nil || w.Max == nil || *w.Min <= *w.Max
 	hasCondition := w.Equal != nil || w.Match != nil || w.hasBounds()
 	return errors.Join(
-		check.MistakeUnless(pathErr == nil, "json: %w", pathErr),
-		check.MistakeUnless(hasOrderedBounds, "json: %s: min is above max", w.Path),
-		check.MistakeUnless(!w.Absent || !hasCondition,
-			"json: %s: a value that must be absent cannot have other conditions", w.Path),
+		check.MistakeUnless(pathErr == nil, "json", "%w", pathErr),
+		check.MistakeUnless(hasOrderedBounds, "json", "%s: min is above max", w.Path),
+		check.MistakeUnless(!w.Absent || !hasCondition, "json",
+			"%s: a value that must be absent cannot have other conditions", w.Path),
 	)
 }
 

@@ -33,12 +33,12 @@ func (settings HTTP) requestMistake() error {
 		encodingAdvice = "percent-encode characters outside ASCII, as in %C3%A9 for é"
 	}
 	return errors.Join(
-		check.MistakeUnless(isToken(settings.Method), "method %q: want a word such as GET", settings.Method),
-		check.MistakeUnless(settings.Method != http.MethodConnect, "method CONNECT: see through and proxy_for"),
-		check.MistakeUnless(hasValidStart, "path %q: want one that starts with /", redactedPath),
-		check.MistakeUnless(check.IsVisibleASCII(settings.Path), "path %q: %s", redactedPath, encodingAdvice),
-		check.MistakeUnless(check.IsVisibleASCII(settings.Host),
-			"host %q: want a name or an address, perhaps with :port", settings.Host),
+		check.BadValueUnless(isToken(settings.Method), "method", settings.Method, "want a word such as GET"),
+		check.BadValueUnless(settings.Method != http.MethodConnect, "method", settings.Method, "see through and proxy_for"),
+		check.BadValueUnless(hasValidStart, "path", redactedPath, "want one that starts with /"),
+		check.BadValueUnless(check.IsVisibleASCII(settings.Path), "path", redactedPath, "%s", encodingAdvice),
+		check.BadValueUnless(check.IsVisibleASCII(settings.Host), "host", settings.Host,
+			"want a name or an address, perhaps with :port"),
 	)
 }
 
@@ -47,21 +47,21 @@ func (settings HTTP) requestMistake() error {
 func (settings HTTP) headerMistake(name string) error {
 	switch name {
 	case "Host":
-		return errors.New("headers: Host: use host")
+		return check.Mistakef("headers", "Host: use host")
 	case "Connection":
 		if !settings.asksForUpgrade() {
-			return errors.New(`headers: Connection: the check sets it itself; ` +
+			return check.Mistakef("headers", `Connection: the check sets it itself; `+
 				`only "Upgrade" is possible, with the header Upgrade, version 1.1 and no reuse`)
 		}
 	case "Content-Length", "Transfer-Encoding":
-		return fmt.Errorf("headers: %s: the check sets it itself", name)
+		return check.Mistakef("headers", "%s: the check sets it itself", name)
 	case "Keep-Alive", "Proxy-Connection", "Upgrade":
 		if settings.Version == HTTP2 {
-			return fmt.Errorf("headers: %s: HTTP/2 has no such header", name)
+			return check.Mistakef("headers", "%s: HTTP/2 has no such header", name)
 		}
 	case "Authorization":
 		if settings.Auth != (Auth{}) {
-			return errors.New("headers: Authorization: auth and bearer set it; give one of them")
+			return check.Mistakef("headers", "Authorization: auth and bearer set it; give one of them")
 		}
 	}
 	return headerSyntaxMistake(name, settings.Header[name])
@@ -72,10 +72,10 @@ func headerSyntaxMistake(name string, values []string) error {
 	if !isToken(name) {
 		// The user may have written the whole line as the name.
 		name, _, _ = strings.Cut(name, ":")
-		return fmt.Errorf("headers: %q: a name is letters, digits and - only", name)
+		return check.Mistakef("headers", "%q: a name is letters, digits and - only", name)
 	}
 	if slices.ContainsFunc(values, hasControl) {
-		return fmt.Errorf("headers: %s: the value has a control character", name)
+		return check.Mistakef("headers", "%s: the value has a control character", name)
 	}
 	return nil
 }
@@ -91,12 +91,12 @@ func (settings HTTP) asksForUpgrade() bool {
 // mistake returns what is wrong with credentials, without showing them.
 func (a Auth) mistake(field string) error {
 	return errors.Join(
-		check.MistakeUnless(a.User == "" || a.Bearer == "", "bearer: want one of auth and bearer, not both"),
-		check.MistakeUnless(a.User != "" || a.Password == "", "%s: password without user", field),
-		check.MistakeUnless(!strings.Contains(a.User, ":"), "%s: a user name cannot contain : (RFC 7617)", field),
-		check.MistakeUnless(!hasControl(a.User+a.Password), "%s: contains a control character", field),
-		check.MistakeUnless(check.IsVisibleASCII(a.Bearer),
-			"bearer: want visible ASCII characters only; does it end with a line end?"),
+		check.MistakeUnless(a.User == "" || a.Bearer == "", "bearer", "want one of auth and bearer, not both"),
+		check.MistakeUnless(a.User != "" || a.Password == "", field, "password without user"),
+		check.MistakeUnless(!strings.Contains(a.User, ":"), field, "a user name cannot contain : (RFC 7617)"),
+		check.MistakeUnless(!hasControl(a.User+a.Password), field, "contains a control character"),
+		check.MistakeUnless(check.IsVisibleASCII(a.Bearer), "bearer",
+			"want visible ASCII characters only; does it end with a line end?"),
 	)
 }
 
@@ -104,24 +104,24 @@ func (a Auth) mistake(field string) error {
 func (settings HTTP) proxyMistake() error {
 	isValidHost := check.IsVisibleASCII(settings.ProxyFor) && !strings.ContainsAny(settings.ProxyFor, "/?#@")
 	errs := []error{
-		check.MistakeUnless(isValidHost, "proxy_for %q: want a host, perhaps with :port", settings.ProxyFor),
+		check.BadValueUnless(isValidHost, "proxy_for", settings.ProxyFor, "want a host, perhaps with :port"),
 	}
 	if settings.Through.IsValid() {
 		errs = append(errs,
-			check.MistakeUnless(settings.Through.Port() > 0, "through %v: want a port", settings.Through),
-			check.MistakeUnless(settings.ProxyFor == "", "proxy_for: want one of through and proxy_for, not both"),
-			check.MistakeUnless(settings.Proxy == "",
-				"proxy_protocol: cannot be combined with through; the header would go to the proxy"),
+			check.BadValueUnless(settings.Through.Port() > 0, "through", settings.Through, "want a port"),
+			check.MistakeUnless(settings.ProxyFor == "", "proxy_for", "want one of through and proxy_for, not both"),
+			check.MistakeUnless(settings.Proxy == "", "proxy_protocol",
+				"cannot be combined with through; the header would go to the proxy"),
 		)
 	}
 	if !settings.usesProxy() && settings.ProxyAuth != (Auth{}) {
-		errs = append(errs, errors.New("proxy_auth: needs through or proxy_for"))
+		errs = append(errs, check.Mistakef("proxy_auth", "needs through or proxy_for"))
 	}
 	if settings.usesProxy() && !settings.TLS {
 		errs = append(errs,
-			check.MistakeUnless(settings.Host == "",
-				"host: over plain HTTP a proxy replaces it with the name in the address (RFC 9112, 3.2.2)"),
-			check.MistakeUnless(settings.Version != HTTP2, "version 2: does not work through a proxy without TLS"),
+			check.MistakeUnless(settings.Host == "", "host",
+				"over plain HTTP a proxy replaces it with the name in the address (RFC 9112, 3.2.2)"),
+			check.BadValueUnless(settings.Version != HTTP2, "version", settings.Version, "does not work through a proxy without TLS"),
 		)
 	}
 	return errors.Join(errs...)
@@ -133,23 +133,23 @@ func (settings HTTP) connectionMistake() error {
 	offersHTTP2 := slices.Contains(settings.ALPN, alpnHTTP2)
 	allowsHTTP2 := offersHTTP2 || len(settings.ALPN) == 0
 	return errors.Join(
-		check.MistakeUnless(isKnownVersion, `version %q: want "1.0", "1.1" or "2"`, settings.Version),
-		check.MistakeUnless(settings.Redirects >= 0 && settings.Redirects <= MaxRedirects,
-			"redirects %d: want 0 to %d", settings.Redirects, MaxRedirects),
-		check.MistakeUnless(!settings.Reuse || settings.Version == HTTP11,
-			"reuse: only connections of HTTP/1.1 can be kept"),
-		check.MistakeUnless(settings.Version != HTTP2 || allowsHTTP2, `alpn: version 2 needs "h2" in it`),
-		check.MistakeUnless(settings.Version != HTTP10 || !offersHTTP2, `alpn: "h2" does not fit version 1.0`),
+		check.BadValueUnless(isKnownVersion, "version", settings.Version, `want "1.0", "1.1" or "2"`),
+		check.BadValueUnless(settings.Redirects >= 0 && settings.Redirects <= MaxRedirects, "redirects", settings.Redirects,
+			"want 0 to %d", MaxRedirects),
+		check.MistakeUnless(!settings.Reuse || settings.Version == HTTP11, "reuse",
+			"only connections of HTTP/1.1 can be kept"),
+		check.MistakeUnless(settings.Version != HTTP2 || allowsHTTP2, "alpn", `version 2 needs "h2" in it`),
+		check.MistakeUnless(settings.Version != HTTP10 || !offersHTTP2, "alpn", `"h2" does not fit version 1.0`),
 	)
 }
 
 // responseMistake checks what is wanted of the response.
 func (settings HTTP) responseMistake() error {
 	errs := []error{
-		check.MistakeUnless(settings.BodyLimit > 0 && settings.BodyLimit <= maxBodyLimit,
-			"body_limit %d: want 1 to %d bytes", settings.BodyLimit, maxBodyLimit),
-		check.MistakeUnless(settings.Method != http.MethodHead || !settings.hasBodyCondition(),
-			"method HEAD: returns no body to check; use GET"),
+		check.BadValueUnless(settings.BodyLimit > 0 && settings.BodyLimit <= maxBodyLimit, "body_limit", settings.BodyLimit,
+			"want 1 to %d bytes", maxBodyLimit),
+		check.BadValueUnless(settings.Method != http.MethodHead || !settings.hasBodyCondition(), "method", settings.Method,
+			"returns no body to check; use GET"),
 		settings.latencyMistake(),
 	}
 	for _, w := range settings.HeaderWants {
@@ -164,11 +164,11 @@ func (settings HTTP) responseMistake() error {
 func (settings HTTP) latencyMistake() error {
 	hasBothLimits := settings.DegradedLatency != 0 && settings.MaxLatency != 0
 	return errors.Join(
-		check.MistakeUnless(settings.DegradedLatency >= 0,
-			"degraded_latency %v: want 0 or more", settings.DegradedLatency),
-		check.MistakeUnless(settings.MaxLatency >= 0, "max_latency %v: want 0 or more", settings.MaxLatency),
-		check.MistakeUnless(!hasBothLimits || settings.DegradedLatency < settings.MaxLatency,
-			"degraded_latency %v: want less than max_latency %v", settings.DegradedLatency, settings.MaxLatency),
+		check.BadValueUnless(settings.DegradedLatency >= 0, "degraded_latency", settings.DegradedLatency,
+			"want 0 or more"),
+		check.BadValueUnless(settings.MaxLatency >= 0, "max_latency", settings.MaxLatency, "want 0 or more"),
+		check.BadValueUnless(!hasBothLimits || settings.DegradedLatency < settings.MaxLatency, "degraded_latency", settings.DegradedLatency,
+			"want less than max_latency %v", settings.MaxLatency),
 	)
 }
 
@@ -179,5 +179,8 @@ func (settings HTTP) tlsMistake() error {
 	// An identity lists exactly those settings that differ from their defaults.
 	var id check.Identity
 	tlsclient.AddSettings(&id, settings.TLSSettings)
-	return check.MistakeUnless(id.Len() == 0, "TLS: the settings%s need TLS", check.Shorten(id.String(), maxExcerpt))
+	if id.Len() > 0 {
+		return fmt.Errorf("TLS: the settings%s need TLS", check.Shorten(id.String(), maxExcerpt))
+	}
+	return nil
 }

@@ -36,7 +36,7 @@ const (
 
 func (c Convention) mistake() error {
 	known := []Convention{KeepalivedConvention, LdirectordConvention, HAProxyConvention}
-	return check.MistakeUnless(slices.Contains(known, c), "convention %q: want ldirectord or haproxy, or none", string(c))
+	return check.BadValueUnless(slices.Contains(known, c), "convention", c, "want ldirectord or haproxy, or none")
 }
 
 // apply returns the command with the environment and the arguments for a target.

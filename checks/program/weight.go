@@ -32,7 +32,7 @@ const zeroWeightCode = 2
 
 func (w WeightSource) mistake() error {
 	known := []WeightSource{NoWeight, ExitWeight, OutputWeight}
-	return check.MistakeUnless(slices.Contains(known, w), "weight_from %q: want exit or output, or none", string(w))
+	return check.BadValueUnless(slices.Contains(known, w), "weight_from", w, "want exit or output, or none")
 }
 
 // advise adds the weight that the program sets to its result.

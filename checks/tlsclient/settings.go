@@ -44,16 +44,16 @@ func Mistakes(set TLSSettings) error {
 func optionMistakes(set TLSSettings) error {
 	isKnownVersion := tls.VersionTLS10 <= set.MinVersion && set.MinVersion <= tls.VersionTLS13
 	errs := []error{
-		check.MistakeUnless(check.IsVisibleASCII(set.ServerName), "server_name %q: want a name or an address", set.ServerName),
-		check.MistakeUnless(set.MinVersion == 0 || isKnownVersion,
-			"min_version %#x: want TLS 1.0 to 1.3", set.MinVersion),
-		check.MistakeUnless(set.WarnBefore >= 0, "warn_before %v: want 0 or more", set.WarnBefore),
-		check.MistakeUnless(set.FailBefore >= 0, "fail_before %v: want 0 or more", set.FailBefore),
-		check.MistakeUnless(set.WarnBefore == 0 || set.WarnBefore > set.FailBefore,
-			"warn_before %v: want more than fail_before %v", set.WarnBefore, set.FailBefore),
+		check.BadValueUnless(check.IsVisibleASCII(set.ServerName), "server_name", set.ServerName, "want a name or an address"),
+		check.BadValueUnless(set.MinVersion == 0 || isKnownVersion, "min_version", tls.VersionName(set.MinVersion),
+			"want TLS 1.0 to 1.3"),
+		check.BadValueUnless(set.WarnBefore >= 0, "warn_before", set.WarnBefore, "want 0 or more"),
+		check.BadValueUnless(set.FailBefore >= 0, "fail_before", set.FailBefore, "want 0 or more"),
+		check.BadValueUnless(set.WarnBefore == 0 || set.WarnBefore > set.FailBefore, "warn_before", set.WarnBefore,
+			"want more than fail_before %v", set.FailBefore),
 	}
 	for _, p := range set.ALPN {
-		errs = append(errs, check.MistakeUnless(p != "" && len(p) < 256, "alpn %q: want 1 to 255 bytes", p))
+		errs = append(errs, check.BadValueUnless(p != "" && len(p) < 256, "alpn", p, "want 1 to 255 bytes"))
 	}
 	return errors.Join(errs...)
 }

@@ -39,10 +39,7 @@ func ReadSecret(f *args.Fields, name string) (inline string, file credential.Sec
 	}
 	if h == nil || h.Loading.Load() {
 		credentials.Note(f.State(), credentials.File{Path: path, IsSecret: true})
-		_, err := credentials.Require(f.State(), path, func() error {
-			_, err := file.Or("")
-			return err
-		})
+		_, err := credentials.Require(f.State(), path, file.Mistake)
 		NoteSettings(f, err)
 	}
 	return "", file

@@ -1,31 +1,29 @@
 package settings
 
 import (
-	"strings"
-
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/args"
 )
 
-// NoteSettings records the mistakes that a check reports in its settings, and reports
-// whether there are any. Each line of the error begins with the name of a field. That format
-// is the released contract of this function and of the constructors of checks, and this is the
-// only place that reads it.
+// NoteSettings records the mistakes that a check reports in its settings, and reports whether there are any. A
+// [check.Mistake] is recorded at its field, and any other error at the table as a whole.
 func NoteSettings(f *args.Fields, err error) bool {
-	if err == nil {
+	switch err := err.(type) {
+	case nil:
 		return false
-	}
-	for text := range strings.Lines(err.Error()) {
-		text = strings.TrimSpace(text)
-		name, about, _ := strings.Cut(text, " ")
-		name, bare := strings.CutSuffix(name, ":")
-		switch {
-		case name != strings.ToLower(name):
-			name = "" // TLS as a whole
-		case bare:
-			text = about
+	case interface{ Unwrap() []error }:
+		for _, one := range err.Unwrap() {
+			NoteSettings(f, one)
 		}
-		f.Mistake(name, "%s", text)
+	case *check.Mistake:
+		if err.Value == "" {
+			f.Mistake(err.Field, "%v", err.Err)
+		} else {
+			f.Mistake(err.Field, "%v", err)
+		}
+	default:
+		f.Mistake("", "%v", err)
 	}
 	return true
 }
