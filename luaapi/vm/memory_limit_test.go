@@ -5,6 +5,7 @@ package vm
 import (
 	"context"
 	"errors"
+	"net/http"
 	"runtime"
 	"strings"
 	"testing"
@@ -71,6 +72,20 @@ func TestGarbageIsNotCountedAsMemory(t *testing.T) {
 		for i = 1, 200 do local s = ('x'):rep(1e6) end`))
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+func TestTheUnreadHeaderOfAResponseIsCounted(t *testing.T) {
+	type response struct{ header http.Header }
+	const size = 1 << 20
+	v, _ := printer(t, Options{})
+	before := v.measureMemory().bytes
+
+	kept := response{header: http.Header{"Cookie": {strings.Repeat("x", size)}}}
+	v.State().SetGlobal("kept", &lua.LUserData{Value: kept, Metatable: lua.LNil})
+
+	if grown := v.measureMemory().bytes - before; grown < size {
+		t.Errorf("it weighs %d bytes, want at least %d", grown, size)
 	}
 }
 

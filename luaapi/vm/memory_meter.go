@@ -179,6 +179,18 @@ func (s *memoryMeter) addObject(object any) {
 			s.addText(field.String())
 		case field.Type() == reflect.TypeFor[*lua.LTable]():
 			s.add((*lua.LTable)(field.UnsafePointer()))
+		case field.Kind() == reflect.Map && field.Type().ConvertibleTo(reflect.TypeFor[map[string][]string]()):
+			s.addHeader(field)
+		}
+	}
+}
+
+// addHeader counts the header of a response, which takes memory even if Lua code never reads it.
+func (s *memoryMeter) addHeader(header reflect.Value) {
+	for name, values := range header.Seq2() {
+		s.addText(name.String())
+		for _, value := range values.Seq2() {
+			s.addText(value.String())
 		}
 	}
 }
