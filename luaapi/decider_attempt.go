@@ -11,6 +11,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/engine/model"
 	"luavs/engine/owntime"
 	"luavs/luaapi/args"
 	"luavs/luaapi/object"
@@ -81,7 +82,7 @@ func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
 	}
 	vs.failures = joinProblems(vs.failures, checks.OneLine(err.Error()))
 	if vs.rt.Failed != nil {
-		vs.rt.Failed("policy function of "+vs.view.Name, err)
+		vs.rt.Failed(model.ProblemDecisionProblem, "policy function of "+vs.view.Name, err)
 	}
 }
 

@@ -45,7 +45,7 @@ type Env struct {
 	Hint func(at host.Position, text string)
 
 	// Failed is called, in any goroutine, when a function of the policy has a new error. It may be nil.
-	Failed func(what string, err error)
+	Failed func(problem model.ProblemName, what string, err error)
 
 	// Errors has the errors that the status shows.
 	Errors ErrorLog

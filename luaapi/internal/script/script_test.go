@@ -8,6 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/model"
 	"luavs/luaapi/internal/script/envtest"
 	"luavs/luaapi/vm"
 )
@@ -15,7 +16,7 @@ import (
 func TestAnErrorIsReportedOnceAndShownUntilTheFunctionWorks(t *testing.T) {
 	p := envtest.New(t)
 	var reported []string
-	p.Env.Failed = func(what string, err error) { reported = append(reported, what+": "+err.Error()) }
+	p.Env.Failed = func(_ model.ProblemName, what string, err error) { reported = append(reported, what+": "+err.Error()) }
 	name := func() string { return "job" }
 	for _, err := range []error{errors.New("a"), errors.New("a"), errors.New("b"), vm.ErrCanceled} {
 		p.Env.LogResult(name, err)
