@@ -65,7 +65,7 @@ func site(services ...string) status.Status {
 
 func TestVerdicts(t *testing.T) {
 	refused, isolated, failing := site(".x"), site(".."), site(".v")
-	refused.Reported = []model.Problem{model.NewProblem(model.ProblemPolicyRejected, "p.lua:3: oops\nmore").About("p.lua")}
+	refused.SetOpen([]model.Problem{model.NewProblem(model.ProblemPolicyRejected, "p.lua:3: oops\nmore").About("p.lua")})
 	isolated.Policies[0].Isolated = true
 	isolated.Reported = model.ProblemIf(model.ProblemIsolated, "none for 4s")
 	failing.Reported = model.ProblemIf(model.ProblemFunctionFailed, "f failed")

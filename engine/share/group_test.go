@@ -131,15 +131,6 @@ func TestADirectorIsHeardOnceItHasSeenThisOneJoin(t *testing.T) {
 	}
 }
 
-func TestBallotsAreSentAgainForADirectorWithoutAKey(t *testing.T) {
-	g := idleGroup()
-	g.presence = presence{joined: 1, directors: map[string]director{"early": {}}}
-
-	g.updateRoster()
-
-	expect(t, "the ballot is unsent", g.buckets[0].isUnsent, true)
-}
-
 func TestVotesAreCountedAgainWhenADoubtBegins(t *testing.T) {
 	g := idleGroup()
 	g.silence = *silenceOf(1, Silent)

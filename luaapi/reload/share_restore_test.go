@@ -5,6 +5,8 @@ package reload
 import (
 	"testing"
 	"time"
+
+	"luavs/engine"
 )
 
 func TestShareADirectorThatWasAwayDoesNotUndoLaterOrders(t *testing.T) {

@@ -42,7 +42,7 @@ func TestWhatAClosureWaitsForOnAllDirectors(t *testing.T) {
 		{true, &share.DrainProgress{}, ""},
 		{true, &share.DrainProgress{Pending: []string{"lb2"}}, "the removal continues on lb2"},
 		{true, &share.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
-		{true, nil, unknown + "this daemon is too old to report that; upgrade it"},
+		{true, nil, unknown + "the daemon does not report its progress"},
 	} {
 		reading := Reading{}
 		reading.AddWholeService(&status.ServiceStatus{Closure: &model.Closure{}, ClusterDrain: tt.progress}, nil, tt.inCluster)

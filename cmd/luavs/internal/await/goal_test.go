@@ -57,7 +57,7 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 	}{
 		{finishedDrain, &share.DrainProgress{}, ""},
 		{nil, nil, resumedError},
-		{finishedDrain, nil, unknown + "this daemon is too old to report that; upgrade it"},
+		{finishedDrain, nil, unknown + "the daemon does not report its progress"},
 		{finishedDrain, &share.DrainProgress{Pending: []string{"lb2", "lb3"}}, "the removal continues on lb2, lb3"},
 		{finishedDrain, &share.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
 	} {

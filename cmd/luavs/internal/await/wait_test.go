@@ -65,7 +65,7 @@ func TestWhatAResumeWaitsFor(t *testing.T) {
 		server  status.ServerStatus
 		want    string
 	}{
-		{serving, up, ""},
+		{serving, status.ServerStatus{Addr: addr, State: health.StateUp, Serving: true}, ""},
 		{rejected, status.ServerStatus{Addr: addr, State: health.StateUp, Serving: true}, ""},
 		{status.ServiceStatus{Monitor: true}, up, ""},
 		{serving, status.ServerStatus{Addr: addr, State: health.StateDown, Reason: "status 500"}, "it is down: status 500"},

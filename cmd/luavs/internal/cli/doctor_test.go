@@ -85,7 +85,7 @@ func TestDoctorBesideADaemon(t *testing.T) {
 		services               []status.ServiceStatus
 	}{
 		{
-			policy: `virtual_server "0.0.0.0:80" { real_server "127.0.0.1:81" }`, want: "--dataplane proxy", unwanted: "vip-missing",
+			policy: `virtual_server "0.0.0.0:80" { real_server "127.0.0.1:81" }`, dataplane: "proxy", want: "--dataplane proxy", unwanted: "vip-missing",
 			services: []status.ServiceStatus{{Name: "web", Service: "tcp 0.0.0.0:80", ServedAt: "0.0.0.0:80"}},
 		},
 		{policy: web, dataplane: "proxy", services: portTaken, want: "the daemon runs with --dataplane proxy", unwanted: "modprobe"},

@@ -130,7 +130,7 @@ func TestATerminalGetsEachFactOnce(t *testing.T) {
 	lost.VIPs[0].Peer, lost.VIPs[0].LostPeer = netip.Addr{}, lost.VIPs[0].Peer
 	lost.Share.Peers[0].State, lost.Share.Peers[0].Problem = share.PeerUnreachable, "lb2 cannot be reached"
 	rejected := smallPair(func(*status.ServiceStatus) {})
-	rejected.Problems = []string{"site.lua:3: oops"}
+	rejected.SetOpen([]model.Problem{model.NewProblem(model.ProblemPolicyRejected, "site.lua:3: oops").About("site.lua")})
 	hinted := smallPair(func(*status.ServiceStatus) {})
 	hinted.Policies[0].Usage.MemoryHint = "nearly full"
 

@@ -49,7 +49,7 @@ func TestTheProxyIsNotCalledNAT(t *testing.T) {
 
 func TestTheSummaryHasAProblemBelowItsVirtualServer(t *testing.T) {
 	workers := status.ServiceStatus{Name: "workers", Service: "tcp 10.0.0.1:80", Settled: true, Problem: "no memory"}
-	workers.Open = model.ProblemIf(model.ProblemDecisionProblem, workers.Problem)
+	workers.Reported = model.ProblemIf(model.ProblemDecisionProblem, workers.Problem)
 	workers.Members = []status.MemberStatus{{Weight: 1}}
 	all := status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{workers}}}}
 	v, _ := outlook.Look(status.StreamOf(all), nil, outlook.Query{Limit: 1})

@@ -112,8 +112,7 @@ func TestAWaitOutlastsARestart(t *testing.T) {
 	server := engine.Ordered{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}
 	serving := status.ServiceStatus{
 		Service: server.Service, Settled: true,
-		Servers: []status.ServerStatus{{Addr: server.Server, State: health.StateUp}},
-		Members: []status.MemberStatus{{Addr: server.Server, Weight: 1}},
+		Servers: []status.ServerStatus{{Addr: server.Server, State: health.StateUp, Serving: true}},
 	}
 	var polls atomic.Int32
 	status := func(context.Context) (status.Status, error) {
