@@ -2,7 +2,6 @@ package luaapi
 
 import (
 	"net/netip"
-	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -36,7 +35,6 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"queued":  processes.Queued,
 
 		"advise":         ld.hints.advise,
-		"tolerate":       ld.tolerate,
 		"tag_text":       tagText,
 		"omit_absent":    ld.checks.omitAbsent,
 		"forbidden":      ld.hints.forbidden,
@@ -67,33 +65,7 @@ func (ld *loader) libraryPart(L *lua.LState) int {
 	return 1
 }
 
-// tolerate implements tolerate(EFFECT, f), which calls f and reports whether that has recorded no error. Otherwise it
-// undoes what f has declared, and turns each error into a hint that ends with the text EFFECT.
-func (ld *loader) tolerate(L *lua.LState) int {
-	effect, call := L.CheckString(1), lua.P{Fn: L.CheckFunction(2)}
-	if !ld.rt.Loading.Load() {
-		// Errors are raised by now, and a checkpoint would make the undo log grow for ever.
-		L.CallByParam(call)
-		L.Push(lua.LTrue)
-		return 1
-	}
-
-	known := len(ld.mistakes.List)
-	checkpoint := ld.checkpoint()
-	L.CallByParam(call)
-
-	found := slices.Clone(ld.mistakes.List[known:])
-	if len(found) > 0 {
-		ld.undo().RollBack(checkpoint)
-	}
-	for _, m := range found {
-		ld.hints.add(host.Position{File: m.File, Line: m.Line}, m.Text+"; "+effect)
-	}
-	L.Push(lua.LBool(len(found) == 0))
-	return 1
-}
-
-// guard implements guard(NAME, f), which returns f wrapped so that it warns if it is called with too many arguments.
+// guard implements guard(NAME, f), which returns f wrapped so that a call with too many arguments is reported.
 func guard(L *lua.LState) int {
 	L.Push(surplus.Guard(L, L.CheckString(1), L.CheckFunction(2)))
 	return 1

@@ -25,7 +25,7 @@ func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 		ld.rt.ReportMisuse(L, "%s", L.CheckString(1))
 		return 0
 	}
-	return withLibraryKinds(L, ld.rt, module, "notify.", reject, ld.tolerate)
+	return withLibraryKinds(L, ld.rt, module, "notify.", reject)
 }
 
 // declareNotifier completes a call such as notify.mail {...}. It adds a job that sends the notifier's pending messages

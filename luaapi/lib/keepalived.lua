@@ -360,7 +360,7 @@ local function virtual_server_block(where)
   local at = loader.caller()
   if type(where) == "table" and where.fwmark then
     local block = read.block("virtual_server", at, where)
-    return read.leniently(function() return declare_service(block, { fwmark = where.fwmark }) end)
+    return declare_service(block, { fwmark = where.fwmark })
   end
   if type(where) ~= "string" then
     error('virtual_server: want an address and port such as "10.0.0.1 80", "fwmark 7" or "group NAME", got '
@@ -372,7 +372,7 @@ local function virtual_server_block(where)
   return function(fields)
     used()
     local block = read.block("virtual_server", at, fields)
-    return read.leniently(function() return declare_services(block, where) end)
+    return declare_services(block, where)
   end
 end
 
@@ -390,7 +390,7 @@ end
 ---@return luavs.RealServer
 function ServerBlock:__server()
   self.used()
-  return read.leniently(function() return declare_server(new_service({}), self) end)
+  return declare_server(new_service({}), self)
 end
 
 ---@param where string
@@ -435,7 +435,7 @@ for _, kind in ipairs { "BFD_CHECK", "FILE_CHECK", "host" } do define_inner_bloc
 rawset(_G, "url", setmetatable({}, {
   __index = url,
   __call = function(_, fields, surplus)
-    if surplus ~= nil then loader.advise(loader.caller(), "url: takes only 1 argument") end
+    if surplus ~= nil then loader.mistake(loader.caller(), "url: takes only 1 argument") end
     return read.part("url", loader.caller(), fields)
   end,
 }))

@@ -187,6 +187,8 @@ func TestConfigurationErrorsOfAnAlertmanagerHaveTheLineOfThePolicy(t *testing.T)
 		{``, `field "url": is missing`},
 		{`url = { 1 }`, "want a string or a list"},
 		{`url = "am:9093"`, `field "url"`},
+		{`url = { "http://am", nil, "am:9093" }`, `field "url"`},
+		{`url = { "http://am", nil, false }`, "want a string or a list"},
 		{`url = "http://am", refresh = "soon"`, `field "refresh"`},
 		{`url = "http://am", lables = {}`, `"lables"`},
 		{`url = "http://am", body = print`, "use notify.webhook"},
@@ -205,16 +207,13 @@ func TestConfigurationErrorsOfAnAlertmanagerHaveTheLineOfThePolicy(t *testing.T)
 	}
 }
 
-func TestAnInvalidAlertmanagerAfterANilIsIgnoredWithAHint(t *testing.T) {
-	for _, invalid := range []string{`"am:9093"`, `false`} {
-		source := `notify.alertmanager { url = { "http://one", nil, ` + invalid + `, "http://two" } }`
+func TestANilAmongTheURLsOfAnAlertmanagerIsSkipped(t *testing.T) {
+	const source = `notify.alertmanager { url = { "http://one", nil, "http://two" } }`
 
-		p := policytest.Load(t, "shop.lua", source, luaapi.Options{})
+	p := policytest.Load(t, "shop.lua", source, luaapi.Options{})
 
-		policytest.ExpectHint(t, p, "it follows a nil, and is ignored")
-		if got := len(p.Notifiers()); got != 2 {
-			t.Errorf("%s: got %d notifiers, want 2", source, got)
-		}
+	if got := len(p.Notifiers()); got != 2 {
+		t.Errorf("got %d notifiers, want 2", got)
 	}
 }
 

@@ -208,45 +208,13 @@ local function read_field(contents, name, value)
   end
 end
 
-local stops_at_nil = false -- true during the second attempt of read.leniently
-
----Returns a list in which ipairs finds all entries that count. A conditional entry can be nil.
----@generic T
----@param list T
----@return T
-function read.list(list)
-  if stops_at_nil then return list end
-  return parts.without_nils(list)
-end
-
----Calls a function that makes a declaration. If that has errors, it is undone and made again with lists that end at
----their first nil, as they do in versions up to 0.10.0. A policy that those versions accept therefore still loads.
----@generic T
----@param declare fun(): T
----@return T
-function read.leniently(declare)
-  local result
-  stops_at_nil = false -- An earlier call may have raised an error.
-  local is_valid = loader.tolerate("this declaration ignores all entries after a nil", function() result = declare() end)
-  if is_valid then return result end
-
-  stops_at_nil = true
-  result = declare()
-  stops_at_nil = false
-  return result
-end
-
 ---Reads a block, and reports its errors.
 ---@param block keepalived.Block
 ---@param words keepalived.Words
 ---@return keepalived.Contents
 function read.contents(block, words)
   local contents = { block = block, words = words, values = {}, blocks = {}, native = {} }
-  for count, position in ipairs(parts.positions(block.fields)) do
-    local follows_nil = position > count
-    if follows_nil and stops_at_nil then break end
-    read_entry(contents, position, block.fields[position])
-  end
+  for _, position in ipairs(parts.positions(block.fields)) do read_entry(contents, position, block.fields[position]) end
   for _, name in ipairs(sorted_names(block.fields)) do read_field(contents, name, block.fields[name]) end
   return contents
 end

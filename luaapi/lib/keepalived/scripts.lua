@@ -9,7 +9,7 @@
 --
 -- Scripts start in order, and none waits for another. Each runs to its end, even across a reload.
 local _, loader = ...
-local read = require "keepalived.read"
+local parts = require "policy.parts"
 local words = require "keepalived.words"
 
 ---@alias keepalived.State "MASTER"|"BACKUP"|"FAULT"|"STOP"
@@ -221,11 +221,8 @@ function scripts.group(name)
     used()
     local found = read_scripts(at, fields, NOTIFY_WORDS)
     if #fields == 0 then loader.mistake(at, ("scripts.group %q: want the names of its vrrp first"):format(name)) end
-    local members = read.leniently(function()
-      local vips = {}
-      for _, member in ipairs(read.list(fields)) do vips[#vips + 1] = declared(at, member) end
-      return vips
-    end)
+    local members = {}
+    for _, member in ipairs(parts.without_nils(fields)) do members[#members + 1] = declared(at, member) end
     follow("GROUP " .. name, members, function(state)
       return commands_for(found, "GROUP", name, state, GROUP_PRIORITY)
     end)

@@ -1,5 +1,6 @@
 -- keepalived.targets: finds the addresses and firewall marks of a virtual_server, which can be those of a group.
 local _, loader = ...
+local parts = require "policy.parts"
 local read = require "keepalived.read"
 local words = require "keepalived.words"
 local targets = {}
@@ -45,20 +46,12 @@ function targets.of(where, at)
     return reject('want a group such as { "10.0.0.1 80" }, got ' .. read.show(lines))
   end
 
-  -- Unlike other lists, a group ends at a nil, as it does in versions up to 0.10.0. The addresses after it may be
-  -- declared again, even in another file, and a policy that declares one twice does not load.
-  local all, lines_read = {}, 0
-  for index, line in ipairs(lines) do
+  local all = {}
+  for _, line in ipairs(parts.without_nils(lines)) do
     if type(line) ~= "string" then
       return reject('want lines such as "10.0.0.1 80" in its group, got ' .. read.show(line))
     end
     for _, target in ipairs(of_line(line)) do all[#all + 1] = target end
-    lines_read = index
-  end
-  if lines_read < table.maxn(lines) then
-    local message = "virtual_server_group %q: the addresses after a nil are ignored; "
-      .. "add conditional addresses to the list with table.insert"
-    loader.advise(at, message:format(name))
   end
   return all
 end

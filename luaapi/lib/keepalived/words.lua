@@ -1,6 +1,7 @@
 -- keepalived.words: the words that each block has in keepalived 2. A supported word has a
 -- function that reads its value; an unsupported one has the reason.
 local _, loader = ...
+local parts = require "policy.parts"
 local read = require "keepalived.read"
 
 local MAX_INT32 = 2147483647
@@ -135,7 +136,7 @@ end
 ---Accepts a program with its arguments, as a string or a list.
 ---@type keepalived.Converter
 local function command(value)
-  value = read.list(value)
+  value = parts.without_nils(value)
   if type(value) == "table" and type(value[1]) == "string" then return value end
   if type(value) ~= "string" or not value:find("%S") then return nil, 'a program such as "/usr/local/bin/check arg"' end
   if value:find("[\"'\\]") then
@@ -160,7 +161,7 @@ local function status_codes(value)
   local wanted = 'codes such as 200 or "200 301-302"'
   if type(value) ~= "table" then value = { value } end
   local codes = {}
-  for _, item in ipairs(read.list(value)) do
+  for _, item in ipairs(parts.without_nils(value)) do
     for word in tostring(item):gmatch("%S+") do
       local is_valid = word:match("^%d%d%d$") or word:match("^%d%d%d%-%d%d%d$")
       if not is_valid then return nil, wanted end
@@ -193,7 +194,7 @@ end
 ---@type keepalived.Converter
 local function native_checks(value)
   if type(value) == "userdata" then return { value } end
-  if type(value) == "table" then return read.list(value) end
+  if type(value) == "table" then return parts.without_nils(value) end
   return nil, "a check such as check.tcp {}, or a list of checks"
 end
 

@@ -65,7 +65,7 @@ end
 ---@param given luavs.AlertmanagerFields
 ---@return string[]
 local function urls_of(given)
-  if type(given.url) == "table" then return given.url end
+  if type(given.url) == "table" then return parts.without_nils(given.url) end
   return { given.url }
 end
 
@@ -110,44 +110,33 @@ local function declare(address, given)
   return notify.webhook(fields)
 end
 
----Declares a notifier for each URL. Versions up to 0.10.0 ignore those after a nil, so an invalid one there is a hint.
+---Declares a notifier for each URL.
 ---@param given luavs.AlertmanagerFields
 ---@param report fun(mistake: string)
----@param tolerate? fun(effect: string, f: fun()): boolean
 ---@return luavs.Notifier[]
-local function declare_all(given, report, tolerate)
-  local function notifier_for(address)
-    if type(address) == "string" then return declare(address, given) end
-    report 'notify.alertmanager: field "url": want a string or a list of strings'
-  end
-
-  local notifiers, urls = {}, urls_of(given)
-  for count, i in ipairs(parts.positions(urls)) do
-    local follows_nil = i > count
-    local notifier
-    if follows_nil and tolerate then
-      local is_valid = tolerate("it follows a nil, and is ignored", function() notifier = notifier_for(urls[i]) end)
-      if not is_valid then notifier = nil end
+local function declare_all(given, report)
+  local notifiers = {}
+  for _, address in ipairs(urls_of(given)) do
+    if type(address) == "string" then
+      notifiers[#notifiers + 1] = declare(address, given)
     else
-      notifier = notifier_for(urls[i])
+      report 'notify.alertmanager: field "url": want a string or a list of strings'
     end
-    notifiers[#notifiers + 1] = notifier
   end
   return notifiers
 end
 
 ---@param given luavs.AlertmanagerFields
 ---@param reject? fun(mistake: string) notes a mistake, and lets the policy continue to load
----@param tolerate? fun(effect: string, f: fun()): boolean turns the mistakes of f into hints, and undoes what it declares
 ---@return luavs.Notifier
-return function(given, reject, tolerate)
+return function(given, reject)
   local report = reject or error
   local notifiers = {}
   local mistake = validate(given)
   if mistake then
     report("notify.alertmanager: " .. mistake)
   else
-    notifiers = declare_all(given, report, tolerate)
+    notifiers = declare_all(given, report)
   end
   return function(what)
     for _, notifier in ipairs(notifiers) do notifier(what) end

@@ -28,33 +28,14 @@ local OTHER_COLOUR = { blue = "green", green = "blue" }
 ---@field contains table<string, true> by address
 ---@field up luavs.RealServer[] the servers that get clients if the group is used
 
----Returns the entries of a group, which count up to the first nil.
----@alias luavs.blue_green.Reader fun(list: string[]): string[]
-
----@type luavs.blue_green.Reader
-local function as_written(list) return list end
-
----Passes over nils, and spells addresses as rs.addr does.
----@type luavs.blue_green.Reader
-local function normalized(list)
-  if type(list) ~= "table" then return list end
-  local entries = parts.without_nils(list)
-  for i, entry in ipairs(entries) do
-    if type(entry) == "string" then entries[i] = parts.normal_address(entry) end
-  end
-  return entries
-end
-
 ---@param vs luavs.VirtualServer
 ---@param option string[]|luavs.Selector the option blue or green
----@param read? luavs.blue_green.Reader is not needed for a selector
----@param matches luavs.TagMatcher
 ---@return table<string, true>
-local function addresses_of(vs, option, read, matches)
-  if not parts.is_selector(option) then return parts.set(read(option)) end
+local function addresses_of(vs, option)
+  if not parts.is_selector(option) then return parts.set(option) end
   local addresses = {}
   for _, rs in ipairs(vs.servers) do
-    if matches(rs, option) then addresses[rs.addr] = true end
+    if parts.matches(rs, option) then addresses[rs.addr] = true end
   end
   return addresses
 end
@@ -63,11 +44,9 @@ end
 ---@param able luavs.RealServer[]
 ---@param colour luavs.Colour
 ---@param o luavs.BlueGreenPolicy
----@param read luavs.blue_green.Reader
----@param matches luavs.TagMatcher
 ---@return luavs.blue_green.Group
-local function group_of(vs, able, colour, o, read, matches)
-  local contains = addresses_of(vs, o[colour], read, matches)
+local function group_of(vs, able, colour, o)
+  local contains = addresses_of(vs, o[colour])
   local usable = parts.split(able, function(rs) return contains[rs.addr] and parts.has_weight(rs) end)
   return { colour = colour, contains = contains, up = parts.first_tier(usable) }
 end
@@ -187,16 +166,14 @@ function Switch:needs_other(vs, active, other)
 end
 
 ---@param vs luavs.VirtualServer
----@param read luavs.blue_green.Reader
----@param matches luavs.TagMatcher
 ---@return luavs.Member[]
 ---@return luavs.Decision
-function Switch:decide(vs, read, matches)
+function Switch:decide(vs)
   local o = self.o
   local able = parts.able(vs)
   local groups = {
-    blue = group_of(vs, able, "blue", o, read, matches),
-    green = group_of(vs, able, "green", o, read, matches),
+    blue = group_of(vs, able, "blue", o),
+    green = group_of(vs, able, "green", o),
   }
   local colour = self:active_colour(vs, groups)
   if not colour then -- a guess could expose the wrong group
@@ -243,12 +220,11 @@ end
 ---@param colour luavs.Colour
 ---@param selector luavs.Selector
 ---@param colours table<string, luavs.Colour> receives the selected servers
----@param matches luavs.TagMatcher
 ---@return string?
-local function validate_selector(vs, colour, selector, colours, matches)
+local function validate_selector(vs, colour, selector, colours)
   local err = parts.selector_mistake(colour, selector)
   if err then return err end
-  for addr in pairs(addresses_of(vs, selector, nil, matches)) do
+  for addr in pairs(addresses_of(vs, selector)) do
     err = assign(colours, addr, colour)
     if err then return err end
   end
@@ -258,33 +234,29 @@ end
 ---@param colour luavs.Colour
 ---@param option any
 ---@param colours table<string, luavs.Colour> receives the servers of the group
----@param read luavs.blue_green.Reader
----@param matches luavs.TagMatcher
 ---@return string?
-local function validate_group(vs, colour, option, colours, read, matches)
-  if parts.is_selector(option) then return validate_selector(vs, colour, option, colours, matches) end
+local function validate_group(vs, colour, option, colours)
+  if parts.is_selector(option) then return validate_selector(vs, colour, option, colours) end
   if type(option) ~= "table" or #option == 0 then
     return colour .. ': want a list of addresses of real servers, such as { "192.168.0.1:80" }'
   end
-  for _, addr in ipairs(read(option)) do
+  for _, addr in ipairs(parts.without_nils(option)) do
     if type(addr) ~= "string" or not vs:find(addr) then
       return colour .. ": " .. tostring(addr) .. " is not a real server of this virtual server"
     end
     if not parts.is_address(vs, addr) then return colour .. ": want the address of " .. addr .. ", not its name" end
-    local err = assign(colours, addr, colour)
+    local err = assign(colours, parts.address(addr), colour)
     if err then return err end
   end
 end
 
 ---@param vs luavs.VirtualServer
 ---@param o luavs.BlueGreenPolicy
----@param read luavs.blue_green.Reader
----@param matches luavs.TagMatcher
 ---@return string?
-local function validate(vs, o, read, matches)
+local function validate(vs, o)
   local colours = {}
-  local err = validate_group(vs, "blue", o.blue, colours, read, matches)
-    or validate_group(vs, "green", o.green, colours, read, matches)
+  local err = validate_group(vs, "blue", o.blue, colours)
+    or validate_group(vs, "green", o.green, colours)
   if err then return err end
   for _, rs in ipairs(vs.servers) do
     if not colours[rs.addr] then return rs.addr .. " is neither in blue nor in green, so it would never get traffic" end
@@ -311,24 +283,9 @@ return function(given)
     every        = false,
   })
   local switch = Switch.new(o)
-
-  -- Versions up to 0.10.0 overlook an address that follows a nil or is spelt unlike rs.addr. A policy that they accept
-  -- must still work, so such addresses count only where they have passed the validation.
-  local readers = {} -- by virtual server
-  local function check(vs, matches)
-    local err = validate(vs, o, normalized, matches)
-    if not err then
-      readers[tostring(vs)] = normalized
-      return nil
-    end
-    local is_due_to_tags = not validate(vs, o, normalized, parts.matches)
-    if is_due_to_tags or validate(vs, o, as_written, matches) then return err end
-    log.warn("the policy ignores some entries of a list", { service = vs.name, err = err })
-  end
-
-  return parts.with_matcher {
-    decide = function(vs, matches) return switch:decide(vs, readers[tostring(vs)] or as_written, matches) end,
-    check = check,
+  return {
+    decide = function(vs) return switch:decide(vs) end,
+    check = function(vs) return validate(vs, o) end,
     adds = { o.sorry_server or nil },
     every = o.every or nil,
     early = type(o.active) == "string" and not o.fall_back, -- otherwise a missing result could select the other group

@@ -28,7 +28,7 @@ local get_queue, set_queue = parts.memory("policy.haproxy queue")
 ---@param option luavs.Servers
 ---@return luavs.ServerTest
 local function named_by(option)
-  local listed = parts.normal_set(option)
+  local listed = parts.set(option)
   return function(rs) return option == true or listed[rs.addr] == true end
 end
 
@@ -141,7 +141,7 @@ local function is_rule(value)
   return has_condition or not next(value, first_field)
 end
 
----Returns the server of the first rule that holds, if any. The validation ends at a nil, so what follows one may be no rule.
+---Returns the server of the first rule that holds, if any.
 ---@param able luavs.RealServer[]
 ---@param rules luavs.UseServer[]
 ---@return luavs.RealServer?
@@ -149,7 +149,7 @@ local function preferred(able, rules)
   local usable = {}
   for _, rs in ipairs(parts.split(able, parts.has_weight)) do usable[rs.addr] = rs end
   for _, rule in ipairs(parts.without_nils(rules)) do
-    local rs = is_rule(rule) and usable[parts.normal_address(rule)]
+    local rs = usable[parts.address(rule)]
     if rs and holds(rule) then return rs end
   end
 end
@@ -175,7 +175,7 @@ end
 ---@return string? error
 local function validate_address(vs, name, addr)
   local rs = type(addr) == "string" and vs:find(addr)
-  if not rs or rs.addr ~= parts.normal_address(addr) then
+  if not rs or rs.addr ~= parts.address(addr) then
     return name .. ": " .. tostring(addr) .. " is not the address of a real server of this virtual server"
   end
 end
@@ -190,7 +190,7 @@ local function validate_servers(vs, name, option)
   if type(option) ~= "table" or is_map then
     return name .. ': want true or a list of addresses, such as { "192.168.0.1:80" }'
   end
-  for _, addr in ipairs(option) do
+  for _, addr in ipairs(parts.without_nils(option)) do
     local err = validate_address(vs, name, addr)
     if err then return err end
   end
@@ -203,7 +203,7 @@ local function validate_rules(vs, o)
   local usage = 'use_server: want a list of rules such as { "192.168.0.1:80", monitor = sentinels, at_least = 2 }'
   if type(o.use_server) ~= "table" or #o.use_server == 0 then return usage end
   if o.stick then return "use_server cannot be combined with stick" end
-  for _, rule in ipairs(o.use_server) do
+  for _, rule in ipairs(parts.without_nils(o.use_server)) do
     if not is_rule(rule) then return usage end
     local err = validate_address(vs, "use_server", rule[1])
     if err then return err end

@@ -20,13 +20,13 @@ local function nothing() end
 ---@return luavs.Member[]
 local function with_sorry_at_zero(list, sorry)
   for _, item in ipairs(list) do
-    if parts.normal_address(item) == parts.normal_address(sorry) then return list end
+    if parts.address(item) == parts.address(sorry) then return list end
   end
   local resting = {}
   if type(sorry) == "table" then
     for name, value in pairs(sorry) do resting[name] = value end
   end
-  resting[1] = parts.normal_address(sorry)
+  resting[1] = parts.address(sorry)
   resting.weight = 0
   list[#list + 1] = resting
   return list

@@ -16,8 +16,8 @@ local parts = require "policy.parts"
 ---@param fallback luavs.Member
 ---@return luavs.Member[]
 local function with_fallback(list, fallback)
-  local addr = parts.normal_address(fallback)
-  local result = parts.split(list, function(item) return parts.normal_address(item) ~= addr end)
+  local addr = parts.address(fallback)
+  local result = parts.split(list, function(item) return parts.address(item) ~= addr end)
   result[#result + 1] = fallback
   return result
 end

@@ -67,8 +67,6 @@ var otherWarnings = []string{
 	"program failed",
 	"output of a program was truncated",
 	"killed the processes that a program left running",
-	"the policy ignores some entries of a list",
-	"the policy matches only tags of the same type",
 	"notification rejected",
 	"order given without etcd is dropped",
 	"order of another director does not fit",

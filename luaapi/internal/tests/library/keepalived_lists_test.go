@@ -30,72 +30,61 @@ virtual_server "group web" {
 	}
 }
 
-func TestAnInvalidEntryAfterANilIsIgnoredWithAHint(t *testing.T) {
+func TestAnInvalidEntryAfterANilIsAnError(t *testing.T) {
 	const template = `require "keepalived"
 virtual_server "10.0.0.1 80" {
   servers_from = source.dns { name = "web.test" },
   real_server "192.168.0.1 80" { weight = 2, HTTP_GET { nil, %s }, nil, %s }, nil, %s
 }`
-	tests := []struct{ inChecker, inServer, inService, hint string }{
-		{inChecker: `url { pth = "/" }`, hint: `unknown field "pth"`},
-		{inServer: `weight (3)`, hint: "weight: is already set"},
-		{inServer: `MISC_CHECK {}`, hint: "misc_path is missing"},
-		{inServer: `HTTP_GET { url { path "/a" }, url { pth = "/" } }`, hint: `unknown field "pth"`},
-		{inService: `real_server "192.168.0.2 80" { TCP_CHECK {}, weight "much" }`, hint: "weight: want"},
-		{inService: `real_server "192.168.0.1 80" { inhibit_on_failure }`, hint: "is already in this virtual server"},
-		{inService: `real_server "192.168.0.2 80" { slow_start = "soon" }`, hint: `field "slow_start"`},
-		{inService: `lb_algo "none"`, hint: "lb_algo"},
-		{inServer: `lthreshold (9), uthreshold (1)`, hint: "threshold"},
+	tests := []struct{ inChecker, inServer, inService, want string }{
+		{inChecker: `url { pth = "/" }`, want: `unknown field "pth"`},
+		{inServer: `weight (3)`, want: "weight: is already set"},
+		{inServer: `MISC_CHECK {}`, want: "misc_path is missing"},
+		{inServer: `HTTP_GET { url { path "/a" }, url { pth = "/" } }`, want: `unknown field "pth"`},
+		{inService: `real_server "192.168.0.2 80" { TCP_CHECK {}, weight "much" }`, want: "weight: want"},
+		{inService: `real_server "192.168.0.1 80" { inhibit_on_failure }`, want: "is already in this virtual server"},
+		{inService: `real_server "192.168.0.2 80" { slow_start = "soon" }`, want: `field "slow_start"`},
+		{inService: `lb_algo "none"`, want: "lb_algo"},
+		{inServer: `lthreshold (9), uthreshold (1)`, want: "threshold"},
 	}
-	want := firstServiceSettings(t, fmt.Sprintf(template, "", "", ""))
 	for _, tt := range tests {
 		src := fmt.Sprintf(template, tt.inChecker, tt.inServer, tt.inService)
 
-		policytest.ExpectHint(t, policytest.Load(t, "policy.lua", src, luaapi.Options{}), tt.hint)
-		if got := firstServiceSettings(t, src); got != want {
-			t.Errorf("%s: got\n%swant\n%s", src, got, want)
-		}
+		policytest.ExpectLoadError(t, src, luaapi.Options{}, tt.want)
 	}
 }
 
-func TestAnInvalidItemAfterANilInAListOfKeepalivedIsIgnoredWithAHint(t *testing.T) {
+func TestAnInvalidItemAfterANilInAListOfKeepalivedIsAnError(t *testing.T) {
 	const template = `require "keepalived"
 virtual_server "10.0.0.1 80" {
   servers_from = source.dns { name = "web.test" },
   real_server "192.168.0.1 80" { HTTP_GET { url { status_code { 200, nil, %s } } }, check = { check.tcp {}, nil, %s } },
 }`
-	tests := []struct{ inCodes, inChecks, hint string }{
-		{inCodes: `"any"`, hint: "status_code: want"},
-		{inChecks: `"tcp"`, hint: "want a check"},
+	tests := []struct{ inCodes, inChecks, want string }{
+		{inCodes: `"any"`, want: "status_code: want"},
+		{inChecks: `"tcp"`, want: "want a check"},
 	}
-	want := firstServiceSettings(t, fmt.Sprintf(template, "", ""))
 	for _, tt := range tests {
 		src := fmt.Sprintf(template, tt.inCodes, tt.inChecks)
 
-		policytest.ExpectHint(t, policytest.Load(t, "policy.lua", src, luaapi.Options{}), tt.hint)
-		if got := firstServiceSettings(t, src); got != want {
-			t.Errorf("%s: got\n%swant\n%s", src, got, want)
-		}
+		policytest.ExpectLoadError(t, src, luaapi.Options{}, tt.want)
 	}
 }
 
-// Versions up to 0.10.0 ignore the address, so a policy may declare it again.
-func TestAGroupEndsAtANilWithAHint(t *testing.T) {
+func TestAGroupContinuesAfterANil(t *testing.T) {
 	const src = `require "keepalived"
 virtual_server_group "web" { "10.0.0.1 80", nil, "10.0.0.2 80" }
-virtual_server "group web" { real_server "192.168.0.1 80" { TCP_CHECK {} } }
-virtual_server "10.0.0.2 80" { real_server "192.168.0.2 80" { TCP_CHECK {} } }`
+virtual_server "group web" { real_server "192.168.0.1 80" { TCP_CHECK {} } }`
 
 	p := policytest.Load(t, "policy.lua", src, luaapi.Options{})
 
-	policytest.ExpectHint(t, p, `virtual_server_group "web": the addresses after a nil are ignored`)
 	var got []string
 	for _, service := range p.Config().Services {
 		for _, server := range service.Servers {
 			got = append(got, fmt.Sprint(service.Spec.Addr, " to ", server.Destination.Addr))
 		}
 	}
-	want := []string{"10.0.0.1:80 to 192.168.0.1:80", "10.0.0.2:80 to 192.168.0.2:80"}
+	want := []string{"10.0.0.1:80 to 192.168.0.1:80", "10.0.0.2:80 to 192.168.0.1:80"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -110,7 +99,9 @@ virtual_server "group web" { real_server "192.168.0.1 80" { TCP_CHECK {} } }`
 
 	p := policytest.Load(t, "policy.lua", src, luaapi.Options{})
 
-	policytest.ExpectHint(t, p, "the addresses after a nil are ignored")
+	if got := len(p.Config().Services); got != 2 {
+		t.Errorf("got %d virtual servers, want 2", got)
+	}
 }
 
 func TestAnInvalidGroupIsAnErrorOnlyIfItIsUsed(t *testing.T) {
@@ -122,7 +113,7 @@ virtual_server %q { real_server "192.168.0.1 80" { TCP_CHECK {} } }`
 		{`{ { "10.0.0.1 80" } }`, "policy.lua:3:", "in its group, got a table"},
 		{`"10.0.0.1 80"`, "policy.lua:3:", `want a group such as { "10.0.0.1 80" }, got "10.0.0.1 80"`},
 		{`{ "10.0.0.1 80", "10.0.0.1 80" }`, "policy.lua:3:", "is already declared"},
-		{`{ nil, "10.0.0.1 80" }`, "hint: line 3:", "the addresses after a nil are ignored"},
+		{`{ "10.0.0.1 80", nil, false }`, "policy.lua:3:", "in its group, got false"},
 	}
 	for _, tt := range tests {
 		policytest.ExpectLoadError(t, fmt.Sprintf(template, tt.group, "group web"), luaapi.Options{}, tt.at, tt.want)

@@ -89,7 +89,5 @@ func TestInvalidKeepalivedScriptsAreRejected(t *testing.T) {
 func TestTheMembersOfAGroupContinueAfterANil(t *testing.T) {
 	const src = `require("keepalived.scripts").group "site" { nil, "db" }`
 
-	policy := policytest.Load(t, "policy.lua", src, luaapi.Options{})
-
-	policytest.ExpectHint(t, policy, `there is no vrrp "db" above this line; this declaration ignores all entries after a nil`)
+	policytest.ExpectLoadError(t, src, luaapi.Options{}, `there is no vrrp "db" above this line`)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
 )
 
@@ -43,14 +44,13 @@ virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), second, polic
 	}
 }
 
-const ignoredEntries = "the policy ignores some entries of a list"
-
 func TestANilInAnOptionOfAPolicyIsSkipped(t *testing.T) {
 	expectDecisions(t, `policy.standard { backups = { nil, { b, nil, c } } }`, []decisionCase{
 		{"backups", "a1 b1 c1", "", "a1"},
 	})
-	expectDecisions(t, `policy.standard { backups = { b, nil, { tags = "spare" } } }`, []decisionCase{
-		{"an invalid selector", "a1 b1 c1", "", "a1 c1"},
+	expectDecisions(t, `policy.standard { quorum = 2, backups = { nil, c } }`, []decisionCase{
+		{"with a quorum", "a1 b1 c1", "", "a1 b1"},
+		{"without a quorum", "a1 b1- c1", "", "c1"},
 	})
 	expectDecisions(t, `policy.haproxy { backups = { b, nil, c } }`, []decisionCase{
 		{"HAProxy's backups", "a1 b1 c1", "", "a1 b0 c0"},
@@ -60,84 +60,6 @@ func TestANilInAnOptionOfAPolicyIsSkipped(t *testing.T) {
 	})
 	expectDecisions(t, `policy.blue_green { blue = { a, nil, b }, green = { c, d, e }, active = "blue" }`, []decisionCase{
 		{"groups", "a1 b1 c1", "", "a1 b1"},
-	})
-}
-
-// Versions up to 0.10.0 end these lists at the nil, and select the same servers.
-func TestAListEndsAtANilIfTheRestWouldBeAnError(t *testing.T) {
-	const template = `
-local a, b, c = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"
-virtual_server "10.0.0.1:80" { real_server(a) { tags = { slot = "blue" } }, real_server(b), real_server(c), policy = %s }`
-	const a, b, c = "192.168.0.1:80*1", " 192.168.0.2:80*1", " 192.168.0.3:80*1"
-	for policy, want := range map[string]string{
-		`policy.standard { quorum = 2, backups = { b, nil, c } }`:                                               a + c,
-		`policy.standard { quorum = 3, backups = { { nil, c } } }`:                                              a + b + c,
-		`policy.standard { backups = { b, c, nil, a } }`:                                                        a,
-		`policy.blue_green { blue = { a, nil, b }, green = { b, c }, active = "blue" }`:                         a,
-		`policy.blue_green { blue = { tags = { slot = "blue" } }, green = { b, c, nil, a }, active = "green" }`: b + c,
-	} {
-		policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
-			l.Advance(time.Second)
-
-			l.ExpectMembers(policy, strings.TrimSpace(want))
-			l.ExpectLogged(ignoredEntries, 1)
-		})
-		withoutValidation := "function(vs) return " + policy + ".decide(vs) end"
-		policytest.WithActivePolicy(t, fmt.Sprintf(template, withoutValidation), func(l *policytest.Live) {
-			l.Advance(time.Second)
-
-			l.ExpectMembers(withoutValidation, strings.TrimSpace(want))
-		})
-	}
-}
-
-// Users' copies of earlier policies validate a list only up to a nil, and select servers with parts.set.
-func TestPartsSetEndsAtANil(t *testing.T) {
-	got, err := policytest.ScriptOutput(t, `
-local set = require("policy.parts").set { "192.168.0.1:80", nil, "192.168.0.2:80" }
-print(set["192.168.0.1:80"])
-print(set["192.168.0.2:80"])`)
-
-	const want = "true, nil"
-	if got != want || err != nil {
-		t.Errorf("got %q and the error %v, want %q", got, err, want)
-	}
-}
-
-func TestASharedPolicyIgnoresBackupsOnlyWhereTheyWouldBeAnError(t *testing.T) {
-	const src = `
-local a, b, c = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"
-local shared = policy.standard { backups = { nil, a, b } }
-virtual_server "10.0.0.1:80" { real_server(a), real_server(b), policy = shared }
-virtual_server "10.0.0.2:80" { real_server(a), real_server(b), real_server(c), policy = shared }`
-	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
-		l.Advance(time.Second)
-
-		l.Expect("with two servers", l.Members("tcp 10.0.0.1:80"), "192.168.0.1:80*1 192.168.0.2:80*1")
-		l.Expect("with three servers", l.Members("tcp 10.0.0.2:80"), "192.168.0.3:80*1")
-	})
-}
-
-// In versions up to 0.10.0 these backups count towards the quorum. The validation cannot tell that it needs them.
-func TestOverlookedBackupsKeepCountingTowardsAQuorum(t *testing.T) {
-	const template = `
-local a, b, c, d = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80", "192.168.0.4:80"
-local third = real_server(c) { tags = { zone = "b" } }
-virtual_server "10.0.0.1:80" { servers_from = source.lua { function() return { a, b } end }, third, real_server(d), policy = %s }`
-	const abc = "192.168.0.1:80*1 192.168.0.2:80*1 192.168.0.3:80*1"
-	for _, backups := range []string{`{ d, third }`, `{ d, nil, c }`, `{ { d, nil, c } }`, `{ d, nil, { tags = { zone = "b" } } }`} {
-		policy := "policy.standard { quorum = 3, backups = " + backups + " }"
-		policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
-			l.Advance(time.Second)
-
-			l.ExpectMembers(backups, abc)
-			l.ExpectLogged(ignoredEntries, 1)
-		})
-	}
-
-	const withoutGaps = `policy.standard { quorum = 3, backups = { { d, nil }, nil } }`
-	policytest.WithActivePolicy(t, fmt.Sprintf(template, withoutGaps), func(l *policytest.Live) {
-		l.ExpectLogged(ignoredEntries, 0)
 	})
 }
 
@@ -174,48 +96,50 @@ web = virtual_server "10.0.0.1:80" {
 	}
 }
 
-func TestPartsRespellAnAddressOnlyOnRequest(t *testing.T) {
+func TestPartsRespellAddressesAndSkipNils(t *testing.T) {
 	got, err := policytest.ScriptOutput(t, `
 local parts, addr = require "policy.parts", "[2001:0db8::A]:80"
 print(parts.address { addr })
-print((next(parts.set { addr })))
+print((next(parts.set { nil, addr })))
 print(parts.normal_address { addr })
-print((next(parts.normal_set { addr })))`)
+print((next(parts.normal_set { nil, addr })))
+print(parts.set { 443 } [443])`)
 
-	const want = "[2001:0db8::A]:80, [2001:0db8::A]:80, [2001:db8::a]:80, [2001:db8::a]:80"
+	want := strings.Repeat("[2001:db8::a]:80, ", 4) + "true"
 	if got != want || err != nil {
 		t.Errorf("got %q and the error %v, want %q", got, err, want)
 	}
 }
 
-func TestPoliciesThatAnEarlierVersionAcceptsStillLoad(t *testing.T) {
+func TestEveryEntryOfAListIsValidated(t *testing.T) {
 	const template = `
 local a, b, unknown, capital = "[2001:db8::a]:80", "[2001:db8::b]:80", "[2001:db8::c]:80", "[2001:db8::B]:80"
-local function filled_later()
-  local blue, green = {}, {}
-  local result = policy.blue_green { blue = blue, green = green, active = "blue" }
-  blue[1], green[1] = a, b
-  return result
-end
-virtual_server "[2001:db8::1]:80" { check = asked, real_server(a), real_server(b), policy = %s }`
-	for policy, warnings := range map[string]int{
-		`policy.standard { backups = { b, nil, unknown } }`:                                1,
-		`policy.standard { backups = { nil, b }, panic = "30%" }`:                          1,
-		`policy.standard { backups = { capital }, quorum = 2 }`:                            1,
-		`policy.standard { backups = { nil, capital } }`:                                   0,
-		`policy.standard { backups = { b, nil, asked } }`:                                  1,
-		`policy.blue_green { blue = { a }, green = { b, capital }, active = "blue" }`:      1,
-		`policy.blue_green { blue = { a, capital }, green = { b }, active = "blue" }`:      1,
-		`policy.standard { backups = { { nil, asked } }, quorum = 2 }`:                     1,
-		`policy.haproxy { backups = { b, nil, unknown } }`:                                 0,
-		`policy.haproxy { use_server = { { a }, nil, true } }`:                             0,
-		`policy.blue_green { blue = { a }, green = { b, nil, unknown }, active = "blue" }`: 1,
-		`filled_later()`: 0,
+virtual_server "[2001:db8::1]:80" { real_server(a), real_server(b), policy = %s }`
+	for policy, want := range map[string]string{
+		`policy.standard { backups = { b, nil, unknown } }`:                                "is not a real server",
+		`policy.standard { backups = { { nil, unknown } } }`:                               "is not a real server",
+		`policy.standard { backups = { b, nil, { tags = "spare" } } }`:                     "want either addresses, or tags",
+		`policy.standard { backups = { b, nil, a } }`:                                      "all real servers are backups",
+		`policy.standard { backups = { nil, b }, panic = "30%" }`:                          "panic cannot be combined",
+		`policy.standard { backups = { capital }, quorum = 2 }`:                            "the quorum can never be gained",
+		`policy.blue_green { blue = { a, capital }, green = { b }, active = "blue" }`:      "is already in blue",
+		`policy.blue_green { blue = { a }, green = { b, nil, unknown }, active = "blue" }`: "is not a real server",
+		`policy.haproxy { backups = { b, nil, unknown } }`:                                 "is not the address of a real server",
+		`policy.haproxy { use_server = { { a }, nil, true } }`:                             "want a list of rules",
 	} {
-		t.Run(policy, func(t *testing.T) {
-			policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
-				l.ExpectLogged(ignoredEntries, warnings)
-			})
-		})
+		policytest.ExpectLoadError(t, fmt.Sprintf(template, policy), luaapi.Options{}, want)
 	}
+}
+
+func TestTheGroupsOfBlueGreenMayBeFilledAfterItsCall(t *testing.T) {
+	const src = `
+local a, b, blue, green = "192.168.0.1:80", "192.168.0.2:80", {}, {}
+local switch = policy.blue_green { blue = blue, green = green, active = "green" }
+blue[1], green[1] = a, b
+virtual_server "10.0.0.1:80" { real_server(a), real_server(b), policy = switch }`
+	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
+		l.Advance(time.Second)
+
+		l.ExpectMembers("members", "192.168.0.2:80*1")
+	})
 }

@@ -40,37 +40,33 @@ virtual_server "10.0.0.1:80" {
 	}
 }
 
-// Versions up to 0.11.0 accept these policies, and select the same servers.
-func TestTagsKeepTheirTypesIfTextWouldBeAnError(t *testing.T) {
-	const template = `local a, b = "192.168.0.1:80", "192.168.0.2:80"
-virtual_server "10.0.0.1:80" {
-  real_server(a) { tags = { x = "1" } }, real_server(b) { tags = { x = 1, backup = "true" } }, policy = %s,
+func TestTheValidationComparesTagsAsTextToo(t *testing.T) {
+	const template = `virtual_server "10.0.0.1:80" {
+  real_server "192.168.0.1:80" { tags = { x = "1" } }, real_server "192.168.0.2:80" { tags = { x = 1 } }, policy = %s,
 }`
-	const a, b = "192.168.0.1:80*1", "192.168.0.2:80*1"
 	for policy, want := range map[string]string{
-		`policy.standard { backups = { tags = { x = 1 } } }`:                                                 a,
-		`policy.standard { backups = { nil, { tags = { x = 1 } } } }`:                                        a,
-		`policy.standard { quorum = 2, backups = { tags = { backup = true } } }`:                             a + " " + b,
-		`policy.blue_green { blue = { tags = { x = 1 } }, green = { tags = { x = "1" } }, active = "blue" }`: b,
-		`policy.blue_green { blue = { tags = { x = 1 } }, green = { nil, a }, active = "green" }`:            a,
+		`policy.standard { backups = { tags = { x = 1 } } }`:                                                 "all real servers are backups",
+		`policy.blue_green { blue = { tags = { x = 1 } }, green = { tags = { x = "1" } }, active = "blue" }`: "is already in blue",
 	} {
-		t.Run(policy, func(t *testing.T) {
-			policytest.WithActivePolicy(t, fmt.Sprintf(template, policy), func(l *policytest.Live) {
-				l.Advance(time.Second)
-
-				l.ExpectMembers(policy, want)
-				l.ExpectLogged("the policy matches only tags of the same type", 1)
-			})
-		})
+		policytest.ExpectLoadError(t, fmt.Sprintf(template, policy), luaapi.Options{}, want)
 	}
 }
 
-// Users' copies of earlier policies validate their servers with parts.matches.
-func TestPartsMatchesComparesTypes(t *testing.T) {
-	_, err := policytest.ScriptOutput(t, `assert(not require("policy.parts").matches({ tags = { x = "1" } }, { tags = { x = 1 } }))`)
-	if err != nil {
-		t.Error(err)
-	}
+// The manual invites users to copy policy.standard, and the copy of 0.18.0 has this shape.
+func TestACopiedPolicyGetsItsMatcher(t *testing.T) {
+	const src = `local parts, selector = require "policy.parts", { tags = { x = 1 } }
+virtual_server "10.0.0.1:80" {
+  real_server "192.168.0.1:80" { tags = { x = "1" } }, real_server "192.168.0.2:80",
+  policy = parts.with_matcher {
+    decide = function(vs, matches) return (parts.split(vs.servers, function(rs) return matches(rs, selector) end)) end,
+    check = function(vs, matches) assert(matches(vs.servers[1], selector)) end,
+  },
+}`
+	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
+		l.Advance(time.Second)
+
+		l.ExpectMembers("members", "192.168.0.1:80*1")
+	})
 }
 
 func TestANilAmongTheTagsOfConsulIsExplained(t *testing.T) {

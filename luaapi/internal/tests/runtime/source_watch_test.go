@@ -220,9 +220,9 @@ func TestAWatchThatEndsWithItsPolicyIsNotLoggedAsFailed(t *testing.T) {
 	})
 }
 
-func TestAKubernetesSourceSkipsANilAndToleratesWhatFollows(t *testing.T) {
+func TestAKubernetesSourceSkipsANil(t *testing.T) {
 	const policy = `virtual_server "10.0.0.1:80" {
-  servers_from = source.kubernetes { service = "default/web", server = { nil, "https://127.0.0.1:1", "no URL" } },
+  servers_from = source.kubernetes { service = "default/web", server = { nil, "https://127.0.0.1:1" } },
 }`
 	source := policytest.Load(t, "policy.lua", policy, luaapi.Options{}).Config().Services[0].Sources[0]
 
