@@ -4,6 +4,9 @@ import (
 	"embed"
 	"sync"
 
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/internal/misuse"
 	"luavs/luaapi/internal/surplus"
 )
 
@@ -28,7 +31,7 @@ func Stubs() (map[string][]byte, error) {
 	return files, nil
 }
 
-// signatures returns how many arguments each Lua function takes according to [Stubs]. It is used to warn about surplus
+// signatures returns how many arguments each Lua function takes according to [Stubs]. It is used to find surplus
 // arguments, which Lua would ignore silently.
 var signatures = sync.OnceValue(func() surplus.Signatures {
 	all := surplus.Signatures{}
@@ -38,3 +41,13 @@ var signatures = sync.OnceValue(func() surplus.Signatures {
 	}
 	return all
 })
+
+// reportSurplus rejects a policy that passes a surplus argument while it loads. Later it only warns, because luavs check
+// cannot find such a call, and an error would end a handler in the middle of an outage.
+func (rt *runtime) reportSurplus(L *lua.LState, function, why string) {
+	if rt.Loading.Load() {
+		rt.ReportMisuse(L, "%s: %s", function, why)
+	} else {
+		misuse.Ignore(L, function, why)
+	}
+}

@@ -196,6 +196,9 @@ type Resumption struct {
 
 	// Where is the position of the call in the policy's source, which the event history shows.
 	Where string
+
+	// Why is the policy's reason for the event history. It may be empty.
+	Why string
 }
 
 // ResumeMarks removes the selected marks from a server. Once the change is saved, it returns the remaining marks.

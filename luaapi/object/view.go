@@ -98,7 +98,7 @@ func closeView(L *lua.LState, meta *lua.LTable, name string, unwatchedNames []st
 	}))
 }
 
-// guardMethods makes the methods of a view warn of surplus arguments.
+// guardMethods makes the methods of a view report surplus arguments.
 func guardMethods(L *lua.LState, meta *lua.LTable, class string) {
 	methods := meta.RawGetString("methods").(*lua.LTable)
 	methods.ForEach(func(name, method lua.LValue) {

@@ -9,7 +9,6 @@ import (
 
 	"luavs/checks"
 	"luavs/luaapi/host"
-	"luavs/luaapi/internal/misuse"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/vm"
 )
@@ -41,9 +40,8 @@ func (r HTTPResult) returnDocument(L *lua.LState) int {
 func (r HTTPResult) returnValueAt(L *lua.LState, pathText string) int {
 	path, err := checks.ParseJSONPath(pathText)
 	if err != nil {
-		// Released versions accept any argument. The warning does not quote it, because it may be the whole body.
-		misuse.Ignore(L, "json", `want a path of names with dots between them, such as "db.status"`)
-		return r.returnDocument(L)
+		// The parser's error would quote the argument, which may be the whole body.
+		L.RaiseError(`json: want a path such as "db.status" or 'checks["db.main"].ok', or no argument for the whole page`)
 	}
 	codec := codecOf(L)
 	v, err := r.decodeBody(L, func(maxItems int) (lua.LValue, error) { return codec.parseAt(L, r.Body, path, maxItems) })

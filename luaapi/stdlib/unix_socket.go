@@ -5,8 +5,6 @@ import (
 	"errors"
 	"net"
 
-	lua "github.com/yuin/gopher-lua"
-
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/unixsocket"
@@ -42,19 +40,6 @@ func readSocketOption(h *host.Host, f *args.Fields) unixSocket {
 	}
 	rejectNetworkOptions(f)
 	return socket
-}
-
-// withSocketOf returns the table of http.request with the socket from the options that follow it. Among those, an
-// invalid socket would be left out with a warning, and the request would go to the network.
-func withSocketOf(L *lua.LState, request *lua.LTable, options lua.LValue) *lua.LTable {
-	table, isTable := options.(*lua.LTable)
-	if !isTable || table.RawGetString("socket") == lua.LNil {
-		return request
-	}
-	all := L.NewTable()
-	request.ForEach(all.RawSet)
-	all.RawSetString("socket", table.RawGetString("socket"))
-	return all
 }
 
 // rejectNetworkOptions notes a mistake for each option that was read for the network, so that none is silently ignored.

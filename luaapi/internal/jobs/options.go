@@ -29,14 +29,11 @@ var validName = regexp.MustCompile(`^[^\pC#]+$`)
 
 const maxName = 100 // characters
 
-// readOptions reads (SCHEDULE, [OPTIONS,] f). The interval is 0 for cron.
-//
-// The options may also follow f. Errors in them are only warnings there, because released versions accept
-// any third argument.
+// readOptions reads (SCHEDULE, [OPTIONS,] f). The interval is 0 for cron. The options may also follow f.
 func (s *Scheduler) readOptions(L *lua.LState, what string, interval time.Duration) options {
 	o := options{function: L.Get(3)}
-	table, strict := L.Get(2).(*lua.LTable)
-	if !strict {
+	table, comesFirst := L.Get(2).(*lua.LTable)
+	if !comesFirst {
 		o.function = L.Get(2)
 		table = surplus.LastTable(L, what, 3)
 	}
@@ -50,14 +47,9 @@ func (s *Scheduler) readOptions(L *lua.LState, what string, interval time.Durati
 	if o.isOnce && strings.Contains(L.Get(1).String(), "~") {
 		f.Mistake("once", `cannot be combined with "~", which gives each director another time; use jitter instead`)
 	}
-	switch {
-	case !strict:
-		if mistakes := f.Done(); len(mistakes) > 0 {
-			s.env.Log().Warn("ignoring invalid job options", "at", host.Here(L).String(), "err", args.Join(mistakes))
-		}
-	case s.env.Loading.Load():
+	if s.env.Loading.Load() {
 		s.env.NoteAll(host.Here(L), f)
-	default:
+	} else {
 		f.Raise()
 	}
 	return o

@@ -5,11 +5,10 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/luaapi/internal/callsite"
 	"luavs/luaapi/internal/misuse"
 )
 
-// Guard returns a function that behaves as the given one, and warns of surplus arguments. Name is its name in the
+// Guard returns a function that behaves as the given one, and reports surplus arguments. Name is its name in the
 // editor definitions, such as "on" or "http.get". For a module, Guard replaces the functions in it. It returns other
 // values unchanged.
 func Guard(L *lua.LState, name string, v lua.LValue) lua.LValue {
@@ -38,19 +37,29 @@ func (w *watcher) guard(L *lua.LState, key signatureKey, v lua.LValue) lua.LValu
 	if !isKnown {
 		return v
 	}
-	// Under another name the function may be a callback, as in map(list, url.escape), whose caller cannot know it.
-	isCalledByName := func(L *lua.LState) bool { return callsite.Name(L) == key.name }
-	return limited(L, key, parameters, f, isCalledByName)
+	return limited(L, key, parameters, f, func(L *lua.LState, why string) {
+		if key.isCalledByName(L) {
+			w.report(L, key.String(), why)
+		}
+	})
 }
 
 // Limit is [Guard] for a function that has no name in the editor definitions, because another function returns it.
+// The policy may give it any name, so a call under another one gets a warning, although it may be that of a callback.
 func Limit(L *lua.LState, name string, parameters int, f *lua.LFunction) *lua.LFunction {
-	return limited(L, keyOf(name), parameters, f, func(*lua.LState) bool { return true })
+	w, key := watcherOf(L), keyOf(name)
+	return limited(L, key, parameters, f, func(L *lua.LState, why string) {
+		if w != nil && key.isCalledByName(L) {
+			w.report(L, name, why)
+		} else {
+			misuse.Ignore(L, name, why)
+		}
+	})
 }
 
-// limited returns a function that calls f, and warns of the surplus arguments of each call for which applies is true.
+// limited returns a function that calls f, and before that onSurplus if the policy has written too many arguments.
 func limited(
-	L *lua.LState, key signatureKey, parameters int, f *lua.LFunction, applies func(*lua.LState) bool,
+	L *lua.LState, key signatureKey, parameters int, f *lua.LFunction, onSurplus func(L *lua.LState, why string),
 ) *lua.LFunction {
 	if !f.IsG {
 		f = callerOf(L, f)
@@ -62,8 +71,8 @@ func limited(
 	guarded, run := *f, f.GFunction // The copy keeps the upvalues.
 	guarded.GFunction = func(L *lua.LState) int {
 		hasSurplus := L.GetTop() > lastUsed && isWritten(L, lastUsed+1, L.GetTop())
-		if hasSurplus && applies(L) {
-			misuse.Ignore(L, key.String(), describeLimit(parameters))
+		if hasSurplus {
+			onSurplus(L, describeLimit(parameters))
 		}
 		return run(L)
 	}

@@ -3,6 +3,10 @@ package surplus
 import (
 	"cmp"
 	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/internal/callsite"
 )
 
 // Signatures has the number of parameters of each function that does not take any number of them.
@@ -48,7 +52,11 @@ func keyOf(name string) signatureKey {
 	return signatureKey{name: name}
 }
 
-// String returns the name of the function in a warning.
+// isCalledByName reports whether the running call names the function. Under another name it may be a callback, as in
+// map(list, url.escape), whose caller cannot know how many arguments it takes.
+func (k signatureKey) isCalledByName(L *lua.LState) bool { return callsite.Name(L) == k.name }
+
+// String returns the name of the function in a message.
 func (k signatureKey) String() string {
 	if k.owner == "" || k.isMethod {
 		return k.name

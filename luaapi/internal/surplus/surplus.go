@@ -1,4 +1,4 @@
-// Package surplus warns of arguments that a function of LuaVS ignores, which Lua itself does in silence.
+// Package surplus finds the arguments that a function of LuaVS does not take, which Lua itself would drop in silence.
 //
 // The editor definitions say how many arguments each function takes, so a new function is covered as soon as it has
 // one. A call without surplus arguments costs one comparison.
@@ -19,12 +19,18 @@ const registryKey vmslot.Key[watcher] = "luavs.surplus"
 // A watcher is the state of this package for one VM.
 type watcher struct {
 	signatures Signatures
+	report     Reporter
 }
 
-// Watch turns the warnings on for a VM. Call it before anything is guarded.
-func Watch(L *lua.LState, signatures Signatures) { registryKey.Set(L, &watcher{signatures}) }
+// A Reporter receives a running call that has surplus arguments. If it returns, the function runs.
+type Reporter func(L *lua.LState, function, why string)
 
-// watcherOf returns nil for a VM without warnings.
+// Watch sends the surplus arguments in a VM to a reporter. Call it before anything is guarded.
+func Watch(L *lua.LState, signatures Signatures, report Reporter) {
+	registryKey.Set(L, &watcher{signatures: signatures, report: report})
+}
+
+// watcherOf returns nil for a VM that is not watched.
 func watcherOf(L *lua.LState) *watcher { return registryKey.Get(L) }
 
 // isWritten reports whether the policy has written out one of the arguments from the first to the last, with a value

@@ -45,7 +45,7 @@ func newPolicy(t *testing.T) *policy {
 	signatures.Read(definitions)
 	logger := slog.New(slog.NewTextHandler(&p.log, nil))
 	misuse.Watch(L, func() *slog.Logger { return logger })
-	surplus.Watch(L, signatures)
+	surplus.Watch(L, signatures, misuse.Ignore)
 
 	count := L.NewFunction(countArguments)
 	for _, name := range []string{"none", "one", "any", "undefined"} {
@@ -211,28 +211,25 @@ func TestValidOptionsOfTheLastTableApply(t *testing.T) {
 		{"an option is added", `assert(read({ size = 1 }, { name = "a" }) == "1 a")`, ""},
 		{"an option has priority", `assert(read({ size = 1 }, { size = 2 }) == "2 none")`, ""},
 		{
-			name:   "an unknown option is left out",
-			source: `assert(read({ size = 1 }, { name = "a", colour = 1 }) == "1 a")`,
-			want:   `read: unknown field "colour"`,
-		},
-		{
-			name:   "a list item is left out",
-			source: `assert(read({}, { "item", name = "a" }) == "0 a")`,
-			want:   "read: want only named fields in the last table",
-		},
-		{
-			name:   "the options are no table",
-			source: `assert(read({ size = 1 }, "a") == "1 none")`,
-			want:   "read: want a table of options as the last argument, got a string",
+			name:   "a callback gets an index",
+			source: `local function each(f) return f({ size = 1 }, 1) end assert(each(read) == "1 none")`,
+			want:   "read: want a table of options as the last argument, got a number",
 		},
 	})
 }
 
-func TestAMistakeInTheFirstTableIsAnError(t *testing.T) {
-	err := newPolicy(t).run(t, t.Context(), "p.lua", `read({ colour = 1 }, { size = 1 })`)
+func TestAMistakeInEitherTableIsAnError(t *testing.T) {
+	for source, want := range map[string]string{
+		`read({ colour = 1 }, { size = 1 })`: `read: unknown field "colour"`,
+		`read({ size = 1 }, { colour = 1 })`: `read: unknown field "colour"`,
+		`read({ size = 1 }, { size = 10 })`:  `read: field "size"`,
+		`read({}, { "item", name = "a" })`:   "read: want only named fields in the last table",
+		`read({ size = 1 }, "a")`:            "read: want a table of options as the last argument, got a string",
+	} {
+		err := newPolicy(t).run(t, t.Context(), "p.lua", source)
 
-	const want = `read: unknown field "colour"`
-	if err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got the error %v, want one with %q", err, want)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got the error %v, want one with %q", source, err, want)
+		}
 	}
 }

@@ -12,7 +12,7 @@ virtual_server "10.0.0.1:80" {
     check.combine { function() return true end }, -- want: has no checks && item 8 of "check": check.combine alone decides
     check.combine { check.any { a, b }, function() return true end }, -- want: item 1: want a single check, not a group && item 9 of "check": check.combine alone decides
     check.any { a, says }, -- want: item 2: check.combine alone decides
-    check.any(a, b), -- want: check.any: want its table, as in check.any { check.tcp {}, check.http {} }, got an object
+    check.any(a, b), -- want: takes only 1 argument && check.any: want its table, as in check.any { check.tcp {}, check.http {} }, got an object
     says, -- want: item 12 of "check": check.combine alone decides
   },
   real_server "192.168.0.1:80",

@@ -81,7 +81,6 @@ var otherWarnings = []string{
 	"required file has become empty",
 	"drain may never finish",
 	"resumed server stays out of rotation",
-	"ignoring invalid job options",
 	"ignoring a weight from an old version of the policy",
 	"an unprivileged process holds the luavs lock",
 	"director left",

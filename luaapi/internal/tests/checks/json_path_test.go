@@ -1,7 +1,6 @@
 package checks_test
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,7 +9,6 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/engine/model"
 	"luavs/engine/owntime"
 	"luavs/luaapi/internal/policytest"
 )
@@ -63,14 +61,13 @@ func TestJSONWithAPathReturnsOneValue(t *testing.T) {
 	}
 }
 
-// Earlier releases ignore the argument, so a policy that passes something else than a path must keep working.
-func TestAnInvalidJSONPathIsIgnored(t *testing.T) {
-	addr := serveResponse(t, httpResponse(200, "", `{"a":{"b":1},"version":"1..2"}`))
-	for _, argument := range []string{`"a..b"`, `""`, `res.body`} {
-		got := loadAndRunCheck(t, addr, `check.http { function(res) return res:json(`+argument+`).a.b == 1 end }`)
+func TestAnArgumentOfJSONThatIsNoPathIsAnError(t *testing.T) {
+	addr := serveResponse(t, httpResponse(200, "", `{"a":{"b":false},"token":"s3cret..."}`))
+	for _, argument := range []string{`"a['b']"`, `"a..b"`, `""`, `"."`, `res.body`, `true`, `{}`} {
+		got := loadAndRunCheck(t, addr, `check.http { function(res) return res:json(`+argument+`) and true end }`)
 
-		if got.Outcome != checks.Pass {
-			t.Errorf("%s: got %+v, want a pass", argument, got)
+		if got.Outcome == checks.Pass || !strings.Contains(got.Reason, "json: want a") || strings.Contains(got.Reason, "s3cret") {
+			t.Errorf("%s: got %+v, want an error that does not quote the page", argument, got)
 		}
 	}
 }
@@ -99,29 +96,13 @@ func TestLookingForOptionalValuesIsNoRetry(t *testing.T) {
 	})
 }
 
-// Release 0.15.0 ignores every argument of res:json, and warns of one that is written out.
-func TestJSONStillIgnoresAnArgumentThatIsNoPath(t *testing.T) {
-	for call, wantsWarning := range map[string]bool{
-		`res:json(true)`: true,
-		`res:json {}`:    true,
-		`res:json(nil)`:  false,
-		`(function(...) return res:json(...) end)(1)`: false,
-	} {
-		src := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80",
-		  check = check.http { every = "24h", rise = 1, function(res) return true, "a is " .. ` + call + `.a end } }`
-		policytest.WithActivePolicy(t, ``, func(l *policytest.Live) {
-			l.Adjust = func(config *model.Config) {
-				config.Services[0].Servers[0].Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result {
-					return checks.Result{Outcome: checks.Pass, Response: &check.Response{Status: 200, Body: `{"a":7}`}}
-				})
-			}
-			l.Load(src)
-			l.Advance(time.Minute)
+func TestJSONWithoutAWrittenArgumentReturnsThePage(t *testing.T) {
+	addr := serveResponse(t, httpResponse(200, "", `{"a":7}`))
+	for _, call := range []string{`res:json(nil)`, `(function(...) return res:json(...) end)(1)`} {
+		got := loadAndRunCheck(t, addr, `check.http { function(res) return `+call+`.a == 7 end }`)
 
-			l.Expect(call, describeChecks(l), "up a is 7 1")
-			if hasWarning := strings.Contains(l.Logged.String(), "json: want a string, got "); hasWarning != wantsWarning {
-				t.Errorf("%s: want the warning to be %v, got the log %s", call, wantsWarning, l.Logged.String())
-			}
-		})
+		if got.Outcome != checks.Pass {
+			t.Errorf("%s: got %+v, want a pass", call, got)
+		}
 	}
 }

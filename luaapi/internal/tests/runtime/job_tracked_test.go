@@ -9,6 +9,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
 )
 
@@ -106,11 +107,12 @@ b = cron("@daily", { name = "b" }, print)`
 	})
 }
 
-// Earlier releases ignored the third argument, so a policy that passes anything there must still load.
-func TestAnInvalidThirdArgumentOfAJobDoesNotRejectThePolicy(t *testing.T) {
-	const policy = `every("1h", print, "note") cron("@daily", print, { timezone = "Mars", x = 1 })`
-	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
-		l.ExpectCount("jobs", len(l.Status().Jobs()), 2)
-		l.ExpectLogged("invalid job options", 1)
-	})
+func TestAnInvalidOptionAfterTheFunctionOfAJobRejectsThePolicy(t *testing.T) {
+	for src, want := range map[string]string{
+		`every("1h", print, "note")`:                         "want a table of options as the last argument",
+		`cron("@daily", print, { timezone = "Asia/Tokio" })`: `unknown time zone "Asia/Tokio"`,
+		`cron("@daily", print, { onec = true })`:             `unknown field "onec"`,
+	} {
+		policytest.ExpectLoadError(t, src, luaapi.Options{}, want)
+	}
 }

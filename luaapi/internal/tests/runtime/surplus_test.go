@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,8 +17,8 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// Lua ignores surplus arguments, so a misplaced option would silently have no effect. LuaVS logs a warning for such an
-// argument. It cannot raise an error, because policies for earlier releases must keep working.
+// Lua ignores surplus arguments, so a misplaced option would silently have no effect. LuaVS rejects such an
+// argument while the policy loads, and logs a warning later.
 //
 // A test in package rehearse calls every function with one argument too many. This file covers the details.
 
@@ -55,7 +54,6 @@ every("1s", function() f(1, 2) end)`
 }
 
 func TestASurplusArgumentInTheSourceIsReportedOnce(t *testing.T) {
-	const wantOptions = "want a table of options as the last argument, got a string"
 	tests := map[string]string{
 		`json.decode("1", {})`:                      "json.decode: takes only 1 argument",
 		`return json.decode("1", nil, false)`:       "json.decode: takes only 1 argument",
@@ -64,13 +62,34 @@ func TestASurplusArgumentInTheSourceIsReportedOnce(t *testing.T) {
 		`json.decode("1", 2, ...)`:                  "json.decode: takes only 1 argument",
 		`web:up("a")`:                               "up: takes no arguments",
 		`notifier("text", { server = "a" })`:        "notify.call: takes only 1 argument",
-		`every("1h", print, "a"):cancel()`:          "every: " + wantOptions,
-		`web.servers[1]:drain("why", "2s")`:         "drain: " + wantOptions,
-		`web.servers[1]:resume "backup"`:            "resume: " + wantOptions,
-		`web.servers[1]:resume { ower = "backup" }`: `resume: unknown field "ower" (did you mean "owner"?)`,
 	}
 	for code, want := range tests {
 		expectSurplusWarnings(t, code, "policy.lua:3 "+want)
+	}
+}
+
+func TestASurplusArgumentIsAnErrorWhileThePolicyLoads(t *testing.T) {
+	for src, want := range map[string]string{
+		`on("down", print, { once = true })`:            "on: takes only 2 arguments",
+		`pcall(function() json.decode("1", {}) end)`:    "json.decode: takes only 1 argument",
+		`local c = check.redis({}, { timeout = "1s" })`: "check.redis: takes only 1 argument",
+	} {
+		policytest.ExpectLoadError(t, src, luaapi.Options{}, "policy.lua:1: "+want)
+	}
+}
+
+func TestACallbackMayGetAnIndexWhileThePolicyLoads(t *testing.T) {
+	const src = `
+local function map(list, f)
+  local results = {}
+  for i, item in ipairs(list) do results[i] = f(item, i) end
+  return results
+end
+local paths = map({ "a b" }, url.escape)
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", check = map({ { port = 6379 } }, check.redis) }`
+
+	if got := policytest.LoadError(t, src, luaapi.Options{Log: policytest.DiscardLog}); got != "" {
+		t.Errorf("got the error %s, want none", got)
 	}
 }
 
@@ -119,50 +138,59 @@ func TestAnErrorAboutAFurtherResultOfACallAdvisesParentheses(t *testing.T) {
 	}
 }
 
-func TestASurplusArgumentOfKeepalivedsURLGetsAHint(t *testing.T) {
+func TestASurplusArgumentOfKeepalivedsURLIsAnError(t *testing.T) {
 	const src = `require "keepalived"
 virtual_server "10.0.0.1 80" {
   real_server "192.168.0.1 80" { HTTP_GET { url({ path "/" }, { status_code = 200 }) } },
 }`
 
-	hints := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Hints()
+	policytest.ExpectLoadError(t, src, luaapi.Options{}, "policy.lua:3: url: takes only 1 argument")
+}
 
-	const want = "line 3: url: takes only 1 argument"
-	if !slices.Contains(hints, want) {
-		t.Errorf("got the hints %q, want %q among them", hints, want)
+const (
+	loneServer = `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
+	loneMember = "192.168.0.1:80*1"
+)
+
+func TestDrainAndMaintenanceTakeOptionsAfterTheReason(t *testing.T) {
+	for _, method := range []string{"drain", "maintenance"} {
+		policytest.WithActivePolicy(t, loneServer, func(l *policytest.Live) {
+			l.Advance(time.Second)
+
+			l.ExpectLua(method, "return web.servers[1]:"+method+`("new kernel", { duration = "2s" })`, "true")
+
+			l.Advance(time.Second)
+			l.ExpectIn("reason", l.Lua(`return web.servers[1].reason`), "new kernel")
+			l.ExpectNotIn("members within the duration", l.Members(policytest.Service), loneMember)
+
+			l.Advance(2 * time.Second)
+			l.ExpectMembers("after the duration", loneMember)
+		})
 	}
 }
 
-// Earlier releases ignored this table. Its valid fields therefore apply, and an invalid one causes only a warning.
-func TestDrainAndMaintenanceTakeOptionsAfterTheReason(t *testing.T) {
-	const (
-		policy     = `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
-		inRotation = "192.168.0.1:80*1"
-	)
-	tests := []struct{ options, wantWarning string }{
-		{`{ duration = "2s" }`, ""},
-		{`{ duration = "2s", kep = 1 }`, `test:1 METHOD: unknown field "kep" (did you mean "keep"?)`},
-		{`{ "now", duration = "2s" }`, "test:1 METHOD: want only named fields in the last table"},
-	}
-	for _, method := range []string{"drain", "maintenance"} {
-		for _, tt := range tests {
-			call := fmt.Sprintf(`web.servers[1]:%s("new kernel", %s)`, method, tt.options)
-			t.Run(call, func(t *testing.T) {
-				policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
-					l.Advance(time.Second)
+func TestAMistakeInTheLastArgumentIsAnErrorAndChangesNothing(t *testing.T) {
+	const wantOptions = "want a table of options as the last argument, got a string"
+	for call, want := range map[string]string{
+		`rs:drain("why", { duraton = "1s" })`:            `drain: unknown field "duraton" (did you mean "duration"?)`,
+		`rs:drain("why", "2s")`:                          "drain: " + wantOptions,
+		`rs:maintenance("why", { duration = "1 hour" })`: `maintenance: field "duration"`,
+		`rs:maintenance("why", { "now" })`:               "maintenance: want only named fields in the last table",
+		`web:close("why", { duraton = "1s" })`:           `close: unknown field "duraton"`,
+		`rs:resume { ower = "backup" }`:                  `resume: unknown field "ower" (did you mean "owner"?)`,
+		`every("1h", print, "a")`:                        "every: " + wantOptions,
+		`every("1h", print, { onec = true })`:            `every: unknown field "onec"`,
+	} {
+		policytest.WithActivePolicy(t, loneServer, func(l *policytest.Live) {
+			l.Advance(time.Second)
 
-					l.ExpectLua("result", "return "+call, "true")
+			got := l.Lua("local rs = web.servers[1] return tostring(select(2, pcall(function() " + call + " end)))")
 
-					l.Advance(time.Second)
-					l.ExpectIn("reason", l.Lua(`return web.servers[1].reason`), "new kernel")
-					l.ExpectNotIn("members within the duration", l.Members(policytest.Service), inRotation)
-
-					l.Advance(2 * time.Second)
-					l.ExpectMembers("after the duration", inRotation)
-					l.Expect("warnings", surplusWarnings(l), strings.ReplaceAll(tt.wantWarning, "METHOD", method))
-				})
-			})
-		}
+			l.Advance(time.Second)
+			l.ExpectIn(call, got, want)
+			l.ExpectMembers(call, loneMember)
+			l.ExpectCount("jobs", len(l.Status().Jobs()), 0)
+		})
 	}
 }
 
@@ -177,10 +205,11 @@ local command = { "cat", timeout = "1m" }
 assert(exec.run(command, { stdin = "text" }).stdout == "text")
 assert(command.stdin == nil)
 
--- An invalid option is an error only in the first table.
-assert(exec.run(command, { stdin = "text", timeout = "soon" }).stdout == "text")
-local _, invalid = pcall(exec.run, { "cat", timeout = "soon" }, { stdin = "text" })
-assert(tostring(invalid):find("want a duration"), tostring(invalid))
+-- An invalid option is an error in either table.
+for _, tables in ipairs { { { "cat", timeout = "soon" }, {} }, { { "cat" }, { timeout = "soon" } } } do
+  local _, invalid = pcall(exec.run, tables[1], tables[2])
+  assert(tostring(invalid):find("want a duration"), tostring(invalid))
+end
 
 local _, failure = exec.start({ "false" }, { wait = "1m" })
 assert(failure == "false: exit code 1", failure)
