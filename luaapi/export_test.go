@@ -20,7 +20,6 @@ type (
 var (
 	DefaultIsolation = defaultIsolation
 	EventFields      = eventFields
-	FallbackNames    = fallbackNames
 	FindGlobal       = findGlobal
 	NewObjects       = newObjects
 	NewRuntime       = newRuntime
@@ -30,8 +29,8 @@ var (
 
 // A Global describes a row of the table globals.
 type Global struct {
-	Name                             string
-	IsModule, IsReserved, IsFallback bool
+	Name                 string
+	IsModule, IsReserved bool
 }
 
 // Globals describes all rows of the table globals.
@@ -41,8 +40,7 @@ func Globals() []Global {
 		rows = append(rows, Global{
 			Name:       g.name,
 			IsModule:   g.module != nil,
-			IsReserved: g.isReserved(),
-			IsFallback: g.isFallback(),
+			IsReserved: !g.isReplaceable,
 		})
 	}
 	return rows

@@ -17,9 +17,6 @@ func TestEachGlobalHasOneCompleteRow(t *testing.T) {
 		if findGlobal(g.name) != &globals[i] {
 			t.Errorf("%s has several rows, want one", g.name)
 		}
-		if g.since == 0 {
-			t.Errorf("%s has no release, want since to be set", g.name)
-		}
 		isFunction := g.function != nil
 		isModule := g.module != nil
 		if isFunction == isModule {

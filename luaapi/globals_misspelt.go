@@ -1,6 +1,7 @@
 package luaapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,13 +49,13 @@ func (ld *loader) validateNames(ctx context.Context, runFailed bool) error {
 
 	return ld.rt.VM.Do(ctx, func(L *lua.LState) error {
 		v := &nameValidator{
-			loadEnv:    ld.loadEnv,
-			L:          L,
-			files:      ld.files,
-			uses:       uses,
-			predefined: ld.predefined,
-			fallback:   ld.fallback,
-			runFailed:  runFailed,
+			loadEnv:     ld.loadEnv,
+			L:           L,
+			files:       ld.files,
+			uses:        uses,
+			predefined:  ld.predefined,
+			replaceable: ld.replaceable,
+			runFailed:   runFailed,
 		}
 		v.validate()
 		return nil
@@ -73,8 +74,8 @@ type nameValidator struct {
 	// predefined holds the built-in global names to which the policy must not assign, with their values.
 	predefined map[string]lua.LValue
 
-	// fallback returns the value of a built-in name that is kept out of _G; see [global.isFallback].
-	fallback func(*lua.LState, *global) lua.LValue
+	// replaceable holds the other built-in global names, with their values before any assignment.
+	replaceable map[string]lua.LValue
 
 	// runFailed is true if an error has ended the file early. An assignment anywhere in the source then counts as a
 	// definition, because it may not have been reached.
@@ -104,6 +105,11 @@ func (v *nameValidator) validate() {
 	if !v.runFailed && !slices.ContainsFunc(v.uses, mayDefineDynamically) {
 		v.validateOwnGlobals()
 	}
+}
+
+// builtIn returns the value that LuaVS has given to a global name, or nil.
+func (v *nameValidator) builtIn(name string) lua.LValue {
+	return cmp.Or(v.predefined[name], v.replaceable[name])
 }
 
 // definedNames returns the set of the used global variables that exist. That includes those that were set to nil.
@@ -136,7 +142,7 @@ func (v *nameValidator) optionalNames() map[nameInFile]bool {
 		table := v.L.G.Global
 		name := u.Name
 		purposeOf := u.Purpose
-		if module, ok := v.predefined[u.Name].(*lua.LTable); ok && u.Field != "" {
+		if module, ok := v.builtIn(u.Name).(*lua.LTable); ok && u.Field != "" {
 			table = module
 			name = u.Field
 			purposeOf = u.FieldPurpose
@@ -202,7 +208,7 @@ func (v *nameValidator) unknowableNames() map[nameInFile]bool {
 
 // validateOwnGlobals reports global variables that the policy probably did not intend. A variable that is assigned only
 // inside functions is an error, because it most likely lacks "local". An unused function gets only a hint, because an
-// operator may call it with luavs eval.
+// operator may call it with luavs eval. So does "window = window or 60", which may be meant for an older LuaVS.
 func (v *nameValidator) validateOwnGlobals() {
 	isRead := map[string]bool{}
 	isSetAtTopLevel := map[string]bool{}
@@ -228,6 +234,10 @@ func (v *nameValidator) validateOwnGlobals() {
 		case !isSetAtTopLevel[u.Name]:
 			v.reporter.errorf(u.position(), "%q is a global variable that only functions set, and all of them share: "+
 				`write "local %s", or set it outside of functions first`, u.Name, u.Name)
+			reported[u.Name] = true
+		case value == v.replaceable[u.Name]:
+			const format = "%q is a built-in name, and keeps its built-in value; choose another name for your variable"
+			v.hints.add(u.position(), fmt.Sprintf(format, u.Name))
 			reported[u.Name] = true
 		case !isRead[u.Name] && value.Type() == lua.LTFunction:
 			const format = "the policy does not use the function %q; remove it unless it is meant for luavs eval"
@@ -256,16 +266,10 @@ func (v *nameValidator) validateWrite(u globalUse) {
 // validateRead reports a read of an undefined variable, or of a field of a built-in module that does not exist or that
 // the policy is not allowed to use.
 func (v *nameValidator) validateRead(u globalUse) {
-	builtIn, isBuiltIn := v.predefined[u.Name]
-	if !v.defined[u.Name] {
-		if g := findFallback(u.Name); g != nil {
-			v.validateFallbackField(u, g)
-			return
-		}
-		if !isBuiltIn {
-			v.reporter.errorf(u.position(), "%s", undefinedMessage(v.L.G.Global, "", u.Name))
-			return
-		}
+	builtIn := v.builtIn(u.Name)
+	if !v.defined[u.Name] && builtIn == nil {
+		v.reporter.errorf(u.position(), "%s", undefinedMessage(v.L.G.Global, "", u.Name))
+		return
 	}
 
 	readsFieldOfBuiltIn := u.Field != "" && v.L.G.Global.RawGetString(u.Name) == builtIn
@@ -280,19 +284,6 @@ func (v *nameValidator) validateRead(u globalUse) {
 		v.reporter.errorf(u.position(), "%s", err)
 	}
 	v.validateCallPermissions(u, builtIn)
-}
-
-// validateFallbackField reports an unknown field of a built-in module that is not stored in _G, and a call of it
-// that lacks a permission; see [global.isFallback].
-func (v *nameValidator) validateFallbackField(u globalUse, g *global) {
-	if u.Field == "" {
-		return
-	}
-	module := v.fallback(v.L, g)
-	if err := validateModuleField(v.L, module, u.Field); err != nil {
-		v.reporter.errorf(u.position(), "%s", err)
-	}
-	v.validateCallPermissions(u, module)
 }
 
 // mayNeedPermission reports whether the arguments of a module's function can name something that needs a permission.

@@ -67,11 +67,6 @@ func policyWithAllFunctions() string {
 	// A VM gets only the modules that its policy names, but a policy that uses require gets all of them.
 	lines := []string{`on("start", require)`}
 
-	// The names from later releases are not in the table of globals until the policy assigns them.
-	for _, name := range luaapi.FallbackNames() {
-		lines = append(lines, name+" = "+name)
-	}
-
 	// The policy functions and checks that are written in Lua are loaded when they are first used.
 	for _, name := range luaapi.Library() {
 		module := globalOf(name)

@@ -91,19 +91,42 @@ func TestOnlyReservedGlobalsCannotBeAssigned(t *testing.T) {
 	}
 }
 
-// A fallback global was added after the first releases, so an older policy may use its name for a variable.
-func TestAnOlderPolicyMayUseTheNameOfAFallbackGlobal(t *testing.T) {
+func TestATestForEachGlobalFindsIt(t *testing.T) {
 	for _, g := range luaapi.Globals() {
-		if !g.IsFallback {
-			continue
-		}
-
-		got := loadErrorOfLine(t, fmt.Sprintf("%s = %[1]s or 60 assert(%[1]s == 60)", g.Name))
+		got := loadErrorOfLine(t, fmt.Sprintf("if not %s or %[1]s == nil or _G.%[1]s == nil then error 'is missing' end", g.Name))
 
 		if got != "" {
-			t.Errorf("%s as a variable: got the error %s, want none", g.Name, got)
+			t.Errorf("%s: got the error %s, want none", g.Name, got)
 		}
 	}
+}
+
+func TestAPolicyMayUseAReplaceableNameForAVariable(t *testing.T) {
+	for _, g := range luaapi.Globals() {
+		if g.IsReserved {
+			continue
+		}
+		for _, code := range []string{
+			`NAME = 60 assert(NAME == 60)`,
+			`NAME = { own = 1 } on("up", function() print(NAME.own) end)`,
+			`NAME = nil local before = NAME on("up", function() NAME = 1 end)`,
+			`NAME = NAME or print`,
+		} {
+			code = strings.ReplaceAll(code, "NAME", g.Name)
+
+			if got := loadErrorOfLine(t, code); got != "" {
+				t.Errorf("%s: got the error %s, want none", code, got)
+			}
+		}
+	}
+}
+
+func TestADefaultForABuiltInNameGetsAHint(t *testing.T) {
+	const src = "virtual_server '10.0.0.1:80' {}\nwindow = window or 60"
+
+	p := policytest.Load(t, "policy.lua", src, luaapi.Options{})
+
+	policytest.ExpectHint(t, p, `"window" is a built-in name, and keeps its built-in value`)
 }
 
 func TestNothingIsDefinedOutsideTheTableOfGlobals(t *testing.T) {

@@ -57,17 +57,10 @@ func readUndefined(L *lua.LState, t *lua.LTable, module string) int {
 	return 0
 }
 
-// undefinedGlobal is the __index metamethod of _G. Before it treats a name as undefined, it tries the built-in names
-// that are kept out of _G (see [global.isFallback]), and then, only for files loaded with require,
-// [moduleLoader.lua51Names].
+// undefinedGlobal is the __index metamethod of _G. In files loaded with require, it tries [moduleLoader.lua51Names] before
+// it treats a name as undefined.
 func (ld *loader) undefinedGlobal(L *lua.LState) int {
 	name := L.Get(2)
-	g := findFallback(name.String())
-	if g != nil && !mayBeNil(L, "", name) {
-		L.Push(ld.fallback(L, g))
-		return 1
-	}
-
 	proto, _ := vm.Caller(L)
 	isInRequiredFile := proto != nil && ld.modules.userFiles[proto.SourceName]
 	if isInRequiredFile && !ld.rt.VM.Declared(name) {
@@ -124,7 +117,6 @@ func undefinedMessage(t *lua.LTable, module, name string, moreNames ...string) s
 	complaint := module + " has no"
 	if module == "" {
 		complaint = "undefined name"
-		moreNames = fallbackNames()
 	}
 
 	advice := args.Hint(name, append(moreNames, namesIn(t)...))

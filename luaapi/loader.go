@@ -32,6 +32,9 @@ type loader struct {
 	// predefined holds the built-in global names to which the policy must not assign, with their values.
 	predefined map[string]lua.LValue
 
+	// replaceable holds the other built-in global names, with their values before any assignment.
+	replaceable map[string]lua.LValue
+
 	// unusedModules lists the built-in modules that were not created, because the policy does not mention them.
 	unusedModules []string
 
@@ -54,7 +57,7 @@ func (e *loadEnv) undo() *undo.Log { return e.rt.VM.Undo() }
 // newLoader returns the loader for a policy with the given compiled main file. It also sets the hooks through which the
 // Lua modules in other packages add declarations, errors and hints.
 func newLoader(rt *runtime, mainFile *syntax.Chunk) *loader {
-	ld := &loader{predefined: make(map[string]lua.LValue, vm.TypicalGlobals)}
+	ld := &loader{predefined: make(map[string]lua.LValue, vm.TypicalGlobals), replaceable: map[string]lua.LValue{}}
 	ld.rt = rt
 	ld.translation = newTranslation(ld.undo())
 	ld.reporter = &errorReporter{rt: rt, translation: ld.translation, files: &ld.files, mistakes: &ld.mistakes}

@@ -18,7 +18,7 @@ func (ld *loader) newConsole(p *Policy) *console.Console {
 			services.RawSetString(s.Name, ld.rt.serviceObject(L, s.Spec.ServiceKey))
 		}
 		raiseOnUndefined(L, services, "services")
-		return console.Names{Services: services, Reserved: ld.predefined, Fallbacks: fallbackNames()}
+		return console.Names{Services: services, Reserved: ld.predefined, Replaceable: ld.replaceable}
 	})
 }
 
@@ -36,7 +36,9 @@ func (ld *loader) openUnusedModules(L *lua.LState) {
 		g := findGlobal(name)
 		module := g.newValue(ld, L)
 		L.G.Global.RawSetString(name, module)
-		if g.isReserved() {
+		if g.isReplaceable {
+			ld.replaceable[name] = module
+		} else {
 			ld.predefined[name] = module
 		}
 	}

@@ -141,7 +141,6 @@ func TestAPolicyMayHaveItsOwnGlobalNamedAlert(t *testing.T) {
 	const site = `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" } on("start", function() alert "hello" end) `
 	for _, own := range []string{
 		`function alert(text) store.set("said", text) end`,
-		`alert = alert or function(text) store.set("said", text) end`,
 	} {
 		runStory(t, site+own, `t:load "p.lua" t:wait "1s" assert(t:stored "said" == "hello")`)
 	}

@@ -23,7 +23,7 @@ func (c *Console) Complete(ctx context.Context, path string) (names []string, er
 	onlyMethods := strings.HasSuffix(path, ":"+prefix)
 	err = c.do(ctx, func(L *lua.LState) {
 		if len(parents) == 0 {
-			names = slices.Concat(keysOf(c.variables), keysOf(L.G.Global), c.names.Fallbacks)
+			names = slices.Concat(keysOf(c.variables), keysOf(L.G.Global))
 		} else {
 			names = membersOf(c.follow(L, parents), onlyMethods)
 		}

@@ -27,9 +27,9 @@ const chunkName = "eval"
 
 // Names are what the code sees beside the policy's globals.
 type Names struct {
-	Services  *lua.LTable           // the variable services
-	Reserved  map[string]lua.LValue // globals that it must not assign to
-	Fallbacks []string              // globals that are missing from _G
+	Services    *lua.LTable           // the variable services
+	Reserved    map[string]lua.LValue // globals that it must not assign to
+	Replaceable map[string]lua.LValue // the built-in values of the globals to which the policy may assign
 }
 
 // A Console implements [model.Console]. The VM lock guards it.
@@ -118,14 +118,16 @@ func (c *Console) open(L *lua.LState) {
 	c.env.VM.Hold(c, c.variables)
 }
 
-// assign changes a global of the policy, or else creates a variable of the console.
+// assign changes a global of the policy, or else creates a variable of the console. It never takes a built-in
+// function or module away from the policy.
 func (c *Console) assign(L *lua.LState) int {
 	name, value := L.Get(2), L.Get(3)
 	_, isReserved := c.names.Reserved[name.String()]
+	isBuiltIn := L.G.Global.RawGet(name) == c.names.Replaceable[name.String()]
 	switch {
 	case isReserved:
 		L.RaiseError("%q is a built-in name: choose another", name.String())
-	case c.env.VM.Declared(name):
+	case c.env.VM.Declared(name) && !isBuiltIn:
 		L.G.Global.RawSet(name, value)
 	default:
 		c.variables.RawSet(name, value)

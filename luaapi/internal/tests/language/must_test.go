@@ -132,8 +132,6 @@ func TestAPolicyKeepsItsOwnMust(t *testing.T) {
 	for _, code := range []string{
 		`function must() return "own" end print(must(nil))`,
 		`local function must() return "own" end print(must(nil))`,
-		`must = must or "own" print(must)`,
-		`if not must then print "own" end`,
 	} {
 		got, err := policytest.ScriptOutput(t, code)
 		if err != nil || got != "own" {

@@ -145,19 +145,17 @@ func TestPrometheusQueryWithAFakeServer(t *testing.T) {
 	})
 }
 
-// The module was added after the first release, so existing policies may use its name for their own purposes.
 func TestPoliciesMayStillUseTheNamePrometheus(t *testing.T) {
 	path := policytest.BesidePolicy(t, map[string]string{
 		"prometheus.lua":       `return "mine"`,
 		"prometheus/query.lua": `return "mine"`,
-		"settings.lua":         `prometheus = prometheus or "mine"`,
+		"settings.lua":         `prometheus = "mine"`,
 	})
 	policies := []string{
 		`prometheus = { url = "mine" } assert(prometheus.url == "mine")`,
 		`function prometheus() return "mine" end assert(prometheus() == "mine")`,
 		`require "settings" assert(prometheus == "mine")`,
 		`assert(require "prometheus" == "mine" and require "prometheus.query" == "mine")`,
-		`if prometheus then error(prometheus) end`,
 	}
 	for _, policy := range policies {
 		policytest.Load(t, path, policy+` on("start", print)`, luaapi.Options{})

@@ -225,13 +225,6 @@ func TestRollReportsAllInvalidFieldsWhileThePolicyLoads(t *testing.T) {
 	policytest.ExpectLoadError(t, policy, luaapi.Options{}, `"service"`, `"also"`, `"keep"`)
 }
 
-// roll was added after the first release, so existing policies may use its name for a variable.
-func TestPoliciesMayStillUseTheNameRoll(t *testing.T) {
-	policytest.WithActivePolicy(t, `roll = roll or 6`, func(l *policytest.Live) {
-		l.ExpectLua("the variable", `return roll`, "6")
-	})
-}
-
 func TestARollWaitsForAnotherJobHoweverLongThatTakes(t *testing.T) {
 	servertest.Slow(t)
 	const second = `
