@@ -21,9 +21,6 @@ type FaultSearch struct {
 	// AllowedOut has the servers that may stay out: by name, by address, or by the reason of their drain.
 	AllowedOut []string
 
-	// IsStrict is true if the caller fails a result that has gaps.
-	IsStrict bool
-
 	// Limit is the real time that each scenario may take.
 	Limit time.Duration
 
@@ -45,8 +42,7 @@ type Advice struct {
 	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty.
 	ReloadHint string
 
-	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain, a long failure or a reboot, or
-	// only because jobs wait for a VRRP master.
+	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain.
 	ScenarioHints string
 
 	// Mocks is a Lua test with the mocks that would let the search go further, or empty.
@@ -57,7 +53,7 @@ type Advice struct {
 // policy. If there is no fault, or if the search could not be completed, it calls report once more, without a test.
 func (s FaultSearch) Run(report func(r Result, test string)) {
 	began := time.Now()
-	found, err := s.searchInBothOrders(func(f faultsearch.Finding) {
+	found, err := s.search(func(f faultsearch.Finding) {
 		report(Result{File: s.Policy, Name: f.Title, Err: errors.New(f.Text), Timeline: f.Timeline, Played: f.Played, Took: time.Since(began)}, f.Test)
 	})
 
@@ -79,15 +75,15 @@ func (s FaultSearch) Run(report func(r Result, test string)) {
 	}
 }
 
-// search runs one search, and notes in election whether the policy has one.
-func (s FaultSearch) search(election *firstElection, publish func(faultsearch.Finding)) (faultsearch.Report, error) {
-	mocks, gaps, err := s.collectMocks(*election)
+// search passes each finding to publish, and returns the report.
+func (s FaultSearch) search(publish func(faultsearch.Finding)) (faultsearch.Report, error) {
+	mocks, gaps, err := s.collectMocks()
 	if err != nil {
 		return faultsearch.Report{}, err
 	}
 	search := faultsearch.Search{
 		Policy: filepath.Base(s.Policy), Mocks: mocks, AllowedOut: s.AllowedOut, Progress: s.Progress, Found: publish,
-		Play: func(name, text string) (faultsearch.Outcome, error) { return s.play(name, text, election) },
+		Play: s.play,
 	}
 	if search.Progress == nil {
 		search.Progress = func(int) {}
@@ -100,7 +96,7 @@ func (s FaultSearch) search(election *firstElection, publish func(faultsearch.Fi
 func (s FaultSearch) testPath() string { return strings.TrimSuffix(s.Policy, ".lua") + "_test.lua" }
 
 // collectMocks runs the tests of the policy, if it has any, and returns their mocks. Whether they pass does not matter.
-func (s FaultSearch) collectMocks(election firstElection) (mocks faultsearch.Mocks, gaps []string, err error) {
+func (s FaultSearch) collectMocks() (mocks faultsearch.Mocks, gaps []string, err error) {
 	suite, err := Open(s.testPath(), s.Limit)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -112,7 +108,7 @@ func (s FaultSearch) collectMocks(election firstElection) (mocks faultsearch.Moc
 	}
 
 	for _, name := range suite.Names {
-		found, err := s.mocksOfTest(suite, name, election)
+		found, err := s.mocksOfTest(suite, name)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -121,39 +117,31 @@ func (s FaultSearch) collectMocks(election firstElection) (mocks faultsearch.Moc
 	return mocks, nil, nil
 }
 
-// mocksOfTest runs a test, and returns its mocks. One that needs early jobs reaches all of them only in a second run.
-func (s FaultSearch) mocksOfTest(suite *Suite, name string, election firstElection) ([]faultsearch.Mock, error) {
+// mocksOfTest runs a test, and returns its mocks.
+func (s FaultSearch) mocksOfTest(suite *Suite, name string) ([]faultsearch.Mock, error) {
 	played := &test{}
 	collected := &recorder{}
-	result := suite.run(name, func(t *test) { played, t.recorder, t.firstElection = t, collected, election })
+	result := suite.run(name, func(t *test) { played, t.recorder = t, collected })
 	if errors.Is(result.Err, ErrTooLong) {
 		return nil, fmt.Errorf("collecting the mocks of the test %q: %w", name, ErrTooLong)
 	}
 	if played.policy != filepath.Clean(s.Policy) {
 		return nil, nil
 	}
-	mocks := slices.DeleteFunc(collected.mocks, played.isNeedlessTrackMock)
-	if result.Err == nil || !played.firstElection.isAwaited() {
-		return mocks, nil
-	}
-	early, err := s.mocksOfTest(suite, name, firstElection{isIgnored: true})
-	return append(mocks, early...), err
+	return slices.DeleteFunc(collected.mocks, played.isNeedlessTrackMock), nil
 }
 
 // play runs a test as if the user had saved it, so that a printed test cannot differ from what the search has seen.
-func (s FaultSearch) play(name, text string, election *firstElection) (faultsearch.Outcome, error) {
+func (s FaultSearch) play(name, text string) (faultsearch.Outcome, error) {
 	suite := &Suite{Path: s.testPath(), text: []byte(text), limit: s.Limit}
 	var played *test
-	result := suite.run(name, func(t *test) {
-		played, t.observer, t.firstElection = t, newObserver(&t.timeline), *election
-	})
+	result := suite.run(name, func(t *test) { played, t.observer = t, newObserver(&t.timeline) })
 	if errors.Is(result.Err, ErrTooLong) {
 		return faultsearch.Outcome{}, ErrTooLong
 	}
 	if played == nil {
 		return faultsearch.Outcome{}, result.Err
 	}
-	*election = played.firstElection
 	outcome := played.observer.outcome
 	outcome.Err, outcome.Gaps, outcome.Timeline, outcome.Played = result.Err, result.Gaps, result.Timeline, result.Played
 	if !outcome.IsLoaded {

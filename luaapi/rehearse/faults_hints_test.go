@@ -55,7 +55,6 @@ func TestFaultSearchDisturbsDrains(t *testing.T) {
 	}
 }
 
-// A policy with such a bug has passed the search of earlier releases, so the bug is only a hint.
 func TestFaultSearchReachesABugAfterMinutesOfFailure(t *testing.T) {
 	const job = `every("10s", function()
 		local wanted = web.servers[1].failed and "on" or "off"
@@ -65,20 +64,14 @@ func TestFaultSearchReachesABugAfterMinutesOfFailure(t *testing.T) {
 		%s
 		store.set("power", wanted)
 	end)`
-	for call, want := range map[string]string{
-		`must(http.post("http://power.invalid/" .. wanted))`:               "",
-		`must(http.post("http://power.invalid/" .. web:find("spare").ip))`: "web.lua:8",
-		`assert(http.post("http://power.invalid/" .. wanted).ok)`:          "web.lua:8",
-	} {
-		_, advice := adviceFor(t, twoServers+fmt.Sprintf(job, call), "")
+	policyWith := func(call string) string { return policyWithTests(t, "web", twoServers+fmt.Sprintf(job, call), "") }
 
-		if !strings.Contains(advice.ScenarioHints, want) || want == "" && advice.ScenarioHints != "" {
-			t.Errorf("%s: got the hints %q, want %q", call, advice.ScenarioHints, want)
-		}
-	}
+	wantNoFault(t, policyWith(`must(http.post("http://power.invalid/" .. wanted))`))
+	wantFault(t, policyWith(`must(http.post("http://power.invalid/" .. web:find("spare").ip))`), "web.lua:8")
+	wantFault(t, policyWith(`assert(http.post("http://power.invalid/" .. wanted).ok)`), "web.lua:8")
 }
 
-func TestFaultSearchHintsAtABugThatNeedsAnEmptyTable(t *testing.T) {
+func TestFaultSearchFindsABugThatNeedsAnEmptyTable(t *testing.T) {
 	const policy = `virtual_server "10.0.0.1:80" { check = check.tcp { every = "10s" }, real_server "192.168.0.1:80",
 		policy = function(vs)
 		  if store.get "has decided" then log.info(vs.quorum:upper()) end
@@ -86,10 +79,10 @@ func TestFaultSearchHintsAtABugThatNeedsAnEmptyTable(t *testing.T) {
 		  return vs:up(), { quorum = "gained" }
 		end }`
 
-	_, advice := adviceFor(t, policy, "")
+	test := wantFault(t, policyWithTests(t, "web", policy, ""), "web.lua:3")
 
-	if !strings.Contains(advice.ScenarioHints, "the director reboots") || !strings.Contains(advice.ScenarioHints, "web.lua:3") {
-		t.Errorf("got the hints %q, want the bug after a reboot", advice.ScenarioHints)
+	if !strings.Contains(test, "t:reboot()") {
+		t.Errorf("got the test\n%s\nwant one with a reboot", test)
 	}
 }
 

@@ -65,7 +65,7 @@ func TestASearchIgnoresTheMockOfATrackWithoutAFunction(t *testing.T) {
 	const tests = `test("down", function(t) t:track("link"):answers { text = "down" } t:load "web.lua" end)`
 	search := FaultSearch{Policy: policyWithTests(t, "web", policy, tests), Limit: time.Minute}
 
-	mocks, notes, err := search.collectMocks(firstElection{})
+	mocks, notes, err := search.collectMocks()
 
 	if len(mocks) > 0 || len(notes) > 0 || err != nil {
 		t.Errorf("got %v, %q and %v, want nothing", mocks, notes, err)

@@ -3,6 +3,8 @@ package rehearse
 import (
 	"strings"
 	"testing"
+
+	"luavs/checks/checktest"
 )
 
 const electedSite = `
@@ -19,10 +21,16 @@ func TestJobsWaitForAMasterAsInTheDaemon(t *testing.T) {
 	}
 }
 
-func TestATestThatNeedsJobsBeforeTheElectionPassesWithARemark(t *testing.T) {
-	r := runStory(t, electedSite, `t:load "p.lua" t:wait "2s" assert(t:stored "first")`)
+func TestATestThatNeedsJobsBeforeTheElectionFails(t *testing.T) {
+	dir := t.TempDir()
+	checktest.Write(t, dir+"/p.lua", []byte(electedSite))
+	checktest.Write(t, dir+"/p_test.lua", []byte(`test("early", function(t)
+  t:load "p.lua" t:wait "2s" assert(t:stored "first", "no job has run")
+end)`))
 
-	if len(r.Remarks) != 1 || !strings.Contains(r.Remarks[0], "before its vrrp has a master") {
-		t.Errorf("got the remarks %q, want one about the election", r.Remarks)
+	r := runFile(t, dir+"/p_test.lua")[0]
+
+	if r.Err == nil || !strings.Contains(r.Err.Error(), "no job has run") {
+		t.Errorf("got the error %v, want the failed assertion", r.Err)
 	}
 }

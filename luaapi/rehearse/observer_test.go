@@ -16,7 +16,7 @@ func observeStart(t *testing.T, policy string) faultsearch.Outcome {
 	checktest.Write(t, search.Policy, []byte(policy))
 	out, err := search.play("start", `test("start", function(t)
 		t:allow_raised_errors() t:assume_success() t:load "web.lua" t:wait "10s" t:expect_restored {}
-	end)`, &firstElection{})
+	end)`)
 	if err != nil || out.Err != nil {
 		t.Fatalf("%s: %v", policy, errors.Join(err, out.Err))
 	}

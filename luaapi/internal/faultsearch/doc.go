@@ -13,7 +13,7 @@
 //	replies.go     calls that take effect although their reply is lost
 //	resume.go      policies that take a resumed server for a failed one
 //	drains.go      work that a resume or a failure during its drain does not prevent
-//	hinted_faults.go   long failures and reboots
+//	long_faults.go     long failures and reboots
 //	reload_grace.go   runs that a reload can cut off
 //	lost_variables.go   reloads that take healthy servers out
 //	evaluate.go    whether a fault is the policy's, or only the simulation's

@@ -32,7 +32,7 @@ type Search struct {
 	isIgnored    map[string]bool // by virtual server; see findIgnored
 	exposed      []string        // see [Outcome.Exposed]
 	drains       []drainTrial    // see examineDrains
-	reboots      []scenario      // see examineHintedFaults
+	reboots      []scenario      // see examineLongFaults
 	reported     []Fault
 	doubted      []Fault // faults that may be due to a response that the simulation has made up
 	report       Report
@@ -54,11 +54,11 @@ type Report struct {
 	Hint string
 
 	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty. It is no fault either,
-	// because a policy that has passed with an earlier release must still pass.
+	// because the policy may intend that.
 	ReloadHint string
 
-	// ScenarioHints describe what goes wrong in disturbed drains, after long failures and after reboots. They are no
-	// faults, for the same reason.
+	// ScenarioHints describe what goes wrong in disturbed drains. They are no faults, because the search only guesses
+	// which call is the work of a run.
 	ScenarioHints []string
 
 	Scenarios int
@@ -104,6 +104,7 @@ func (s *Search) Run() (Report, error) {
 	s.examineQueue()
 	s.report.Hint = graceHint(s.exposed, s.declared.ReloadGrace)
 	s.report.ReloadHint = s.reloadHint()
+	s.examineLongFaults()
 	if s.err == nil {
 		s.searchForHints()
 	}

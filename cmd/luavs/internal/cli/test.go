@@ -42,7 +42,7 @@ func testCommand() command {
 			listFlag("allow-out", &o.allowedOut, "with --faults, accept that a server stays out of rotation if this `TEXT` is its name, its address or the reason of its drain"),
 			funcFlag("run", "run only the tests whose names match this `REGEXP`", o.setOnly),
 			boolFlag("v", &o.verbose, "print the timeline of every test"),
-			boolFlag("strict", &o.strict, "fail a test that has a NOTE, such as one for a Lua check that it did not evaluate"),
+			boolFlag("strict", &o.strict, "with --faults, also fail a search that has a NOTE, such as one for a missing mock"),
 			durationFlag("timeout", &o.timeout, positiveDuration, "fail a test that takes longer than this `DURATION` of real time"),
 			optionalStringFlag("junit", &o.junit, "also write the results to this `FILE` as JUnit XML"),
 		},
@@ -74,6 +74,18 @@ func (o *testOptions) run(paths []string, env Env) error {
 func (o *testOptions) setOnly(pattern string) (err error) {
 	o.only, err = regexp.Compile(pattern)
 	return err
+}
+
+// errorForGaps returns the error of a result that has gaps, or nil if it passes. A search needs no test file, so it often
+// lacks mocks.
+func (o *testOptions) errorForGaps() error {
+	switch {
+	case !o.faults:
+		return errors.New("the test proves less than it seems to; correct what its notes describe")
+	case o.strict:
+		return errors.New("--strict allows no NOTE")
+	}
+	return nil
 }
 
 // findTests returns the test files below directories, those of policies, and those that are named.
@@ -126,8 +138,8 @@ func (t *testRun) file(path string) bool {
 }
 
 func (t *testRun) add(r rehearse.Result) (more bool) {
-	if t.strict && r.Err == nil && len(r.Gaps) > 0 {
-		r.Err = errors.New("--strict allows no NOTE")
+	if r.Err == nil && len(r.Gaps) > 0 {
+		r.Err = t.errorForGaps()
 	}
 	verdict := "ok  "
 	t.results = append(t.results, r)

@@ -27,7 +27,7 @@ func (o *testOptions) searchFaults(paths []string, run *testRun, progress io.Wri
 	for _, policy := range policies {
 		canContinue := true
 		search := rehearse.FaultSearch{
-			Policy: policy, AllowedOut: o.allowedOut, IsStrict: o.strict, Limit: o.timeout,
+			Policy: policy, AllowedOut: o.allowedOut, Limit: o.timeout,
 			Progress: progressPrinter(progress, policy),
 			Advise:   func(a rehearse.Advice) { printAdvice(run.out, policy, a) },
 		}

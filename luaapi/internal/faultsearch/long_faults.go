@@ -7,37 +7,17 @@ import (
 	"time"
 )
 
-// Releases before 0.16.0 played neither long failures nor reboots. A policy that has passed their search must still pass, so a
-// fault that only these scenarios show is a hint.
-
 // longFailure is how long a failure and the recovery from it last, for a job that reacts only after some minutes.
 const longFailure = 5 * time.Minute
 
-// searchForHints follows a main search that has ended without an error. An error here, such as a scenario that takes
-// too much real time, is only a hint as well.
-func (s *Search) searchForHints() {
-	s.examineHintedFaults()
-	s.examineDrains()
-	if s.err != nil {
-		s.hint("the search of long failures, reboots and disturbed drains ended early: %v", s.err)
-		s.err = nil
+// examineLongFaults examines the long failures and the reboots, and the calls and waits that only they reach. They are
+// costly, so they follow all other scenarios, and only if those have not reached a limit.
+func (s *Search) examineLongFaults() {
+	if len(s.queue) > 0 {
+		return
 	}
-}
-
-// examineHintedFaults examines the long failures and the reboots, and the calls and waits that only they reach. It drops
-// its notes, which would fail a policy under --strict.
-func (s *Search) examineHintedFaults() {
-	later := *s
-	later.report = Report{Scenarios: s.report.Scenarios, Played: s.report.Played}
-	later.Found = func(f Finding) { s.hint("if %s: %s", f.Title, f.Summary()) }
-	later.queue = append(later.longFailures(), s.reboots...)
-	later.examineQueue()
-	if len(later.queue) > 0 && later.report.Scenarios >= maxScenarios {
-		s.hint("the search reached its limit of %d scenarios before it had played all long failures and reboots", maxScenarios)
-	}
-
-	s.report.Scenarios, s.report.Played = later.report.Scenarios, later.report.Played
-	s.drains, s.err = later.drains, later.err
+	s.queue = append(s.longFailures(), s.reboots...)
+	s.examineQueue()
 }
 
 // longFailures returns the scenarios in which the first server of a virtual server stays down, and those in which all do.
