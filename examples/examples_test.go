@@ -77,7 +77,6 @@ func policyFiles(t *testing.T) []string {
 func loadExample(t *testing.T, file string) *reload.Policy {
 	t.Helper()
 	loaded, err := reload.Load(t.Context(), []string{withSecret(t, file)}, luaapi.Options{
-		StrictSockets: true,
 		Allow: host.Permissions{
 			Programs: host.Programs{Allowed: true},
 			Folders:  []string{"/proc/sys/net/ipv4"},

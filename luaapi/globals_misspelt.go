@@ -312,8 +312,8 @@ func isBuiltInFunction(module lua.LValue, field string) bool {
 }
 
 // validateCallPermissions reports a call whose literal arguments name a variable, a program, a file or a socket that
-// the policy is not allowed to use. Without [Options.StrictSockets], such a socket only gets a hint, as does a program
-// that cannot start. It skips a line that already has an error, which is probably the same one.
+// the policy is not allowed to use. A program that cannot start only gets a hint, because it may be installed later.
+// It skips a line that already has an error, which is probably the same one.
 func (v *nameValidator) validateCallPermissions(u globalUse, module lua.LValue) {
 	if !mayNeedPermission(u, module) || v.reporter.hasErrorAt(u.position()) {
 		return
@@ -321,13 +321,10 @@ func (v *nameValidator) validateCallPermissions(u globalUse, module lua.LValue) 
 	function := u.Name + "." + u.Field
 	for _, call := range v.files.find(u.file).ModuleCalls(u.Line, function) {
 		err := v.rt.Allow.ForbidsCall(u.Name, u.Field, call)
-		switch {
-		case err == nil:
-			v.hints.inspectProgram(u.position(), function, call)
-		case takesSockets(u.Name) && !v.rt.strictSockets:
-			v.hints.addForStatus(u.position(), err.Error())
-		default:
+		if err != nil {
 			v.reporter.errorf(u.position(), "%s", err)
+		} else {
+			v.hints.inspectProgram(u.position(), function, call)
 		}
 	}
 }

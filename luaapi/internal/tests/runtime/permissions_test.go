@@ -58,8 +58,7 @@ var narrowPermissions = host.Permissions{
 	Sockets:  []string{"/srv/a.sock"},
 }
 
-// strictOptions load a policy as "luavs check" does, so that every forbidden call is an error.
-var strictOptions = luaapi.Options{Allow: narrowPermissions, StrictSockets: true}
+var narrowOptions = luaapi.Options{Allow: narrowPermissions}
 
 // policyThatCalls returns a policy with the call in line 3, in a handler that does not run while the policy loads.
 // The loader cannot know the value of the variable named unknown.
@@ -96,17 +95,18 @@ func TestACallWithAForbiddenConstantIsRejected(t *testing.T) {
 	}
 }
 
-func TestStrictSocketsRejectsAForbiddenSocket(t *testing.T) {
+func TestACallWithAForbiddenSocketIsRejected(t *testing.T) {
 	const wrongSocket = "the socket /srv/b.sock is not allowed here: start luavs with --allow-socket=/srv/b.sock"
 	tests := []struct{ call, want string }{
 		{`tcp.connect "/srv/b.sock"`, "tcp.connect: " + wrongSocket},
+		{`return tcp.connect "/srv/a.sock" or tcp.connect "/srv/b.sock"`, "tcp.connect: " + wrongSocket},
 		{`http.get(unknown, { socket = "/srv/b.sock" })`, "http.get: " + wrongSocket},
 		{`http.stream(unknown, { socket = "/srv/b.sock" })`, "http.stream: " + wrongSocket},
 		{`http.request { url = unknown, socket = "/srv/b.sock" }`, "http.request: " + wrongSocket},
 		{`prometheus.query(unknown, "up", { socket = "/srv/b.sock" })`, "prometheus.query: " + wrongSocket},
 	}
 	for _, tt := range tests {
-		policytest.ExpectLoadError(t, policyThatCalls(tt.call), strictOptions, "policy.lua:3: "+tt.want)
+		policytest.ExpectLoadError(t, policyThatCalls(tt.call), narrowOptions, "policy.lua:3: "+tt.want)
 	}
 }
 
@@ -119,47 +119,7 @@ func TestDataFollowNeedsThePermissionForItsSocket(t *testing.T) {
 	}
 }
 
-// Releases without Unix sockets load these calls, and fail only when one runs. The rest of such a policy may well
-// balance a site, so an upgrade must not stop it.
-func TestAForbiddenSocketIsOnlyAHint(t *testing.T) {
-	const flag = "start luavs with --allow-socket=/srv/b.sock"
-	for call, want := range map[string]string{
-		`tcp.connect "/srv/b.sock"`:                                   flag,
-		`http.get(unknown, { socket = "/srv/b.sock" })`:               flag,
-		`prometheus.query(unknown, "up", { socket = "/srv/b.sock" })`: flag,
-		`http.get(unknown, { socket = "b.sock" })`:                    "want the absolute path",
-	} {
-		src := policyThatCalls(call)
-
-		hints := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Hints
-
-		policytest.ExpectContains(t, "the hints of "+call, strings.Join(hints, "\n"), want)
-		policytest.ExpectLoadError(t, src, luaapi.Options{StrictSockets: true}, want)
-	}
-}
-
-// The flag applies to all policies, so following the hint for one socket must not stop a policy that names another.
-func TestAllowingOneSocketKeepsAPolicyWithAnotherLoading(t *testing.T) {
-	src := policyThatCalls(`tcp.connect "/srv/a.sock" tcp.connect "/srv/b.sock"`)
-
-	got := policytest.LoadError(t, src, luaapi.Options{Allow: narrowPermissions})
-
-	if got != "" {
-		t.Errorf("got the error %s, want none", got)
-	}
-}
-
-func TestEachSocketInALineGetsOneHint(t *testing.T) {
-	src := policyThatCalls(`return tcp.connect "/srv/a.sock" or tcp.connect "/srv/b.sock"`)
-
-	hints := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Hints
-
-	if len(hints) != 2 {
-		t.Errorf("got the hints %q, want one for each of the two sockets", hints)
-	}
-}
-
-// Releases without Unix sockets leave a policy to run a program, from a function that it may put into a module.
+// A policy may reach a socket by running a program, from a function that it has put into a module.
 func TestAPolicysOwnFunctionInAModuleNeedsNoSocket(t *testing.T) {
 	for function, arguments := range map[string]string{
 		"tcp.ask":          `"/srv/b.sock"`,
@@ -171,7 +131,7 @@ func TestAPolicysOwnFunctionInAModuleNeedsNoSocket(t *testing.T) {
 		definition := "function " + function + `() return exec.run { "/usr/lib/luavs/ask" } end`
 		src := policyThatCalls(function+"("+arguments+")") + "\n" + definition
 
-		got := policytest.LoadError(t, src, strictOptions)
+		got := policytest.LoadError(t, src, narrowOptions)
 
 		if got != "" {
 			t.Errorf("%s: got the error %s, want none", function, got)
@@ -197,7 +157,7 @@ func TestACallThatMayBeAllowedIsAccepted(t *testing.T) {
 		`local env = { get = print } env.get("HOME")`,
 	}
 	for _, call := range calls {
-		got := policytest.LoadError(t, policyThatCalls(call), strictOptions)
+		got := policytest.LoadError(t, policyThatCalls(call), narrowOptions)
 
 		if got != "" {
 			t.Errorf("%s: got the error %s, want none", call, got)
