@@ -45,6 +45,9 @@ func ParseCron(line string) (s model.Schedule, err error) {
 	if err != nil {
 		return nil, badCron(line, err.Error())
 	}
+	if err := validateSteps(plain); err != nil {
+		return nil, badCron(line, err.Error())
+	}
 	parsed, err := cronParser.Parse(normalizeCron(plain))
 	if err != nil {
 		return nil, badCron(line, explainCronError(err))

@@ -39,6 +39,15 @@ func TestParseCron(t *testing.T) {
 		{"*/x * * * *", `"x" is not a number, or the name of a day or month (`},
 		{"17 * * * * root", `"root" is not a number, or the name of a day or month (`},
 		{"0 0 * * 1-", "a number is missing ("},
+		{"*/90 * * * *", `use every "90m"`},
+		{"CRON_TZ=Asia/Tokyo 5,10-50/61 * * * *", `use every "61m"`},
+		{"*/90 * * * * *", `use every "90s"`},
+		{"0 */36 * * *", `use every "36h"`},
+		{"0 0 */45 * *", `use every "45d"`},
+		{"0 0 * * */14", `use every "14d"`},
+		{"0 0 1 */18 *", "the step 18 exceeds the 12 values of its field, and does not carry over ("},
+		{"*/60 */24 * * *", "2026-03-02 00:00:00"},
+		{"*/45 * * * *", "2026-03-01 12:45:00"},
 		{"@reboot", "want five or six fields"},
 	} {
 		s, err := ParseCron(c.line)

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"cmp"
+	"fmt"
 	"hash/fnv"
 	"os"
 	"slices"
@@ -14,14 +15,51 @@ type cronField struct {
 	low, high int
 	size      int      // the number of distinct values; Sunday has two numbers
 	names     []string // from low on
+	unit      string   // of a duration; empty for months, which differ in length
 }
 
 var cronFields = []cronField{
-	{low: 0, high: 59, size: 60},
-	{low: 0, high: 23, size: 24},
-	{low: 1, high: 31, size: 31},
+	{low: 0, high: 59, size: 60, unit: "m"},
+	{low: 0, high: 23, size: 24, unit: "h"},
+	{low: 1, high: 31, size: 31, unit: "d"},
 	{low: 1, high: 12, size: 12, names: strings.Fields("january february march april may june july august september october november december")},
-	{low: 0, high: 7, size: 7, names: strings.Fields("sunday monday tuesday wednesday thursday friday saturday")},
+	{low: 0, high: 7, size: 7, unit: "d", names: strings.Fields("sunday monday tuesday wednesday thursday friday saturday")},
+}
+
+// cronSeconds is the optional field before the five.
+var cronSeconds = cronField{low: 0, high: 59, size: 60, unit: "s"}
+
+// validateSteps rejects a step that is larger than its field. Steps do not carry over, so "*/90" minutes would run hourly.
+func validateSteps(line string) error {
+	words := strings.Fields(line)
+	fields := append([]cronField{cronSeconds}, cronFields...)
+	count := min(len(words), len(fields))
+	if count < len(cronFields) {
+		return nil // The parser reports the missing fields.
+	}
+	words, fields = words[len(words)-count:], fields[len(fields)-count:]
+	for i, field := range fields {
+		for item := range strings.SplitSeq(words[i], ",") {
+			if err := field.validateStep(item); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// validateStep leaves a step that is no number for the parser to report.
+func (f cronField) validateStep(item string) error {
+	_, stepText, _ := strings.Cut(item, "/")
+	step, err := strconv.Atoi(stepText)
+	if err != nil || step <= f.size {
+		return nil
+	}
+	advice := ""
+	if f.unit != "" {
+		advice = fmt.Sprintf(`; for that interval, use every "%d%s"`, step, f.unit)
+	}
+	return fmt.Errorf("the step %d exceeds the %d values of its field, and does not carry over%s", step, f.size, advice)
 }
 
 // shortName is the length of an abbreviated name of a day or month.
@@ -52,7 +90,7 @@ func (f cronField) expand(item, line string) string {
 		if err != nil || n < 1 {
 			return item
 		}
-		step = min(n, f.size)
+		step = n
 	}
 	first, last, ok := f.bounds(span, hasStep)
 	if !ok {

@@ -39,7 +39,7 @@ func TestRandomCronValuesAreStable(t *testing.T) {
 func TestEveryRangeOfWeekdays(t *testing.T) {
 	for last := range 8 {
 		for first := range last + 1 {
-			for step := 1; step < 10; step++ {
+			for step := 1; step <= 7; step++ {
 				var want uint64
 				for day := first; day <= last; day += step {
 					want |= 1 << (day % 7)
