@@ -40,6 +40,9 @@ if type(tried) == "function" then
 end
 try_monitor "try" { check = tried, try_server "%v" }`
 
+// kindOfCheck matches a check without any settings, such as http or check.http. Anything else is Lua code.
+var kindOfCheck = regexp.MustCompile(`^(check\.)?\w+$`)
+
 type tryOptions struct {
 	allowed host.Permissions
 	verbose bool
@@ -92,14 +95,14 @@ func (o *tryOptions) run(args []string, env Env) error {
 // If own is true, the check is that of its last service.
 func tryPolicy(check, server string) (path string, text []byte, own bool, err error) {
 	path, code := "try", check
-	if m := regexp.MustCompile(`^([^{(]+\.lua)(?::(.+))?$`).FindStringSubmatch(check); m != nil {
+	if m := regexp.MustCompile(`^([^{("]+\.lua)(?::(.+))?$`).FindStringSubmatch(check); m != nil {
 		path, code = m[1], m[2]
 		text, err = regularfile.Read(path, syntax.MaxSize)
 		if err != nil || code == "" {
 			return path, text, false, err
 		}
 		text = append(textfile.Decode(text), '\n')
-	} else if !strings.ContainsAny(check, "{(") {
+	} else if kindOfCheck.MatchString(check) {
 		code = "check." + strings.TrimPrefix(check, "check.") + " {}"
 	}
 	addr, err := source.ParseAddr(server)
