@@ -47,8 +47,8 @@ func TestServersGetTheHeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.set(ipvs.AddDestination, ipvs.Destination{Addr: closed.Addr().(*net.TCPAddr).AddrPort(), Weight: 2})
-	closed.Close()
 	l.serve(1, func(c net.Conn) { io.Copy(c, c) })
+	closed.Close() // Until now it has kept the other server from getting its port.
 	c := l.dial()
 	io.WriteString(c, "hello")
 	c.CloseWrite()
