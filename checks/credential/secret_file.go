@@ -61,7 +61,7 @@ func (f SecretFile) secret() (string, error) {
 	}
 	decoded := textfile.Decode([]byte(text))
 	if err := textfile.Check(decoded); err != nil {
-		return "", check.Faultf(check.Local, "%s: %s: %v", f.Field, f.Path, err)
+		return "", fmt.Errorf("%s: %w", f.Path, err)
 	}
 	kind, secret := "password", strings.TrimRight(string(decoded), "\r\n")
 	if f.Token {
