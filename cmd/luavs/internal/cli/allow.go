@@ -21,7 +21,7 @@ const nobody = "nobody"
 
 // allowFlags returns the flags for what policies may use on the machine.
 func allowFlags(allowed *host.Permissions) []cli.Flag {
-	return allowFlagsWith(allowed, refuseAbsent, refuseAbsent)
+	return allowFlagsWith(allowed, refuseAbsent)
 }
 
 // An absenceRule decides whether it is an error that this machine lacks a directory or user.
@@ -32,8 +32,8 @@ func refuseAbsent(_ string, cause error) error { return cause }
 // acceptAbsent is for the daemon, which starts anyway and reports a problem.
 func acceptAbsent(string, error) error { return nil }
 
-// allowFlagsWith takes one rule for the directories and users of programs, and one for the directories of files.
-func allowFlagsWith(allowed *host.Permissions, absent, absentFiles absenceRule) []cli.Flag {
+// allowFlagsWith is [allowFlags] with a rule for the directories and users that this machine lacks.
+func allowFlagsWith(allowed *host.Permissions, absent absenceRule) []cli.Flag {
 	return []cli.Flag{
 		allowExecFlag{switchFlag{funcFlag("allow-exec", "let policies run programs; with =DIR, only those in that directory (repeatable)", func(value string) error {
 			return allowPrograms(&allowed.Programs, value, absent)
@@ -46,7 +46,7 @@ func allowFlagsWith(allowed *host.Permissions, absent, absentFiles absenceRule) 
 			return nil
 		}),
 		funcFlag("allow-files", "let policies read files in `DIR` and below (repeatable)", func(dir string) error {
-			if err := absentFiles.checkDir(dir); err != nil {
+			if err := absent.checkDir(dir); err != nil {
 				return err
 			}
 			return allowed.AddFolder(dir)
