@@ -2,14 +2,12 @@ package reload
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"path/filepath"
 	"time"
 )
 
 const (
 	// absenceGrace is how long a policy file may be missing before it counts as deleted. git, rsync and some editors
-	// delete a file before they write its successor. A module may be empty for as long, as it is during "generate >file".
+	// delete a file before they write its successor.
 	absenceGrace = 5 * time.Second
 
 	// maxAbsenceDelay limits the delay of a reload while one file after another disappears.
@@ -64,39 +62,4 @@ func (s *Set) vanishedFiles(d *draft) (vanished []string) {
 		}
 	}
 	return vanished
-}
-
-// truncatedModules returns the required files that the latest draft has found empty, although they had text when they
-// were loaded. The fingerprint says which files are empty, so no others are read again.
-func (s *Set) truncatedModules() (paths []string) {
-	if s.ignoresChanges {
-		return nil
-	}
-	empty := sumText(sha256.Sum256(nil))
-	for _, p := range s.active {
-		for _, file := range p.Files() {
-			path := file.Path()
-			isEmptyModule := filepath.Ext(path) == ".lua" && s.lastFingerprint[path] == empty
-			if isEmptyModule && !file.Missing() && file.Changed() {
-				paths = append(paths, path)
-			}
-		}
-	}
-	return paths
-}
-
-// hasReadUnfinishedModule reports whether a load has found a module empty that had text when the latest draft began.
-// Its writer has then started during the load, and has had no grace.
-func (s *Set) hasReadUnfinishedModule(p *Policy) bool {
-	active := s.active[p.src.path]
-	if active == nil || s.ignoresChanges {
-		return false
-	}
-	for _, name := range truncatedFiles(active.src, p.src, ".lua") {
-		path := filepath.Join(filepath.Dir(p.src.path), name)
-		if s.lastFingerprint[path] != sumText(sha256.Sum256(p.src.files[name])) {
-			return true
-		}
-	}
-	return false
 }

@@ -10,7 +10,7 @@
 //
 //  1. Read the files, and select those that must be loaded (draft.go).
 //  2. Load them, which has no side effects. A slow file continues in the background, and a later reload collects it
-//     (loading.go). One whose data has lost all servers is rejected (emptied.go).
+//     (loading.go). One whose module has become blank, or whose data has lost all servers, is rejected (emptied.go).
 //  3. Decide which of them can become active together (postpone.go, change_plan.go).
 //  4. Activate those in one step (apply.go), and report the others (report.go).
 //

@@ -33,36 +33,22 @@ func (s *Set) refuseEmptying(ctx context.Context, d *draft, next *Policy) error 
 	}
 	text := fmt.Sprintf("%s is empty, which would remove the last server of a virtual server; "+
 		"if you mean that, write a # comment into the file, or run luavs reload", names[0])
-	return &luaapi.Mistakes{List: []luaapi.Mistake{{File: next.src.path, Text: text}}, Files: next.Files()}
+	return refusalOf(next, text)
 }
 
-// warnOfEmptiedModules names the required files that have lost all their text since the last good version. That may be
-// the work of a failed generator, but it is also a way to remove a site.
-func (s *Set) warnOfEmptiedModules(next *Policy) {
-	for _, name := range truncatedFiles(s.lastGood[next.src.path], next.src, ".lua") {
-		s.log.Warn("required file has become empty; removing what it declared", "policy", next.src.path, "file", name)
-	}
-}
-
-// emptiedModules also returns the files that are still empty since an earlier reload, because the automatic one often
-// comes just before the operator's.
-func (s *Set) emptiedModules(next *Policy) []string {
+// refuseBlankModule returns an error if a required file has lost all its text since the last good version, as it does
+// during "generate >file", and after that has failed. A request does not overrule this, because scripts send one anyway.
+func (s *Set) refuseBlankModule(next *Policy) error {
 	names := truncatedFiles(s.lastGood[next.src.path], next.src, ".lua")
-	if previous := s.active[next.src.path]; previous != nil {
-		names = append(names, previous.emptied...)
+	if len(names) == 0 {
+		return nil
 	}
-	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !next.src.isEmptyFile(name) })
+	return refusalOf(next, names[0]+" has become empty; restore it, or write a comment into it to remove what it declared")
 }
 
-// configWithHints returns the declarations of the policy, and a hint for each required file that was emptied.
-func (p *Policy) configWithHints() model.Config {
-	const advice = " has become empty, so what it declared is gone; restore it, or write a comment into it if you mean that"
-	config := p.Config()
-	for _, name := range p.emptied {
-		config.Hints = append(config.Hints, name+advice)
-	}
-	return config
+// refusalOf returns the error for a version that has loaded, but must not become active until one of its files changes.
+func refusalOf(p *Policy, text string) error {
+	return &luaapi.Mistakes{List: []luaapi.Mistake{{File: p.src.path, Text: text}}, Files: p.Files()}
 }
 
 // isEmptyFile is false for a file that the version has not read or not found, whose text is nil.

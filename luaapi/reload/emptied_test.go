@@ -131,28 +131,53 @@ func TestAStartJudgesATruncatedFileByTheLastGoodVersion(t *testing.T) {
 	}
 }
 
-func TestAnEmptiedModuleIsAppliedWithAWarning(t *testing.T) {
-	s := oneFile.with(files{"web.lua": service(1, 1) + `require "sites.shop"`, "sites/shop.lua": service(2, 1)})
-	s.savesState = true
-	for text, warnings := range map[string]int{"": 1, "\n": 1, "-- closed": 0} {
-		for _, apply := range []func(*testbed){func(*testbed) {}, (*testbed).reload, (*testbed).reboot} {
-			s.simulate(t, func(t *testing.T, b *testbed) {
-				b.write("sites/shop.lua", text)
+func TestAModuleThatHasBecomeBlankIsRefused(t *testing.T) {
+	saving := withShopModule
+	saving.savesState = true
+	for name, apply := range map[string]func(*testbed){
+		"by itself": func(*testbed) {},
+		"a request": func(b *testbed) { expectError(b.t, b.set.Reload(b.t.Context()), "shop.lua has become empty") },
+		"a start":   (*testbed).reboot,
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, blank := range []string{"", " \n"} {
+				saving.simulate(t, func(t *testing.T, b *testbed) {
+					b.write("shop.lua", blank)
 
-				apply(b)
+					apply(b)
 
-				b.awaitTable("1=1")
-				b.reload()
-				b.expectLogged("file=sites/shop.lua", warnings)
-				hints := strings.Join(b.status().Policies[0].Hints, "\n")
-				expect(t, "hints that name the file", strings.Count(hints, "sites/shop.lua"), warnings)
+					b.expectTableAfter(2*retryAfter, "1=1 2=1")
+					b.awaitProblems("shop.lua has become empty")
 
-				b.write("sites/shop.lua", "-- intended")
-				b.reload()
-				expect(t, "hints after a comment", len(b.status().Policies[0].Hints), 0)
-			})
-		}
+					b.write("shop.lua", "-- closed")
+					b.expectTableAfter(quietTime, "1=1")
+					b.awaitNoProblems()
+				})
+			}
+		})
 	}
+}
+
+func TestAModuleThatWasAlwaysEmptyLoads(t *testing.T) {
+	saving := withShopModule.with(files{"shop.lua": "", "lib/new.lua": ""})
+	saving.savesState = true
+	saving.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.lua", service(1, 5)+`require "shop" require "lib.new"`)
+		b.expectTableAfter(quietTime, "1=5")
+
+		b.reboot()
+
+		b.expectLoads(1, 0)
+	})
+}
+
+func TestABlankModuleDelaysNoOtherPolicy(t *testing.T) {
+	site := setup{files: files{"web.lua": `require "lib.shop"` + service(1, 1), "lib/shop.lua": service(2, 1), "mail.lua": service(3, 1)}}
+	site.simulate(t, func(t *testing.T, b *testbed) {
+		b.writeAll(files{"lib/shop.lua": "", "mail.lua": service(3, 5)})
+
+		b.expectTableAfter(quietTime, "1=1 2=1 3=5")
+	})
 }
 
 func TestARequestAppliesAnEmptiedListThatLoadsSlowly(t *testing.T) {

@@ -23,9 +23,6 @@ type Policy struct {
 	src      source
 	loadedAt time.Time
 
-	// emptied names the required files that have lost all their text, in this version or an earlier one.
-	emptied []string
-
 	// refusedValues says why this version cannot take the latest values of data.follow in place of a rejected edit, or is nil.
 	refusedValues *rejectedFile
 

@@ -101,8 +101,7 @@ func (s *Set) restart(ctx context.Context, old *Policy, reason error) error {
 	}
 
 	fresh.restarts = old.recentRestarts(time.Now()) + 1
-	fresh.emptied = old.emptied
-	config := fresh.configWithHints()
+	config := fresh.Config()
 	config.IsUnedited = true
 	config.Restarted = fmt.Sprintf("%d times in a row, most recently because %v", fresh.restarts, reason)
 	if err := s.activate(ctx, config); err != nil {

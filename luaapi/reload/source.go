@@ -75,8 +75,8 @@ func (s source) equal(other source) bool {
 	return s.sum == other.sum && s.hasFilesOf(other) && s.followed.Equal(other.followed)
 }
 
-// isEditOf reports whether the policy's Lua has changed. Data does not count, nor does a module that was emptied or that
-// only one of the versions requires, because a failed export can cause those.
+// isEditOf reports whether the policy's Lua has changed. Data does not count, nor does a module that only one of the
+// versions requires, because a failed export can cause those.
 func (s source) isEditOf(before source) bool {
 	for name, old := range before.files {
 		text := s.files[name]

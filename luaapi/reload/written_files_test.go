@@ -55,7 +55,7 @@ var writtenFiles = map[string]struct {
 	limits []string
 }{
 	"policy.lua":     {service(2, 1) + service(3, 1), "", []string{"slow parts"}},
-	"lib/module.lua": {service(2, 1) + service(3, 1), `require "lib.module"`, []string{"command of 7 s", "slow parts"}},
+	"lib/module.lua": {service(2, 1) + service(3, 1), `require "lib.module"`, []string{"slow parts"}},
 	"lib/list.lua":   {"return { 2,\n3 }", `for _, n in ipairs((require "lib.list")) ` + sitesOfList, nil},
 	"list.json":      {"[2,\n3]", `for _, n in ipairs(data.load "list.json") ` + sitesOfList, nil},
 	"list.yaml":      {"- 2\n- 3\n", `for _, n in ipairs(data.load "list.yaml") ` + sitesOfList, []string{"slow parts"}},
@@ -92,31 +92,7 @@ func TestOnlyNewContentChangesTheTable(t *testing.T) {
 
 var withShopModule = oneFile.with(files{"web.lua": service(1, 1) + `require "shop"`, "shop.lua": service(2, 1)})
 
-func TestAnEmptiedModuleIsAwaitedOnce(t *testing.T) {
-	withShopModule.simulate(t, func(t *testing.T, b *testbed) {
-		b.write("shop.lua", "")
-		b.expectTableAfter(absenceGrace, "1=1 2=1")
-		b.expectTableAfter(quietTime, "1=1")
-
-		b.reboot()
-		b.write("web.lua", service(1, 5)+`require "shop"`)
-		b.expectTableAfter(quietTime, "1=5")
-	})
-}
-
-func TestARequestDoesNotWaitForAnEmptiedModule(t *testing.T) {
-	withShopModule.simulate(t, func(t *testing.T, b *testbed) {
-		b.write("shop.lua", "")
-		began := time.Now()
-
-		b.reload()
-
-		b.expectTableAfter(0, "1=1")
-		expect(t, "duration of the reload", time.Since(began), 0)
-	})
-}
-
-func TestAModuleThatIsEmptiedDuringALoadIsAwaited(t *testing.T) {
+func TestAModuleThatIsEmptiedDuringALoadKeepsItsSite(t *testing.T) {
 	for _, load := range []time.Duration{quickLoad / 2, 2 * quickLoad} {
 		site := withShopModule
 		site.print = withSlowLoads.print
@@ -127,7 +103,7 @@ func TestAModuleThatIsEmptiedDuringALoadIsAwaited(t *testing.T) {
 			fileWriters["command of 3 s"].write(b, "shop.lua", service(2, 1))
 
 			b.expectTableAfter(time.Minute, "1=5 2=1")
-			b.expectLogged("has become empty", 0)
+			b.expectLogged("- tcp 10.0.0.2:80", 0)
 			b.awaitNoProblems()
 		})
 	}

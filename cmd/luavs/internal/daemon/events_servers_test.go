@@ -295,7 +295,6 @@ func TestEventsBelieveOnlyADeliberateDeletionOfASource(t *testing.T) {
 	)
 	for name, tt := range map[string]struct{ file, text, want string }{
 		"a gap in an export":            {export, `{}`, ""},
-		"an emptied module":             {module, "\n", ""},
 		"an edited module":              {module, "-- retired", "192.168.0.2 192.168.0.3"},
 		"one machine moves":             {module, `heir = list("new", "192.168.0.2:81")`, "192.168.0.3"},
 		"one moves, and one is skipped": {module, `heir = list("new", "192.168.0.2:81", invalid)`, ""},

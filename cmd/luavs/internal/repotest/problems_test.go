@@ -78,7 +78,6 @@ var otherWarnings = []string{
 	// It may be intended.
 	"virtual address is only simulated",
 	"no server has the canary tag",
-	"required file has become empty",
 	"drain may never finish",
 	"resumed server stays out of rotation",
 	"ignoring a weight from an old version of the policy",
