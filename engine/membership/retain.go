@@ -67,6 +67,26 @@ func (l *List) retain(servers members) bool {
 	return len(retained) > 0
 }
 
+// ListsNobody reports whether an origin of servers is a source that has them only because its empty list was refused.
+func (l *List) ListsNobody(origin string) bool {
+	return slices.ContainsFunc(l.sources, func(s *Source) bool { return s.listsNobody && s.decl.ID == origin })
+}
+
+// HasValidList reports whether an origin of servers is a source whose last run has delivered a valid list.
+func (l *List) HasValidList(origin string) bool {
+	return slices.ContainsFunc(l.sources, func(s *Source) bool { return s.polled && s.problem == "" && s.decl.ID == origin })
+}
+
+// Forget removes servers from the sources that have them only because an empty list was refused.
+func (l *List) Forget(addrs map[netip.AddrPort]bool) {
+	for _, s := range l.sources {
+		if s.listsNobody {
+			// Sources without a list share their servers.
+			s.servers = slices.DeleteFunc(slices.Clone(s.servers), func(m model.Member) bool { return addrs[m.Addr] })
+		}
+	}
+}
+
 // RetainInRotation keeps the servers that the kernel has in rotation and that nothing
 // declares, if a source has failed since the start and no list of it is known: it may have
 // listed them. It reports whether there are any.

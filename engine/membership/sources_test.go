@@ -127,3 +127,27 @@ func TestASorryServerInRotationIsNotRetainedForAFailedSource(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestWhichResultsListNobody(t *testing.T) {
+	for name, tt := range map[string]struct {
+		listing                   model.Listing
+		err                       error
+		listsNobody, hasResponded bool
+	}{
+		"servers":                      {listing: model.Listing{Members: members{member(1, 1)}}, hasResponded: true},
+		"an empty list":                {listsNobody: true, hasResponded: true},
+		"an empty list with a warning": {listing: model.Listing{Warning: "check the token"}, listsNobody: true},
+		"an empty part of a list":      {listing: model.Listing{Partial: true}, hasResponded: true},
+		"names that do not exist":      {listing: model.Listing{Skipped: []string{"web"}, Vanished: true}, listsNobody: true},
+		"invalid entries":              {listing: model.Listing{Skipped: []string{"no port"}}},
+		"a failure":                    {err: errors.New("refused")},
+	} {
+		l, _ := listOf(model.Discovery{})
+
+		l.sources[0].Receive(tt.listing, tt.err, time.Now())
+
+		if l.ListsNobody("registry") != tt.listsNobody || l.LacksResponse() == tt.hasResponded {
+			t.Errorf("%s: lists nobody = %v, lacks a response = %v", name, l.ListsNobody("registry"), l.LacksResponse())
+		}
+	}
+}

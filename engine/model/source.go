@@ -53,6 +53,9 @@ type Listing struct {
 	// to set [Discovery.AllowEmpty], which would hide the cause.
 	WhyEmpty string
 
+	// Vanished is true if there are no servers because the list has only host names, and none of them exists.
+	Vanished bool
+
 	// Warning describes a problem of the registry that does not prevent the list from being applied. The status
 	// shows it.
 	Warning string

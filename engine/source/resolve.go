@@ -54,6 +54,7 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 		listing.Renew = e.resolve
 		listing.Unresolved = map[string]bool{}
 	}
+	hasOnlyValidEntries := len(e.List) > 0 && len(e.Skipped) == 0
 	e.Skipped = slices.Clone(e.Skipped)
 	for _, entry := range e.List {
 		if entry.Host == "" {
@@ -77,6 +78,7 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 			return model.Listing{}, errTooManyEntries
 		}
 	}
+	listing.Vanished = hasOnlyValidEntries && len(listing.Members) == 0 && len(listing.Unresolved) == 0
 	listing.Skipped = e.Skipped
 	return listing, nil
 }

@@ -96,6 +96,29 @@ func TestANameThatIsGoneLosesItsAddresses(t *testing.T) {
 	}
 }
 
+func TestOnlyAListOfNamesThatDoNotExistHasVanished(t *testing.T) {
+	server := &nameServer{}
+	server.code.Store(int32(dnsmessage.RCodeNameError))
+	names := server.start(t)
+	gone := Entry{Host: "web.example"}
+	for name, tt := range map[string]struct {
+		entries Entries
+		want    bool
+	}{
+		"only such a name":      {Entries{List: []Entry{gone}}, true},
+		"also an address":       {Entries{List: []Entry{gone, {}}}, false},
+		"also a failed lookup":  {Entries{List: []Entry{gone, {Host: "other.example"}}}, false},
+		"also an invalid entry": {Entries{List: []Entry{gone}, Skipped: []string{"entry 2"}}, false},
+		"no entry":              {Entries{}, false},
+	} {
+		tt.entries.Names = names
+
+		if got := tt.entries.Resolve(t.Context()).Vanished; got != tt.want {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
 func TestWithoutLookups(t *testing.T) {
 	server := &nameServer{}
 	_, err := fileWith(t, `["web.example:80"]`, server.start(t)).List(WithoutLookups(t.Context()))

@@ -246,8 +246,10 @@ local function publish_response(o, res, publish)
   local may_be_empty = o.allow_empty and not partial
   if #servers > 0 or may_be_empty then
     publish(servers, { partial = partial, warning = table.concat(warnings, "; ") })
+  elseif #warnings > 0 then
+    publish(nil, warnings[1])
   else
-    publish(nil, warnings[1] or NO_INSTANCES)
+    publish({}, { warning = NO_INSTANCES })
   end
   return #servers
 end

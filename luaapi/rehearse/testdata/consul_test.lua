@@ -100,3 +100,35 @@ test("a remedy repairs a critical instance, but not one in maintenance", functio
   t:expect_called("http.post", { url = "http://repair.example.org/192.168.0.2" }, 1)
   t:expect_called("http.post", { url = "http://repair.example.org/192.168.0.3" }, 0)
 end)
+
+for name, case in pairs {
+  ["an empty list"] = { headers = {}, want = { TWO, THREE } },
+  ["a filtered list"] = { headers = { ["X-Consul-Results-Filtered-By-ACLs"] = "true" }, want = { ONE, TWO, THREE } },
+  ["a list without a leader"] = { headers = { ["X-Consul-KnownLeader"] = "false" }, want = { ONE, TWO, THREE } },
+} do
+  test("who gets clients after a server has died and returned during " .. name, function(t)
+    start(t)
+    t:edit("drain = 0,", "drain = 0, check = check.tcp {},")
+    lists(t, {}, case.headers)
+    t:server(ONE):refuses()
+    t:wait "30s"
+    t:server(ONE):recovers()
+    t:wait "1m"
+    t:expect("web", case.want)
+  end)
+end
+
+test("a server that dies during an empty list raises removed only if a valid list lacks it", function(t)
+  start(t)
+  t:answer("http.post", {})
+  t:edit("drain = 0,", [[drain = 0, check = check.tcp {},
+    on = { removed = function(ev) must(http.post("http://destroy.example.org/" .. ev.server.ip)) end },]])
+  lists(t, {})
+  t:server(ONE):refuses()
+  t:server(TWO):refuses()
+  t:wait "30s"
+  t:expect_called("http.post", {}, 0)
+  lists(t, { instance(2), instance(3) })
+  t:expect_called("http.post", { url = "192.168.0.1" }, 1)
+  t:expect_called("http.post", { url = "192.168.0.2" }, 0)
+end)

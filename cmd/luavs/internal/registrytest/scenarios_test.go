@@ -118,6 +118,7 @@ func restartedEmpty(d *director, r *Registry, add func()) {
 	d.await("1*1", "refused")
 	r.RestartEmpty()
 	r.Start()
+	d.await("1*1", "returned an empty list; ")
 	d.await("1*1", "check the")
 	add()
 }
