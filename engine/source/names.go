@@ -19,7 +19,8 @@ const (
 	// failureTTL is how long after a failure a name is looked up again.
 	failureTTL = 5 * time.Second
 
-	maxHostTTL = time.Hour
+	// maxHostTTL overrules a longer TTL, because a name can move before that ends, as that of a container does.
+	maxHostTTL = 10 * time.Second
 )
 
 var errNoAddress = errors.New("the name has no address")
@@ -80,6 +81,10 @@ func (n Names) lookupInDNS(ctx context.Context, name string) ([]netip.Addr, time
 	}
 	if len(answer.Records) == 0 {
 		return nil, failureTTL, fmt.Errorf("%w of type %s", errNoAddress, recordType)
+	}
+	if n.areTargets {
+		// The interval of their source is their limit.
+		return addresses(answer), answer.TTL, nil
 	}
 	return addresses(answer), min(answer.TTL, maxHostTTL), nil
 }

@@ -64,11 +64,11 @@ func fileWith(t *testing.T, text string, names Names) PrivateFile {
 
 const twoAddresses = "192.0.2.1:80*1(web.example) 192.0.2.2:80*1(web.example)"
 
-func TestHostNamesAreCachedForTheirTTL(t *testing.T) {
+func TestHostNamesAreCachedForTenSecondsAtMost(t *testing.T) {
 	server := &nameServer{ttl: 600}
 	file := fileWith(t, `["web.example:80"]`, server.start(t))
-	if keep := listed(t, file, twoAddresses).Keep; keep != 10*time.Minute {
-		t.Errorf("the list is valid for %v, want 10m", keep)
+	if keep := listed(t, file, twoAddresses).Keep; keep != 10*time.Second {
+		t.Errorf("the list is valid for %v, want 10s", keep)
 	}
 	listed(t, file, twoAddresses)
 	if n := server.queries.Load(); n != 1 {

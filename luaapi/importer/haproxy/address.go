@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"luavs/ipvs"
 	"luavs/luaapi/importer/draft"
@@ -107,7 +108,23 @@ func (b *backend) source(l *line, o options, family ipvs.Family) string {
 	}
 	f.Number("port", int(port))
 	f.Text("resolver", b.nameserver(o))
+	f.Duration("every", b.holdValid(o))
 	return "source.dns " + f.String()
+}
+
+// holdValid returns how long the resolvers of a server keep a valid response, or 0 if they do not say.
+func (b *backend) holdValid(o options) (period time.Duration) {
+	const shortest = time.Second // of a source's field every
+	s := b.resolvers[o.text("resolvers")]
+	if s == nil || !o.has("resolvers") {
+		return 0
+	}
+	for _, l := range s.own("hold") {
+		if l.arg(0) == "valid" {
+			period = max(duration(l.at, l.arg(1), &b.remarks), shortest)
+		}
+	}
+	return period
 }
 
 // nameserver returns the first name server of the resolvers of a server, or "" for those of the system.

@@ -242,7 +242,7 @@ func TestWhatBecomesOfAddressesThatLeaveDNS(t *testing.T) {
 		followed = "|server n web1:81 resolvers r "
 		sticky   = web + "stick-table type ip size 1k expire 30m|stick on src" + followed
 		advice   = "are now cut at once"
-		holds    = "resolvers r|hold obsolete 30s|hold valid 10s|hold nx 5s" + web + followed
+		holds    = "resolvers r|hold obsolete 30s|hold valid 30s|hold nx 5s" + web + followed
 	)
 	for _, tt := range []struct {
 		file, text string
@@ -264,7 +264,10 @@ func TestWhatBecomesOfAddressesThatLeaveDNS(t *testing.T) {
 		{web + followed + serverB + "backup", "drain = 0", 0},
 		{web + "default-server on-marked-up shutdown-backup-sessions" + followed + serverB + "backup", `name = "b", drain = 0`, 1},
 		{holds, "hold obsolete: left out; source.dns drains", 1},
-		{holds, "hold valid: left out; source.dns has its own interval", 1},
+		{holds, "hold valid: left out", 0},
+		{holds, `port = 81, every = "30s" }`, 1},
+		{"resolvers r|hold valid 100" + web + followed, `port = 81, every = "1s" }`, 1},
+		{"resolvers r|hold nx 5s" + web + followed, "every =", 0},
 		{holds, "hold nx: left out; source.dns keeps", 1},
 	} {
 		p := &draft.Policy{}

@@ -15,7 +15,7 @@ import (
 const dnsUsage = `source.dns { name = "web.example.org" }`
 
 func readDNS(_ *script.Env, f *args.Fields, s *spec) {
-	s.readTiming(f, time.Minute, 5*time.Second)
+	s.readTiming(f, 10*time.Second, 5*time.Second)
 	d := source.DNS{
 		Name:     f.String("name", ""),
 		Type:     f.Enum("type", "A", "A", "AAAA", "SRV"),

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -36,6 +37,14 @@ func load(t *testing.T, code string) *policy {
 	p.module.NoteUnused()
 	p.Activate()
 	return p
+}
+
+func TestDNSIsAskedEveryTenSecondsByDefault(t *testing.T) {
+	p := load(t, "use { servers_from = "+dnsUsage+" }")
+
+	if got := p.service.Sources[0].Every; got != 10*time.Second {
+		t.Errorf("got %v, want 10s", got)
+	}
 }
 
 func TestTheExampleOfEachKindIsValid(t *testing.T) {
