@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strconv"
 
@@ -100,7 +101,7 @@ func (h *HTTP) List(ctx context.Context) (model.Listing, error) {
 		return model.Listing{}, withoutURL(err)
 	}
 	r := listReader{Entries: Entries{Names: h.options.Names}, selection: h.options.Selection}
-	first, err := h.request(ctx, at, h.first)
+	first, err := h.request(followingName(ctx), at, h.first)
 	if err != nil {
 		return model.Listing{}, err
 	}
@@ -117,6 +118,17 @@ func (h *HTTP) List(ctx context.Context) (model.Listing, error) {
 		h.first = first
 	}
 	return r.resolve(ctx)
+}
+
+// followingName returns a context whose request resolves its host name even if a connection was kept, and closes that if
+// the name has moved. Package net/http then repeats the request on a new one.
+func followingName(ctx context.Context) context.Context {
+	const maxAge = 0
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		if got.Reused && tlsclient.HasMoved(ctx, got.Conn, dns.Dialer{}, maxAge) {
+			got.Conn.Close()
+		}
+	}})
 }
 
 // readPages reads the page p, which came from a URL, and those that follow it.

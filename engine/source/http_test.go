@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
+	"luavs/checks/tlsclient"
 )
 
 func TestHTTP(t *testing.T) {
@@ -50,6 +52,39 @@ func TestHTTP(t *testing.T) {
 			defer server.Close()
 			tt.options.URL = server.URL + "/servers"
 			listed(t, NewHTTP(tt.options), tt.want)
+		})
+	}
+}
+
+// The first connection leads to an address that the name may have had earlier. No name here needs a name server.
+func TestAPollLeavesAnAddressThatItsNameHasLost(t *testing.T) {
+	const first, later = "192.168.0.1:80", "192.168.0.2:80"
+	for name, tt := range map[string]struct{ host, firstAddr, want string }{
+		"the name has moved":  {"localhost", "127.0.0.2", later},
+		"it has the address":  {"localhost", "127.0.0.1", first},
+		"the lookup fails":    {"no..name", "127.0.0.2", first},
+		"the URL has no name": {"127.0.0.1", "127.0.0.2", first},
+	} {
+		t.Run(name, func(t *testing.T) {
+			listener, err := net.Listen("tcp", tt.firstAddr+":0")
+			must(t, err)
+			old := &httptest.Server{Listener: listener, Config: &http.Server{Handler: replies(`["` + first + `"]`)}}
+			old.Start()
+			defer old.Close()
+			current := httptest.NewServer(replies(`["` + later + `"]`))
+			defer current.Close()
+			next := old
+			dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+				address := next.Listener.Addr().String()
+				next = current
+				return new(net.Dialer).DialContext(ctx, network, address)
+			}
+			_, port, _ := net.SplitHostPort(listener.Addr().String())
+			h := NewHTTP(HTTPOptions{URL: "http://" + tt.host + ":" + port})
+			h.client.SetTransport(tlsclient.NewClient(h.options.TLS).Transport(tlsclient.NewHTTPTransport(dial, nil)))
+
+			listed(t, h, first+"*1")
+			listed(t, h, tt.want+"*1")
 		})
 	}
 }

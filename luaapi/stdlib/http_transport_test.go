@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -68,6 +69,52 @@ func servePipe(conn net.Conn, number int) {
 	}
 }
 
+// A pipeFrom is a connection that claims an address for its peer.
+type pipeFrom struct {
+	net.Conn
+	peer netip.AddrPort
+}
+
+func (p pipeFrom) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(p.peer) }
+
+// No name here needs a name server.
+func TestAJobReplacesAConnectionOnceItsNameHasMoved(t *testing.T) {
+	for name, tt := range map[string]struct {
+		host, peer string
+		want       []int // the connection of each request, of which there is one every five seconds
+	}{
+		"the name has moved": {"localhost", "127.0.0.2:80", []int{1, 1, 2, 2, 3}},
+		"it has the address": {"localhost", "127.0.0.1:80", []int{1, 1, 1, 1, 1}},
+		"the lookup fails":   {"no..name", "127.0.0.2:80", []int{1, 1, 1, 1, 1}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			// The resolver makes channels at its first use, which must not belong to the virtual time.
+			net.DefaultResolver.LookupHost(t.Context(), "localhost")
+			synctest.Test(t, func(t *testing.T) {
+				opened := 0
+				wire := tlsclient.NewHTTPTransport(func(context.Context, string, string) (net.Conn, error) {
+					near, far := net.Pipe()
+					opened++
+					go servePipe(far, opened)
+					return pipeFrom{near, netip.MustParseAddrPort(tt.peer)}, nil
+				}, nil)
+				defer wire.CloseIdleConnections()
+				client := resty.NewWithClient(&http.Client{Transport: wire})
+
+				for i, number := range tt.want {
+					r := &httpRequest{method: "POST", url: "http://" + tt.host, body: make([]byte, 1<<16), client: client}
+					r.timeout, r.maxBody = time.Minute, defaultMaxBody
+					response, err := r.do(t.Context())
+					if want := fmt.Sprint(number, len(r.body)); string(response.body) != want {
+						t.Fatalf("request %d: got %q and %v, want %q", i, response.body, err, want)
+					}
+					time.Sleep(5 * time.Second)
+				}
+			})
+		})
+	}
+}
+
 func TestOnlyACheckReplacesAConnectionAfterThirtySeconds(t *testing.T) {
 	asJob := func(ctx context.Context) context.Context { return ctx }
 	tests := []struct {
@@ -95,7 +142,7 @@ func TestOnlyACheckReplacesAConnectionAfterThirtySeconds(t *testing.T) {
 				client := resty.NewWithClient(&http.Client{Transport: wire})
 
 				for i, number := range tt.want {
-					r := &httpRequest{method: "POST", url: "http://server", body: make([]byte, tt.bodySize), client: client}
+					r := &httpRequest{method: "POST", url: "http://127.0.0.1", body: make([]byte, tt.bodySize), client: client}
 					r.timeout, r.maxBody = time.Minute, defaultMaxBody
 					ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 					response, err := r.do(tt.enter(ctx))
