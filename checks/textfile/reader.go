@@ -18,7 +18,8 @@ type Reader struct {
 	// JSON gets a valid text. It is not decoded, because a Go map would lose the order of an object's fields.
 	JSON func(text []byte) error
 
-	// YAML gets the first document that is not empty, as [YAMLDocuments] yields it.
+	// YAML gets the only document that is not empty. A value is nil, a bool, an int, an int64, a uint64, a float64, a
+	// string, a []any or a map[string]any. Keys and timestamps are strings as written.
 	YAML func(document any) error
 
 	// Columns names the columns of a CSV file, with "" for one that must be empty. It is called for each row until it
@@ -28,8 +29,7 @@ type Reader struct {
 	// Record gets the cells of a CSV row that are not empty, with the names of their columns.
 	Record func(line int, names, cells []string) error
 
-	// RequiresWhole refuses a CSV row that ends early, as that of a half-written file does, and a second YAML
-	// document, which would be ignored.
+	// RequiresWhole refuses a CSV row that ends early, as that of a half-written file does.
 	RequiresWhole bool
 
 	// AllowsRawCells passes on CSV cells that are not UTF-8.
@@ -80,26 +80,14 @@ func (r Reader) readJSON(text []byte) error {
 }
 
 func (r Reader) readYAML(text []byte) error {
-	var first any
-	for document, err := range YAMLDocuments(text) {
-		if err != nil {
-			return fmt.Errorf("not valid YAML: %w", err)
-		}
-		if document == nil {
-			continue
-		}
-		if first != nil {
-			return errors.New(`it has several documents; remove the "---" between them, or split the file`)
-		}
-		first = document
-		if !r.RequiresWhole {
-			break
-		}
+	document, err := decodeYAML(text)
+	if err != nil {
+		return fmt.Errorf("not valid YAML: %w", err)
 	}
-	if first == nil {
+	if document == nil {
 		return errNoValue
 	}
-	return r.YAML(first)
+	return r.YAML(document)
 }
 
 func (r Reader) readCSV(text []byte) error {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"regexp"
 
 	"go.yaml.in/yaml/v3"
@@ -23,21 +22,25 @@ var errTooManyValues = fmt.Errorf("more than %d values; split the file", maxYAML
 // tagDirective matches the declaration of a tag prefix, which the parser copies into each node that uses it.
 var tagDirective = regexp.MustCompile(`%TAG[ \t]+!.*`)
 
-// YAMLDocuments yields the documents of a YAML text, and stops after an error. A value is nil, a bool, an int, an
-// int64, a uint64, a float64, a string, a []any or a map[string]any. Keys and timestamps are strings as written.
-// Time and memory are bounded whatever the text contains.
-func YAMLDocuments(text []byte) iter.Seq2[any, error] {
-	return func(yield func(any, error) bool) {
-		if err := checkParserCost(text); err != nil {
-			yield(nil, err)
-			return
-		}
-		r := yamlReader{text: text, parser: yaml.NewDecoder(bytes.NewReader(text))}
-		for {
-			value, err := r.document()
-			if errors.Is(err, io.EOF) || !yield(value, err) || err != nil {
-				return
-			}
+// decodeYAML returns the only document of a text that is not empty, or nil if there is none. Time and memory are bounded
+// whatever the text contains.
+func decodeYAML(text []byte) (any, error) {
+	if err := checkParserCost(text); err != nil {
+		return nil, err
+	}
+	r := yamlReader{text: text, parser: yaml.NewDecoder(bytes.NewReader(text))}
+	var only any
+	for {
+		value, line, err := r.document()
+		switch {
+		case errors.Is(err, io.EOF):
+			return only, nil
+		case err != nil:
+			return nil, err
+		case value != nil && only != nil:
+			return nil, fmt.Errorf(`line %d: a second document begins; remove the "---", or split the file`, line)
+		case value != nil:
+			only = value
 		}
 	}
 }
@@ -75,12 +78,14 @@ type yamlReader struct {
 	values, bytes int // converted so far
 }
 
-func (r *yamlReader) document() (any, error) {
+// document returns the next document, and the line on which it begins.
+func (r *yamlReader) document() (value any, line int, err error) {
 	var root yaml.Node
 	if err := r.parser.Decode(&root); err != nil {
-		return nil, r.explain(err)
+		return nil, 0, r.explain(err)
 	}
-	return r.value(root.Content[0], 0)
+	value, err = r.value(root.Content[0], 0)
+	return value, root.Line, err
 }
 
 // unknownAnchor matches the only error of the parser that quotes the text. It has neither a type nor a line number.

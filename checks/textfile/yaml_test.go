@@ -7,22 +7,20 @@ import (
 	"testing"
 )
 
-// showYAML returns the documents of a text, or the error.
+// showYAML returns the document of a text, or the error.
 func showYAML(text string) string {
-	var shown []string
-	for value, err := range YAMLDocuments([]byte(text)) {
-		if err != nil {
-			return err.Error()
-		}
-		shown = append(shown, fmt.Sprint(value))
+	value, err := decodeYAML([]byte(text))
+	if err != nil {
+		return err.Error()
 	}
-	return strings.Join(shown, "; ")
+	return fmt.Sprint(value)
 }
 
 var yamlSamples = map[string]string{
-	"# nothing": "",
+	"# nothing": "<nil>",
 	"[1, 2.5, no, true, ~, 2026-01-05, 10.0.0.1:80]":      "[1 2.5 no true <nil> 2026-01-05 10.0.0.1:80]",
-	"80: a\r\n---\r\n- b":                                 "map[80:a]; [b]",
+	"80: a\r\n---\r\n- b":                                 `line 2: a second document begins; remove the "---", or split the file`,
+	"---\n# a\n---\n80: a\n...\n---\n":                    "map[80:a]",
 	"- &a {x: 1, y: 1}\n- {x: 2, <<: [*a, {y: 3, z: 3}]}": "[map[x:1 y:1] map[x:2 y:1 z:3]]",
 	"<<: 1":         "line 1: << needs a mapping or a list of mappings",
 	"a: {{ name }}": "line 1: a key must be a string, not a list or mapping",
@@ -97,10 +95,9 @@ func FuzzYAML(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		for value, err := range YAMLDocuments(text) {
-			if err == nil {
-				expectDocumentedTypes(t, value)
-			}
+		value, err := decodeYAML(text)
+		if err == nil {
+			expectDocumentedTypes(t, value)
 		}
 	})
 }

@@ -160,10 +160,14 @@ func guessColumns(cells []string) ([]field, error) {
 
 	columns := make([]field, len(cells))
 	for i, cell := range cells {
+		second := otherAddrIn(cell, cells[addrAt])
 		isNumeric := strings.Trim(cell, "0123456789.,+-% ") == ""
 		switch {
 		case i == addrAt:
 			columns[i] = fieldAddr
+		case second != "":
+			return nil, fmt.Errorf("%s is a second address: write each server on a line of its own, "+
+				"or name the columns in the first line, as in addr,name", second)
 		case !isNumeric:
 			columns[i] = fieldName
 		case i > addrAt && len(numbers) > 0:
@@ -176,6 +180,17 @@ func guessColumns(cells []string) ([]field, error) {
 		}
 	}
 	return columns, nil
+}
+
+// otherAddrIn returns the first word of a cell that is an address other than own, or "".
+func otherAddrIn(cell, own string) string {
+	isSeparator := func(r rune) bool { return strings.ContainsRune(" \t,;", r) }
+	for word := range strings.FieldsFuncSeq(cell, isSeparator) {
+		if word != own && isAddr(word) {
+			return word
+		}
+	}
+	return ""
 }
 
 func looksLikeWeight(cell string) bool {

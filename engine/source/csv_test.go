@@ -33,6 +33,12 @@ func TestCSV(t *testing.T) {
 		{"a number first", "1,192.168.0.1:80", `! line 1: cannot tell what "1" is`},
 		{"three numbers", "::1,80,3,4", `! line 1: cannot tell what "4" is`},
 		{"two names", "192.168.0.1:80,web1,off", `! cannot tell what "off" is`},
+		{"a second address", "::1\n192.168.0.1:80,192.168.0.2:80", "! line 2: 192.168.0.2:80 is a second address: write each"},
+		{"a second one without a port", "192.168.0.1,192.168.0.2", "! line 1: 192.168.0.2 is a second address"},
+		{"two more in one cell", "[::1]:80,[::2]:80 [::3]:80", "! line 1: [::2]:80 is a second address"},
+		{"a second port", "[::1]:80;[::1]:81", "! line 1: [::1]:81 is a second address"},
+		{"its address as its name", "192.168.0.1:80,3,192.168.0.1:80", "192.168.0.1:80*3(192.168.0.1:80)"},
+		{"another address as a name, with a header", "addr,name\n::1,::2", "[::1]:0*1(::2)"},
 		{"a host name", "192.168.0.1:80\nweb2:80", "! line 2: want an address"},
 	} {
 		t.Run(tt.name, func(t *testing.T) { expect(t, parseCSV, tt.text, tt.want) })

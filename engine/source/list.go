@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
+	"luavs/checks/jsonscan"
 	"luavs/checks/textfile"
 )
 
@@ -86,7 +88,50 @@ func decodeJSON(text []byte) (any, error) {
 	if err := json.Unmarshal(text, &value); err != nil {
 		return nil, fmt.Errorf("not valid JSON: %w", err)
 	}
+	if err := refuseRepeatedNames(&jsonscan.Scanner{Text: string(text)}); err != nil {
+		return nil, err
+	}
 	return value, nil
+}
+
+// refuseRepeatedNames reads one value, which must be valid. Package encoding/json silently keeps the last of two names.
+func refuseRepeatedNames(s *jsonscan.Scanner) error {
+	switch s.Token() {
+	case "[":
+		return refuseRepeatsInList(s)
+	case "{":
+		return refuseRepeatsInObject(s)
+	}
+	return nil
+}
+
+func refuseRepeatsInList(s *jsonscan.Scanner) error {
+	for !s.Accept(']') {
+		if err := refuseRepeatedNames(s); err != nil {
+			return err
+		}
+		s.Accept(',')
+	}
+	return nil
+}
+
+func refuseRepeatsInObject(s *jsonscan.Scanner) error {
+	seen := map[string]bool{}
+	for !s.Accept('}') {
+		name := jsonscan.Unquote(s.Token())
+		if seen[name] {
+			line := 1 + strings.Count(s.Text[:s.Offset], "\n")
+			return fmt.Errorf("line %d: the name %.60q is repeated in one object; "+
+				"remove one, or give each server its own object", line, name)
+		}
+		seen[name] = true
+		s.Accept(':')
+		if err := refuseRepeatedNames(s); err != nil {
+			return err
+		}
+		s.Accept(',')
+	}
+	return nil
 }
 
 // readValue reads a list, or an object with the list in its only field, servers.

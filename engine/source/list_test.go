@@ -147,6 +147,10 @@ func TestTextsOfOneFormat(t *testing.T) {
 		{"half a list", `["192.168.0.1:80", `, "! not valid JSON"},
 		{"two lists", `[] []`, "! line 1, column 4: invalid character '[' after top-level value"},
 		{"a comma at the end", `["192.168.0.1:80",]`, "! not valid JSON"},
+		{"a repeated name", "[{},\n{\"addr\": \"::1\",\n\"addr\": \"::2\"}]", `! line 3: the name "addr" is repeated in one object; remove`},
+		{"a repeated list", `{"servers": [], "servers": ["::1"]}`, `! line 1: the name "servers" is repeated`},
+		{"an escaped repeat", `[{"addr": "::1", "tags": {"a": 1, "\u0061": 2}}]`, `! the name "a" is repeated`},
+		{"a name in several objects", `[{"tags": {"addr": "}"}, "addr": "::1"}, {"addr": "::2"}]`, `[::1]:0*1{"addr":"}"} [::2]:0*1`},
 		{"tabs", "[\n\t\"192.168.0.1:80\"\n]", "192.168.0.1:80*1"},
 	} {
 		t.Run("JSON: "+tt.name, func(t *testing.T) { expect(t, parseJSON, tt.text, tt.want) })
@@ -161,7 +165,7 @@ func TestTextsOfOneFormat(t *testing.T) {
 		{"a number to the base 60", "- 1:80\n", "! entry 1: want "},
 		{"a field twice", "- {addr: 192.168.0.1, addr: 192.168.0.2}\n", "! not valid YAML"},
 		{"an empty first document", "---\n---\n- 192.168.0.1:80\n", "192.168.0.1:80*1"},
-		{"a second document", "- 192.168.0.1:80\n---\n- 192.168.0.2:80\n", "192.168.0.1:80*1"},
+		{"a second document", "- 192.168.0.1:80\n---\n- 192.168.0.2:80\n", "! line 2: a second document"},
 		{"a comment alone", "# nothing yet\n", "! empty"},
 		{
 			"entries without dashes",

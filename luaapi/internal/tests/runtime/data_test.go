@@ -137,7 +137,7 @@ func TestDataLoadSaysWhatIsWrong(t *testing.T) {
 		{"short.csv", "record on line 3: wrong number of fields"},
 		{"names.csv", `line 1: field 2 has the name "a": each field needs its own name`},
 		{"empty.csv", "it is empty: want field names"},
-		{"two.yaml", "it has several documents"},
+		{"two.yaml", "line 2: a second document begins"},
 		{"empty.yml", "it is empty"},
 		{"keys.yaml", `line 2: the key "a" is repeated`},
 		{"x.toml", "want a name that ends with .json, .yaml, .yml, .csv or .txt"},
