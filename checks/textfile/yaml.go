@@ -138,11 +138,22 @@ func (r *yamlReader) value(n *yaml.Node, depth int) (any, error) {
 		return n.Value, nil
 	}
 	var scalar any
-	if err := n.Decode(&scalar); err != nil {
+	if err := asDecimal(*n).Decode(&scalar); err != nil {
 		// The library's error quotes the value, which may be a secret.
 		return nil, fmt.Errorf("line %d: the value is not a valid %s; correct it, or remove the tag", n.Line, n.Tag)
 	}
 	return scalar, nil
+}
+
+// paddedNumber matches an integer with leading zeros. Its groups are the sign and the other digits.
+var paddedNumber = regexp.MustCompile(`^([-+]?)0[0_]*([0-9][0-9_]*)$`)
+
+// asDecimal removes the leading zeros of a number, because the library follows YAML 1.1, in which 0443 is octal.
+func asDecimal(n yaml.Node) *yaml.Node {
+	if n.Tag == "!!int" || n.Tag == "!!float" {
+		n.Value = paddedNumber.ReplaceAllString(n.Value, "$1$2")
+	}
+	return &n
 }
 
 func followAlias(n *yaml.Node) *yaml.Node {

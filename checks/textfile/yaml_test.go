@@ -18,10 +18,11 @@ func showYAML(text string) string {
 
 var yamlSamples = map[string]string{
 	"# nothing": "<nil>",
-	"[1, 2.5, no, true, ~, 2026-01-05, 10.0.0.1:80]":      "[1 2.5 no true <nil> 2026-01-05 10.0.0.1:80]",
-	"80: a\r\n---\r\n- b":                                 `line 2: a second document begins; remove the "---", or split the file`,
-	"---\n# a\n---\n80: a\n...\n---\n":                    "map[80:a]",
-	"- &a {x: 1, y: 1}\n- {x: 2, <<: [*a, {y: 3, z: 3}]}": "[map[x:1 y:1] map[x:2 y:1 z:3]]",
+	"[1, 2.5, no, true, ~, 2026-01-05, 10.0.0.1:80]":                 "[1 2.5 no true <nil> 2026-01-05 10.0.0.1:80]",
+	"80: a\r\n---\r\n- b":                                            `line 2: a second document begins; remove the "---", or split the file`,
+	"---\n# a\n---\n80: a\n...\n---\n":                               "map[80:a]",
+	"- &a {x: 1, y: 1}\n- {x: 2, <<: [*a, {y: 3, z: 3}]}":            "[map[x:1 y:1] map[x:2 y:1 z:3]]",
+	"[0443, -010, 080, 00, 0_10, !!int 010, 0.5, 0o10, 0x10, '010']": "[443 -10 80 0 10 10 0.5 8 16 010]",
 	"<<: 1":         "line 1: << needs a mapping or a list of mappings",
 	"a: {{ name }}": "line 1: a key must be a string, not a list or mapping",
 	"&a [*a]":       "line 1: more than 100 levels of nesting, or an anchor that contains itself",
