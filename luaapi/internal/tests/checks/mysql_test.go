@@ -1,11 +1,14 @@
 package checks_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
 
+	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/scripttest"
@@ -130,6 +133,7 @@ func TestMySQLCheck(t *testing.T) {
 	t.Run("leaves no trace in the log", func(t *testing.T) { testMySQLLeavesNoTrace(t, server) })
 	t.Run("logs in", func(t *testing.T) { testMySQLLogin(t, addr, cert) })
 	t.Run("verifies the role", func(t *testing.T) { testMySQLRole(t, addr) })
+	t.Run("understands read_only as a word", func(t *testing.T) { testMySQLReadOnlyAsAWord(t, addr) })
 	t.Run("evaluates a query", func(t *testing.T) { testMySQLQuery(t, addr) })
 	t.Run("evaluates variables", func(t *testing.T) { testMySQLVariables(t, addr) })
 	t.Run("evaluates the replica status", func(t *testing.T) { testMySQLReplicaStatus(t, addr) })
@@ -181,6 +185,48 @@ func testMySQLRole(t *testing.T, addr string) {
 		{mysqlAsHealth(`role = "primary", query = "SELECT 0"`), "fail verdict: role replica, want primary"},
 		{mysqlAsHealth(`role = "replica"`), "pass"},
 	})
+}
+
+// asMariaDB12 relays to an older server, and replaces read_only by a variable whose values are words too. Both names have
+// the same length, so the packets stay valid.
+func asMariaDB12(t *testing.T, addr string) string {
+	return checktest.Serve(t, func(client *net.TCPConn) {
+		server, err := net.Dial("tcp", addr)
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer server.Close()
+		go io.Copy(client, server)
+		packet := make([]byte, 4096)
+		for {
+			n, err := client.Read(packet)
+			if err != nil {
+				return
+			}
+			server.Write(bytes.ReplaceAll(packet[:n], []byte("@@global.read_only"), []byte("@@query_cache_type")))
+		}
+	}).String()
+}
+
+func testMySQLReadOnlyAsAWord(t *testing.T, addr string) {
+	const standby = `fail verdict: query: "`
+	defer execSQL(t, addr, mysqlAsAdmin("SET GLOBAL read_only = OFF, GLOBAL query_cache_type = OFF"))
+	for _, tt := range []struct{ settings, wantOfPrimaryQuery, wantOfReplicaQuery string }{
+		{"read_only = OFF, GLOBAL query_cache_type = OFF", "pass", standby},
+		{"read_only = ON, GLOBAL query_cache_type = ON", standby, "pass"},
+		{"read_only = ON, GLOBAL query_cache_type = DEMAND", standby, "pass"},
+	} {
+		execSQL(t, addr, mysqlAsAdmin("SET GLOBAL "+tt.settings))
+		for _, server := range []string{addr, asMariaDB12(t, addr)} {
+			expectResults(t, server, []checkCase{
+				{mysqlAsHealth(`query = "SELECT @@global.read_only = 0"`), tt.wantOfPrimaryQuery},
+				{mysqlAsHealth(`query = "select not @@global.read_only;"`), tt.wantOfPrimaryQuery},
+				{mysqlAsHealth(`query = "SELECT @@global.read_only = 1"`), tt.wantOfReplicaQuery},
+				{mysqlAsHealth(`query = "SELECT @@global.read_only"`), tt.wantOfReplicaQuery},
+			})
+		}
+	}
 }
 
 func testMySQLQuery(t *testing.T, addr string) {
