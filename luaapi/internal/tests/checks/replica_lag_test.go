@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
 	"luavs/checks/servertest"
 )
 
@@ -63,6 +62,8 @@ func TestMaxLagOfAStrandedPostgreSQLReplica(t *testing.T) {
 	const (
 		privileged   = `check.postgresql { user = "monitor", max_lag = "1s" }`
 		unprivileged = `check.postgresql { user = "health", max_lag = "1s" }`
+
+		lacksPrivilege = "unknown local: max_lag: the WAL receiver is hidden; on the primary, run GRANT pg_read_all_stats TO health"
 	)
 	old := startPostgresPrimary(t)
 	// The later copy is promoted, because a fork in an earlier segment of the log would end the receiver instead.
@@ -71,7 +72,8 @@ func TestMaxLagOfAStrandedPostgreSQLReplica(t *testing.T) {
 	execSQL(t, old.Addr.String(), postgresQuery("CREATE TABLE last ()"))
 	awaitResult(t, replica, postgresQuery("SELECT count(*) FROM last", "expect = 0"), "pass")
 	awaitResult(t, replica, privileged, "pass")
-	awaitResult(t, replica, unprivileged, "pass")
+	awaitResult(t, replica, unprivileged, lacksPrivilege)
+	expectResult(t, old.Addr.String(), unprivileged, "pass")
 
 	runPostgresTool(t, old, "pg_ctl", "stop")
 	servePostgres(t, promoted)
@@ -84,11 +86,7 @@ func TestMaxLagOfAStrandedPostgreSQLReplica(t *testing.T) {
 		result := loadAndRunCheck(t, replica, privileged)
 		return servertest.Want(result.Orphan, "got %+v, want an orphan", result)
 	})
-	servertest.Await(t, func() error {
-		result := loadAndRunCheck(t, replica, unprivileged)
-		isAdvised := result.Outcome == checks.Pass && strings.Contains(result.Reason, "grant pg_read_all_stats")
-		return servertest.Want(isAdvised, "got %+v, want a pass that names the privilege", result)
-	})
+	awaitResult(t, replica, unprivileged, lacksPrivilege)
 }
 
 // PostgreSQL 19 shows a row for a receiver that is still connecting. Here a view in the user's search path does so.
@@ -119,8 +117,8 @@ func TestMaxLagOfPostgreSQL(t *testing.T) {
 
 	// Every commit is soon older than the strict limit, so the test need not wait for half a minute.
 	const (
-		strict  = `check.postgresql { user = "health", max_lag = "1ms" }`
-		lenient = `check.postgresql { user = "health", max_lag = "1h" }`
+		strict  = `check.postgresql { user = "monitor", max_lag = "1ms" }`
+		lenient = `check.postgresql { user = "monitor", max_lag = "1h" }`
 	)
 	expectResult(t, primary, strict, "pass")
 	execSQL(t, primary, postgresQuery("CREATE TABLE first ()"))
@@ -182,7 +180,7 @@ func TestMaxLagOfPostgreSQL(t *testing.T) {
 	awaitLag(t, replica, strict, "the replica")
 	expectResult(t, replica, postgresQuery("SELECT 1 FROM pg_wal_replay_resume()"), "pass")
 	awaitResult(t, replica, lenient, "unknown local: max_lag: grant the check's user access to pg_stat_wal_receiver")
-	execSQL(t, primary, postgresQuery("GRANT SELECT ON pg_stat_wal_receiver TO health"))
+	execSQL(t, primary, postgresQuery("GRANT SELECT ON pg_stat_wal_receiver TO monitor"))
 	awaitResult(t, replica, strict, "pass")
 
 	runPostgresTool(t, a, "pg_ctl", "stop")
