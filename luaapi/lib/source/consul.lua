@@ -16,7 +16,7 @@ local table_of, text_of = parts.table_of, parts.text_of
 local DEFAULT_ADDRESS = "http://127.0.0.1:8500"
 local OK = 200
 
-local WAIT = 60 -- seconds for which Consul holds a query if nothing changes
+local WAIT = 30 -- seconds for which Consul holds a query if nothing changes; proxies cut a longer silence
 local LONGEST_WAIT = WAIT + WAIT / 16 -- Consul adds that much jitter
 local MAX_BODY = 16 * 1024 * 1024
 local MAX_MESSAGE = 200 -- bytes of an error response that are shown
@@ -277,7 +277,7 @@ local function watch(o, publish)
     if res.headers["x-consul-query-backend"] == "streaming" then res = query_within_limits(o, 0) end
     local count = publish_response(o, res, publish)
 
-    -- If Consul loses its data without a query failing, as it can behind a proxy, the next change may be a minute late.
+    -- If Consul loses its data without a query failing, as it can behind a proxy, the next change may be WAIT late.
     local interval = math.max(MIN_INTERVAL, count * INTERVAL_PER_INSTANCE)
     if new_index <= index then interval = math.max(interval, UNCHANGED_INTERVAL) end
     sleep(interval)

@@ -90,3 +90,32 @@ func TestTheProxyOfAKubeconfigIsUsedOrRefused(t *testing.T) {
 		t.Errorf("the proxy was asked for %v, want %s", got, unused)
 	}
 }
+
+// kubeadm's guide gives the proxy of the API servers an idle timeout of 35 seconds, and Consul adds a sixteenth to its wait.
+func TestAQuietWatchEndsBeforeAProxyCutsIt(t *testing.T) {
+	for source, want := range map[string]string{
+		`source.consul { service = "web", address = %q }`:            "wait=30s",
+		`source.kubernetes { service = "default/web", server = %q }`: "timeoutSeconds=30",
+	} {
+		watches := make(chan string, 1)
+		registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			isWatch := r.FormValue("watch") != "" || r.FormValue("index") == "7"
+			if isWatch {
+				select {
+				case watches <- r.URL.RawQuery:
+				default:
+				}
+			}
+			w.Header().Set("X-Consul-Index", "7")
+			fmt.Fprint(w, `{"metadata": {"resourceVersion": "7"}}`)
+		}))
+		t.Cleanup(registry.Close)
+
+		newDirector(t).follow(fmt.Sprintf(source, registry.URL))
+
+		servertest.Await(t, func() error { return servertest.Want(len(watches) > 0, "%s has begun no watch", source) })
+		if query := <-watches; !slices.Contains(strings.Split(query, "&"), want) {
+			t.Errorf("%s: got the query %s, want %s", source, query, want)
+		}
+	}
+}

@@ -37,8 +37,8 @@ func (r *registry) omits(n server) bool {
 
 func (r *registry) recover() { r.isAway, r.slandered, r.omitted, r.onlyListed = false, 0, 0, 0 }
 
-// consulWait is how long Consul holds a query if nothing changes.
-const consulWait = time.Minute
+// consulWait is how long source.consul lets Consul hold a query if nothing changes.
+const consulWait = 30 * time.Second
 
 // updateRegistry lets the registry notice what has happened to the servers.
 func (w *world) updateRegistry() {
