@@ -113,3 +113,20 @@ func TestOnlyUnresolvedServersStay(t *testing.T) {
 		t.Errorf("got %v, want %v", source.Members(), want)
 	}
 }
+
+func TestAListWithTooManyTagsIsRefused(t *testing.T) {
+	tags := model.Tags(`{"` + strings.Repeat("x", 1<<20) + `":true}`)
+	for servers, wantFailures := range map[int]int{39: 0, 40: 1} {
+		l, failures := listOf(model.Discovery{})
+		var listing model.Listing
+		for n := range servers {
+			listing.Members = append(listing.Members, model.Member{Addr: tabletest.RIP(n + 1), Weight: 1, Tags: tags})
+		}
+
+		l.sources[0].Receive(listing, nil, time.Now())
+
+		if len(*failures) != wantFailures {
+			t.Errorf("%d servers with a MiB of tags: got the failures %q, want %d", servers, *failures, wantFailures)
+		}
+	}
+}

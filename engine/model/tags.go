@@ -12,6 +12,13 @@ import (
 // a [Member] can be compared with ==. The empty string means that there are none.
 type Tags string
 
+// MaxListedTagBytes limits the tags of all servers in a list together. They are saved with each server, even if the list
+// has them once for a group.
+const MaxListedTagBytes = 40 << 20
+
+// ErrTooManyTags is the error of a list that exceeds [MaxListedTagBytes].
+var ErrTooManyTags = fmt.Errorf("the tags of its servers add up to more than %d bytes; shorten them", MaxListedTagBytes)
+
 // NewTags encodes values, each of which must be a string, a number or a boolean.
 func NewTags(values map[string]any) (Tags, error) {
 	if len(values) == 0 {

@@ -16,13 +16,8 @@ import (
 	"luavs/engine/model"
 )
 
-const (
-	// maxTagBytes limits the tags of one entry.
-	maxTagBytes = 4 << 10
-
-	// maxReasonBytes limits the reason why an entry is skipped.
-	maxReasonBytes = 300
-)
+// maxReasonBytes limits the reason why an entry is skipped.
+const maxReasonBytes = 300
 
 var errTooManyEntries = fmt.Errorf("more than %d servers", model.MaxMembers)
 
@@ -136,11 +131,7 @@ func ParseTags(value any) (model.Tags, error) {
 	if err != nil {
 		return "", err
 	}
-	tags, err := model.NewTags(values)
-	if len(tags) > maxTagBytes {
-		return "", fmt.Errorf("more than %d bytes", maxTagBytes)
-	}
-	return tags, err
+	return model.NewTags(values)
 }
 
 func tagValues(value any) (map[string]any, error) {

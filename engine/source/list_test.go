@@ -47,8 +47,8 @@ var texts = []struct{ name, json, want string }{
 	},
 	{
 		"long tags",
-		`[{"addr": "::1", "tags": ["` + strings.Repeat("x", maxTagBytes) + `"]}]`,
-		`! field tags: more than 4096 bytes`,
+		`[{"addr": "::1", "tags": ["` + strings.Repeat("x", 5000) + `"]}]`,
+		`[::1]:0*1{"` + strings.Repeat("x", 5000) + `":true}`,
 	},
 	{
 		"an unknown state",

@@ -43,12 +43,19 @@ func readEntriesWith(L *lua.LState, list lua.LValue, read func(lua.LValue) (sour
 	f := args.Table(L, t, "source.lua")
 	items := f.List()
 	entries := source.Entries{List: make([]source.Entry, 0, len(items))}
+	tagBytes := 0
 	for i, item := range items {
-		if entry, err := read(item); err != nil {
+		entry, err := read(item)
+		if err != nil {
 			entries.Skip("entry "+strconv.Itoa(i+1), err)
-		} else {
-			entries.List = append(entries.List, entry)
+			continue
 		}
+		// Items can share one table of tags, so the policy's memory limit does not bound their copies.
+		tagBytes += len(entry.Tags)
+		if tagBytes > model.MaxListedTagBytes {
+			return source.Entries{}, model.ErrTooManyTags
+		}
+		entries.List = append(entries.List, entry)
 	}
 	isHole := func(m args.Mistake) bool { // its entry was skipped
 		position, _ := strconv.Atoi(strings.Join(m.Path, "."))

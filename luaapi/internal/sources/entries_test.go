@@ -1,10 +1,12 @@
 package sources
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
+	"luavs/engine/model"
 	"luavs/luaapi/stdlib"
 )
 
@@ -54,5 +56,19 @@ func TestAnEmptyFieldOfDecodedJSONIsAbsent(t *testing.T) {
 				t.Errorf("%s is %s: got %v and the error %v, want one server of weight 1", field, empty, members, err)
 			}
 		}
+	}
+}
+
+func TestSharedTagsCountForEachEntry(t *testing.T) {
+	p := load(t, `
+		local tags = { string.rep("x", 2^16) }
+		list = {}
+		for port = 1, 1000 do list[port] = { "192.168.0.1", port = port, tags = tags } end`)
+	L := p.VM.State()
+
+	_, err := readEntries(L, L.GetGlobal("list"))
+
+	if !errors.Is(err, model.ErrTooManyTags) {
+		t.Errorf("got %v, want %v", err, model.ErrTooManyTags)
 	}
 }

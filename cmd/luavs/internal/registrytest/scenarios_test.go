@@ -126,7 +126,7 @@ func restartedEmpty(d *director, r *Registry, add func()) {
 func weightsAndTags(t *testing.T, d *director, r *Registry) {
 	first, second, other := server(1, Passing), server(2, Warning), server(3, Passing)
 	first.Weight, first.Tags, first.Meta = 5, []string{"live", "canary", "color=blue"}, map[string]string{"rack": "a"}
-	second.Weight, second.Tags = 5, []string{"live"}
+	second.Weight, second.Tags = 5, []string{"live", "settings=" + strings.Repeat("x", 5000)}
 	for _, s := range []Server{first, second, other} {
 		r.Register("tags", s)
 	}
