@@ -192,4 +192,8 @@ users: [{name: luavs, user: {tokenFile: token}}]`, r.URL, base64.StdEncoding.Enc
 	d.await("2*1 3*1", "")
 	node(2, Object{excluded: ""})
 	d.await("3*1", "")
+	node(1, Object{excluded: "false"})
+	d.await("1*1 3*1", "")
+	node(3, Object{excluded: "true"})
+	d.await("1*1", "")
 }
