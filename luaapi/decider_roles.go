@@ -2,7 +2,6 @@ package luaapi
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -28,13 +27,8 @@ var rolesByWord = map[string]model.Role{
 
 const patroniKind = "check.patroni"
 
-// primaryWords has the kinds of check with the field role, and the value with which each looks for the primary.
-var primaryWords = map[string]string{
-	"check.mysql":      "primary",
-	"check.postgresql": "primary",
-	"check.redis":      "master",
-	patroniKind:        "primary",
-}
+// kindsWithRole has the kinds of check with the field role.
+var kindsWithRole = []string{"check.mysql", "check.postgresql", "check.redis", patroniKind}
 
 // requiredRole returns the role that a server needs to pass a built-in check.
 func (c *checkObject) requiredRole() model.Role {
@@ -61,7 +55,7 @@ func looksForPrimary(d *declaredService) bool {
 }
 
 // missingRole returns the setting that would make a check of a virtual server look for the primary, such as
-// `role = "master" in check.redis`. It is empty if no check has the field role, or if one tests a role already.
+// `role = "primary" in check.redis`. It is empty if no check has the field role, or if one tests a role already.
 func missingRole(d *declaredService) string {
 	all := d.singleChecks()
 	if slices.ContainsFunc(all, func(c *checkObject) bool { return c.role != model.NoRole }) {
@@ -69,9 +63,8 @@ func missingRole(d *declaredService) string {
 	}
 	for _, c := range all {
 		isUserDefined := c.defined != nil && !c.defined.builtIn
-		word := primaryWords[c.kind]
-		if word != "" && !isUserDefined {
-			return fmt.Sprintf("role = %q in %s", word, c.kind)
+		if slices.Contains(kindsWithRole, c.kind) && !isUserDefined {
+			return `role = "primary" in ` + c.kind
 		}
 	}
 	return ""

@@ -35,6 +35,7 @@ func TestTheRoleThatACheckRequires(t *testing.T) {
 		`postgresql { role = "primary" }`:                                         model.RolePrimary,
 		`postgresql { role = "master" }`:                                          model.RolePrimary,
 		`postgresql { role = "replica" }`:                                         model.RoleReplica,
+		`redis { role = "primary" }`:                                              model.RolePrimary,
 		`redis { role = "master" }`:                                               model.RolePrimary,
 		`redis {}`:                                                                model.NoRole,
 	} {

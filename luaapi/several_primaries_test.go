@@ -76,7 +76,7 @@ func TestPolicyPrimaryAdvisesTheRoleThatACheckLacks(t *testing.T) {
 		noRoles = "set roles = false"
 	)
 	for check, want := range map[string]string{
-		`check.redis {}`:                               `role = "master" in check.redis`,
+		`check.redis {}`:                               `role = "primary" in check.redis`,
 		`check.patroni {}`:                             `role = "primary" in check.patroni`,
 		`check.postgresql { role = "any" }`:            `role = "primary" in check.postgresql`,
 		`{ check.tcp {}, check.mysql { user = "u" } }`: `role = "primary" in check.mysql`,

@@ -2,7 +2,7 @@ local primary, replica = { text = "primary" }, { text = "replica" }
 
 test("writes follow a failover, and stay when the old primary returns", function(t)
   t:server("192.168.0.2:5432"):answers(replica)
-  t:server("192.168.0.4:6379"):fails("is a replica", "role=master")
+  t:server("192.168.0.4:6379"):fails("is a replica", "role=primary")
   t:load "policy.lua"
   t:wait "5s"
   t:expect("pg-write", { "pg1" })

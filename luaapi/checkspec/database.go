@@ -34,7 +34,7 @@ func readDatabase(f *args.Fields, to Route) database.Settings {
 	return set
 }
 
-// readRole reads role. It also takes "master", which is what check.redis calls a primary.
+// readRole reads role. It also takes "master", which is what Redis calls a primary.
 func readRole(f *args.Fields) database.Role {
 	switch f.Enum("role", "any", "any", "primary", "replica", "master") {
 	case "primary", "master":

@@ -279,7 +279,7 @@ function check.postgresql(fields) end
 ---@param fields luavs.CheckFields|{ secret?: string, secret_file?: string, user?: string, password?: string, password_file?: string, nas_identifier?: string, allow_reject?: boolean, proxy_protocol?: nil, connect_timeout?: nil }
 ---@return luavs.Check
 function check.radius(fields) end
----@param fields? luavs.ProtocolCheckFields|{ role?: "any"|"master"|"replica", user?: string, password?: string, password_file?: string, tls?: "none"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
+---@param fields? luavs.ProtocolCheckFields|{ role?: "any"|"primary"|"master"|"replica", user?: string, password?: string, password_file?: string, tls?: "none"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
 ---@return luavs.Check
 function check.redis(fields) end
 ---@param fields? luavs.ProtocolCheckFields|{ role?: "any"|"primary"|"replica", tls?: "none"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }

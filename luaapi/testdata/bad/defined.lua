@@ -35,7 +35,7 @@ virtual_server "10.0.0.1:70" {
     check.postgresql { query = "SELECT 1", expect = { 1, max = 5 } }, -- want: field "expect": want either values, or min and max
     check.postgresql { query = "SELECT 1", expect = {} }, -- want: field "expect": want at least one value, or min or max
     check.postgresql { server_name = "db" }, -- want: TLS: the settings server_name=db need tls = true
-    check.redis { role = "slave" }, -- want: field "role": want "any", "master" or "replica", got "slave"
+    check.redis { role = "slave" }, -- want: field "role": want "any", "primary", "replica" or "master", got "slave"
   },
   real_server "192.168.0.1:70",
 }

@@ -26,6 +26,7 @@ func TestRedisCheckLogsInAndVerifiesTheRole(t *testing.T) {
 	const command = redisServer + " --port PORT --requirepass s3cret --masterauth s3cret --repl-diskless-sync-delay 0"
 	const (
 		isMaster  = `check.redis { password = "s3cret", role = "master" }`
+		isPrimary = `check.redis { password = "s3cret", role = "primary" }`
 		isReplica = `check.redis { password = "s3cret", role = "replica" }`
 	)
 	master := servertest.New(t, servertest.Nobody)
@@ -41,10 +42,12 @@ func TestRedisCheckLogsInAndVerifiesTheRole(t *testing.T) {
 		})
 	})
 	t.Run("only the right role passes", func(t *testing.T) {
+		expectResult(t, master.Addr.String(), isPrimary, "pass")
 		expectResult(t, master.Addr.String(), isMaster, "pass")
-		expectResult(t, master.Addr.String(), isReplica, "fail verdict: role master, want replica")
+		expectResult(t, master.Addr.String(), isReplica, "fail verdict: role primary, want replica")
 		expectResult(t, replica.Addr.String(), isReplica, "pass")
-		expectResult(t, replica.Addr.String(), isMaster, "fail verdict: role replica, want master")
+		expectResult(t, replica.Addr.String(), isPrimary, "fail verdict: role replica, want primary")
+		expectResult(t, replica.Addr.String(), isMaster, "fail verdict: role replica, want primary")
 	})
 	t.Run("a check for another protocol fails", func(t *testing.T) {
 		expectResult(t, master.Addr.String(), `check.smtp { timeout = "300ms" }`, "fail timeout: ")
