@@ -27,6 +27,8 @@ const (
 // ErrSilent means that a server did not respond in time.
 var ErrSilent = errors.New("no answer")
 
+var errReferral = errors.New("does not have the zone, and does not recurse")
+
 // A reply is the outcome of one attempt.
 type reply struct {
 	attempt int
@@ -112,10 +114,18 @@ func (r Resolver) askServer(ctx context.Context, to netip.AddrPort, q Query) ([]
 		return nil, timeoutError(ctx, err)
 	case answer.Rcode != miekg.RcodeSuccess && answer.Rcode != miekg.RcodeNameError:
 		return nil, fmt.Errorf("answered %s", CodeName(answer.Rcode))
+	case answer.isReferral():
+		return nil, errReferral
 	case r.Whole && answer.isCut():
 		return nil, errTooLong
 	}
 	return answer.Records, nil
+}
+
+// isReferral reports whether a response only points to other servers, and so says nothing about the name (RFC 2308, 2.2).
+func (m Message) isReferral() bool {
+	isEmpty := m.Rcode == miekg.RcodeSuccess && len(m.Records) == 0
+	return isEmpty && !m.Authoritative && !m.RecursionAvailable
 }
 
 // timeoutError returns ErrSilent instead of an error that means that the time is up.

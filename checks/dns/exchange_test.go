@@ -128,6 +128,7 @@ func TestNextServerIsTried(t *testing.T) {
 		"after a silent one":  silentServer(t),
 		"after a closed port": servertest.Port(t),
 		"after a SERVFAIL":    forgingServer(t, func(_ int, m *dnsmessage.Message) bool { m.RCode = dnsmessage.RCodeServerFailure; return false }),
+		"after a referral":    forgingServer(t, func(_ int, m *dnsmessage.Message) bool { m.Answers = nil; return false }),
 		"after an invalid record": forgingServer(t, func(_ int, m *dnsmessage.Message) bool {
 			m.Answers = append(m.Answers, dnsmessage.Resource{Header: m.Answers[0].Header, Body: &dnsmessage.UnknownResource{Type: dnsmessage.TypeA, Data: []byte{1}}})
 			return false
@@ -140,6 +141,17 @@ func TestNextServerIsTried(t *testing.T) {
 				t.Errorf("got %s", got)
 			}
 		})
+	}
+}
+
+func TestARecursiveServerMaySayThatANameHasNoRecords(t *testing.T) {
+	server := forgingServer(t, func(_ int, m *dnsmessage.Message) bool {
+		m.RecursionAvailable, m.Answers = true, nil
+		return false
+	})
+
+	if got := summary(lookup(t, time.Minute, server)); got != "0 for 0s" {
+		t.Errorf("got %s, want no records and no error", got)
 	}
 }
 

@@ -23,6 +23,7 @@ www   60 A 192.0.2.10
 www   A    192.0.2.11
 alias 30 CNAME www.example.
 zero  0 A  192.0.2.20
+sub   NS   ns1.example.
 `)
 	for i := range 200 {
 		fmt.Fprintf(&text, "many A 192.168.%d.%d\n", i/100, i%100)
@@ -65,6 +66,7 @@ func TestLookupWithNSD(t *testing.T) {
 		{"truncated over UDP, then over TCP", "many.example", "A", "200 for 5m0s"},
 		{"a name that does not exist", "nosuch.example", "A", "0 for 0s"},
 		{"a name without such records", "ns1.example", "AAAA", "0 for 0s"},
+		{"a delegated zone", "www.sub.example", "A", "! " + server + "does not have the zone, and does not recurse"},
 		{"a zone of another server", "www.example.org", "A", "! " + server + "answered REFUSED"},
 		{"a zone that cannot be read", "www.broken.example", "A", "! " + server + "answered SERVFAIL"},
 	} {
