@@ -151,6 +151,18 @@ func newCheckSet(rs *realServer, list []*checkObject) *checkSet {
 	return &b.checkSet
 }
 
+// suits reports whether a set that was built for a stand-in is right for a server. It is not if an HTTP check names
+// that server's own port, which makes it a health page.
+func (s *checkSet) suits(rs *realServer) bool {
+	for i := range s.checks {
+		check := &s.checks[i]
+		if check.IsHealthPage != isHealthPage(check, rs) {
+			return false
+		}
+	}
+	return true
+}
+
 // A checkSetBuilder flattens nested groups into a [checkSet].
 type checkSetBuilder struct {
 	checkSet

@@ -95,7 +95,7 @@ func newServerDefaults(
 	service ipvs.ServiceKey, dest ipvs.Destination, list []*checkObject, rec recovery,
 ) serverDefaults {
 	defaults := serverDefaults{dest: dest, checks: list, recovery: rec}
-	// Checks without Lua code do not depend on the server, so a set that is built for a stand-in can be shared.
+	// Checks without Lua code hardly depend on the server, so a set that is built for a stand-in can be shared.
 	set := newCheckSet(&realServer{service: service}, list)
 	if !set.isScripted {
 		defaults.checkSet = set
@@ -106,7 +106,7 @@ func newServerDefaults(
 // server returns the engine's declaration of rs, with the checks and the recovery settings of d.
 func (d *serverDefaults) server(rs *realServer) model.Server {
 	set := d.checkSet
-	if set == nil {
+	if set == nil || !set.suits(rs) {
 		set = newCheckSet(rs, d.checks)
 		d.identities.applyTo(set)
 	}
