@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"time"
 
 	"luavs/checks"
@@ -12,15 +13,15 @@ func (m *Monitor) IsSuspended(now time.Time) bool { return m.check.Gate.ClosedBy
 
 // suspendDuringWindow replaces a run with a pass while a time window suspends the check, and reports whether it did.
 //
-// A check that is already down keeps running until it has recovered. A window therefore neither returns a dead server
-// to rotation nor keeps a repaired one out.
+// A check that is already down, or gives a server weight 0, keeps running until it has recovered. A window therefore
+// neither returns a dead server to rotation nor keeps a repaired one out.
 func (s *Set) suspendDuringWindow(m *Monitor, now time.Time) bool {
 	window := m.check.Gate.ClosedBy(now)
 	if window == nil {
 		return false
 	}
 	isDownHereOrInCluster := m.health.State == health.StateDown || m.State() == health.StateDown
-	if isDownHereOrInCluster {
+	if isDownHereOrInCluster || m.takesWeightAway(m.ownAdvice()) || m.takesWeightAway(m.Advice()) {
 		return false
 	}
 
@@ -42,4 +43,16 @@ func (s *Set) suspendDuringWindow(m *Monitor, now time.Time) bool {
 	s.Queue.Schedule(m, due)
 	s.notifyOwner(m, event)
 	return true
+}
+
+// takesWeightAway reports whether an advice leaves nothing of the weight of one of the monitor's servers.
+func (m *Monitor) takesWeightAway(advice checks.Advice) bool {
+	if advice.Kind == checks.NoAdvice {
+		return false
+	}
+	return slices.ContainsFunc(m.servers, func(srv Server) bool {
+		sum := health.NewWeightSum(srv.Weight())
+		sum.Add(advice)
+		return sum.Weight() == 0
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
 )
@@ -41,5 +42,26 @@ func TestACheckRunsOnDemandOnlyIfAllowedAndNotSuspended(t *testing.T) {
 		check.OnDemand = tt.isAllowed
 		run, _ := monitorAfter(check).PrepareRun(tt.at)
 		expect(t, tt.name, run != nil, tt.want)
+	}
+}
+
+func TestAWindowDoesNotSuspendACheckThatGivesWeightZero(t *testing.T) {
+	// The server's weight is 1.
+	for advice, wantSuspended := range map[checks.Advice]bool{
+		{Kind: checks.SetWeight, Value: 0}:   false,
+		{Kind: checks.ScaleWeight, Value: 0}: false,
+		{Kind: checks.AddWeight, Value: -1}:  false,
+
+		{}:                                    true,
+		{Kind: checks.ScaleWeight, Value: 10}: true,
+		{Kind: checks.AddWeight, Value: 0}:    true,
+	} {
+		m := monitorAfter(exceptAtNoon())
+		m.Assume(stateUp, "")
+		m.setAdvice(advice)
+
+		isSuspended := m.owningSet().suspendDuringWindow(m, noon)
+
+		expect(t, "suspended with "+advice.String(), isSuspended, wantSuspended)
 	}
 }
