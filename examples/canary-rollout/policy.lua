@@ -46,7 +46,6 @@ end
 
 local shop = virtual_server "10.0.0.1:80" {
   name      = "shop",
-  scheduler = "wrr",
   check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
   fail_open = true,
   policy    = parts.over(policy.canary { share = share }, omit_after_rollback),

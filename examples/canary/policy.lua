@@ -8,7 +8,6 @@ local health = check.http { path = "/healthz", host = "www.example.org", every =
 
 virtual_server "10.0.0.1:80" {
   name      = "shop",
-  scheduler = "wrr",                     -- wlc would flood a canary that has just joined
   check     = health,
   fail_open = true,
   policy    = policy.canary {

@@ -30,22 +30,25 @@ func TestCheckSaysWhereTheSchedulerDefeatsAFeature(t *testing.T) {
 		two    = one + `real_server "192.168.0.2:80" { weight = 50, tags = { canary = true } }, `
 		source = `servers_from = source.dns { name = "web.example.org", port = 80 }, `
 		slow   = `slow_start = "1m", `
+		wlc    = `scheduler = "wlc"`
 		canary = `policy = policy.canary { share = "5%" }, `
 	)
 	for _, c := range []struct{ policy, want string }{
-		{web + two + slow, "wlc defeats slow_start"},
-		{web + source + slow, "wlc defeats slow_start"},
-		{marked + source + slow, "wlc defeats slow_start"},
+		{web + two + slow + wlc, "wlc defeats slow_start"},
+		{web + source + slow + wlc, "wlc defeats slow_start"},
+		{marked + source + slow + wlc, "wlc defeats slow_start"},
 		{web + two + slow + `scheduler = "nq"`, "nq defeats slow_start"},
-		{web + two + canary, "wlc defeats the weighting"},
+		{web + two + canary + wlc, "wlc defeats the weighting"},
 		{web + two + canary + `scheduler = "sed"`, "sed defeats the weighting"},
 
 		{web + two, ""},
 		{web + source, ""},
-		{web + one + slow, ""},
+		{web + two + slow, ""},
+		{web + two + canary, ""},
+		{web + one + slow + wlc, ""},
 		{web + two + slow + canary + `scheduler = "wrr"`, ""},
 		{web + two + slow + `scheduler = "mh"`, ""},
-		{web + two + slow + `policy = policy.primary { roles = false }`, ""},
+		{web + two + slow + `policy = policy.primary { roles = false }, ` + wlc, ""},
 	} {
 		expectOneHint(t, c.policy, schedulerHintsOf(t, c.policy+"}"), c.want)
 	}
