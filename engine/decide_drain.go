@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"log/slog"
 	"net/netip"
 	"time"
@@ -21,12 +22,12 @@ import (
 //
 // The function that starts a drain depends on why the destination leaves:
 //
-//   - A decision has left it out: drainDepartures, which calls drainDeselected if no ordinary drain applies.
+//   - A decision has left it out: drainDepartures, which calls startGraces if no ordinary drain applies.
 //   - It has a mark, which is a drain or maintenance that someone has requested: drainMarked.
 //   - Its server no longer belongs to the service: removeServers, which calls drainRemoved unless the server has
 //     to stay until the next decision.
 //
-// All but drainDeselected end in startDrain. In this file, "registry" means the system that a source of service
+// All but startGraces end in startDrain. In this file, "registry" means the system that a source of service
 // discovery reads, such as Consul. A registry can report a server as failing, independently of the director's checks.
 
 // drainDepartures starts the drains of the destinations that leave the rotation.
@@ -35,18 +36,18 @@ func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 		return
 	}
 	now := time.Now()
-	var deselected []netip.AddrPort
+	var withGrace []rotation.Departure
 	for _, d := range all {
 		addr := d.Destination.Addr
 		if d.MayDrain {
 			l.startDrain(s, d.Destination, s.roster.Find(addr), now)
 		}
-		if d.Deselected && !s.hasDrain(addr) {
-			deselected = append(deselected, addr)
+		if d.GraceCause != drain.NoCause && !s.hasDrain(addr) {
+			withGrace = append(withGrace, d)
 		}
 	}
-	if len(deselected) > 0 {
-		l.drainDeselected(s, deselected, now)
+	if len(withGrace) > 0 {
+		l.startGraces(s, withGrace, now)
 	}
 }
 
@@ -70,10 +71,14 @@ func (s *service) hasDrain(addr netip.AddrPort) bool {
 	return s.drains.StateOf(addr) != drain.InRotation
 }
 
-// drainDeselected lets healthy servers that the policy no longer selects finish their connections, although no drain
-// time is configured for them. Their deadline follows from [rotation.Service.Grace], which setMembers applies. Servers
-// without connections are removed immediately.
-func (l *loop) drainDeselected(s *service, addrs []netip.AddrPort, now time.Time) {
+// hasOrdinaryDrain is like hasDrain, but false for a grace.
+func (s *service) hasOrdinaryDrain(addr netip.AddrPort) bool {
+	return s.hasDrain(addr) && !s.drains.IsGrace(addr)
+}
+
+// startGraces lets destinations finish their connections, although no drain time applies to them. Their deadline follows
+// from [rotation.Service.Grace], which updateGraces applies. Those without connections are removed immediately.
+func (l *loop) startGraces(s *service, all []rotation.Departure, now time.Time) {
 	// The counters of the last reading are seconds old, so they are only used if the kernel cannot be read or no longer
 	// has the service. Neither is logged here, because the periodic reading reports both.
 	entry := s.actual
@@ -81,14 +86,35 @@ func (l *loop) drainDeselected(s *service, addrs []netip.AddrPort, now time.Time
 	if err == nil && len(table) == 1 {
 		entry = &table[0]
 	}
-	for _, addr := range addrs {
-		d := plan.DestinationAt(entry, addr)
+	for _, departure := range all {
+		d := plan.DestinationAt(entry, departure.Destination.Addr)
 		// The kernel counts a connection as inactive during its handshake.
 		if d != nil && d.Active+d.Inactive > 0 {
-			l.drainsOf(s).StartDeselected(d, now)
+			l.drainsOf(s).StartGrace(d, departure.GraceCause, now)
 			l.watchDrains(now)
 		}
 	}
+}
+
+// updateGraces brings the end of each grace forward as far as the present condition of its destination requires.
+func (s *service) updateGraces(now time.Time) {
+	for _, addr := range s.drains.Graces() {
+		s.drains.SetGrace(addr, s.facts().Grace(addr), now)
+		srv := s.roster.Find(addr)
+		if s.leavesWhileDown(srv) {
+			s.drains.EndBy(addr, now.Add(s.facts().TimeToFinish(srv)))
+		}
+	}
+}
+
+// leavesWhileDown reports whether a server, which may be nil, has only its time to finish when it drains. A drain that
+// began while the server was healthy keeps its own deadline, because a graceful shutdown may fail the checks.
+func (s *service) leavesWhileDown(srv *server.Server) bool {
+	if srv == nil || srv.Health() != health.StateDown || srv.CanFinish() || s.hasOrdinaryDrain(srv.Addr()) {
+		return false
+	}
+	mayShutDown := s.drains.IsGrace(srv.Addr()) && s.facts().FinishesRequests(srv)
+	return mayShutDown || srv.Responds()
 }
 
 // drainMarked starts or updates the drain of a server that is marked as drained or in maintenance.
@@ -133,9 +159,9 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 		r.Drain = srv.Declared().Drain
 	}
 	// A server that is down is removed without a drain. Its health is left unknown in two cases, so that its
-	// connections may finish: a drain that is already running is not ended here, and a server that is full or passes
-	// its own checks can probably still serve, whatever its registry says.
-	if !s.hasDrain(addr) && !srv.CanFinish() {
+	// connections may finish: an ordinary drain that is already running is not ended here, and a server that is full or
+	// passes its own checks can probably still serve, whatever its registry says.
+	if !s.hasOrdinaryDrain(addr) && !srv.CanFinish() {
 		r.Health = srv.Health()
 	}
 	return r
@@ -145,18 +171,20 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 // does not belong to one.
 func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, now time.Time) {
 	removal := s.newRemoval(d.Addr, srv)
-	// A server that is down but still responds may finish. If it is merely deselected, drainDeselected sees to that.
+	// A server that is down but still responds may finish. If it is merely deselected, startGraces sees to that.
 	isDeselected := srv != nil && !srv.IsMarked() && !srv.Removed()
 	mayFinish := s.leavesWhileDown(srv) && !isDeselected
 	if mayFinish {
 		removal.Health = health.StateUnknown
 	}
+	endOfGrace := s.drains.Deadline(d.Addr)
 	started := l.drainsOf(s).Start(d, removal, now)
 	if started == nil {
 		return
 	}
 	if mayFinish {
-		s.drains.EndBy(d.Addr, now.Add(srv.TimeToFinish()))
+		// A command does not prolong the grace of a server that is down, because its repair waits for the drain.
+		s.drains.EndBy(d.Addr, cmp.Or(endOfGrace, now.Add(s.facts().TimeToFinish(srv))))
 	}
 	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil {
 		started.Count(inKernel, s.isSticky())
@@ -180,7 +208,13 @@ func (l *loop) drainsOf(s *service) *drain.List {
 
 // ensureDeadline gives a deadline to a drain that has none. It is for servers that an operator can no longer resume.
 func (s *service) ensureDeadline(addr netip.AddrPort, srv *server.Server, now time.Time) {
-	s.drains.EnsureDeadline(addr, s.newRemoval(addr, srv), now)
+	removal := s.newRemoval(addr, srv)
+	// The servers of a deleted virtual server are still listed, and have only their drain time.
+	isRemoved := s.server(addr) == nil
+	if isRemoved && s.facts().FinishesRequests(srv) {
+		removal.Drain = cmp.Or(removal.Drain, drain.GraceTime)
+	}
+	s.drains.EnsureDeadline(addr, removal, now)
 }
 
 // unmarkDrains handles servers whose mark has ended, but which are still draining: their drains continue as ordinary
@@ -223,8 +257,8 @@ func (s *service) mustLoseClients(addr netip.AddrPort) bool {
 }
 
 // failsRegistryAndOwnChecks reports whether an unmarked server has failed both in its registry and in the director's
-// own checks. The drain of such a server should be cut short: a server that fails its own checks is removed without a
-// drain, and it should make no difference that the registry noticed first.
+// own checks. The drain of such a server should be cut short: the drain time does not apply to a server that fails its
+// own checks, and it should make no difference that the registry noticed first.
 func (s *service) failsRegistryAndOwnChecks(addr netip.AddrPort) bool {
 	srv := s.server(addr)
 	return srv != nil && srv.FailsInRegistry() && !srv.IsMarked() && s.failsOwnChecks(addr)
@@ -262,7 +296,9 @@ func (l *loop) finishDrains(s *service) {
 		if srv != nil && srv.IsMarked() {
 			l.recordDrained(s, srv)
 		}
-		l.raiseDrained(s, dr.Destination, dr.Reason())
+		if dr.Cause().IsAnnounced() {
+			l.raiseDrained(s, dr.Destination, dr.Reason())
+		}
 	}
 }
 

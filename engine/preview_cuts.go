@@ -2,10 +2,13 @@ package engine
 
 import (
 	"fmt"
+	"net/netip"
 
+	"luavs/engine/drain"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/plan"
+	"luavs/engine/server"
 	"luavs/ipvs"
 )
 
@@ -15,15 +18,28 @@ import (
 func (p Previewer) warnOfRemovals(s *service, departures []rotation.Departure) {
 	for _, d := range departures {
 		addr := d.Destination.Addr
-		isRemoved := s.server(addr) == nil && !d.Deselected && !rotation.IsSorryPage(s.decl, addr)
+		isRemoved := s.server(addr) == nil && d.GraceCause == drain.NoCause && !rotation.IsSorryPage(s.decl, addr)
 		drains, isSet := p.Running.drains[serverKey{s.key(), addr}]
 		if !isSet {
-			drains = s.decl.Drain > 0
+			drains = s.decl.Drain > 0 || s.facts().FinishesRequests(presumedServer(s.decl, addr))
 		}
 		if isRemoved && !drains {
 			p.warnOfCut(s.decl.Spec, *plan.DestinationAt(s.actual, addr))
 		}
 	}
+}
+
+// presumedServer returns a removed server with the checks of its virtual server, because a preview cannot know its own.
+// It returns nil if the address could not be one of its servers.
+func presumedServer(decl *model.Service, addr netip.AddrPort) *server.Server {
+	if decl.Join == nil {
+		return nil
+	}
+	declared, err := decl.Join(model.Member{Addr: addr})
+	if err != nil {
+		return nil
+	}
+	return server.New(decl, server.Declaration{Server: &declared})
 }
 
 // warnOfDeletion covers the servers of a virtual server that is no longer declared.

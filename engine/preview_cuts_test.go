@@ -19,6 +19,12 @@ func TestAPreviewWarnsOfConnectionsThatARemovalCuts(t *testing.T) {
 		remove(c)
 		c.Services[0].Drain = time.Hour
 	}
+	removeWebServer := func(c *model.Config) {
+		remove(c)
+		c.Services[0].Join = func(model.Member) (model.Server, error) {
+			return model.Server{Checks: []model.Check{{IsHealthPage: true}}}, nil
+		}
+	}
 	deleteService := func(c *model.Config) { c.Services = nil }
 
 	for name, tt := range map[string]struct {
@@ -31,6 +37,7 @@ func TestAPreviewWarnsOfConnectionsThatARemovalCuts(t *testing.T) {
 		"virtual server deleted": {nothing, deleteService, 4, true},
 		"not removed":            {nothing, nothing, 4, false},
 		"idle":                   {nothing, remove, 0, false},
+		"a web server":           {nothing, removeWebServer, 4, false},
 		"its own drain":          {ownDrain, remove, 4, false},
 		"drain in the same edit": {nothing, removeWithDrain, 4, false},
 		"virtual server drained": {ownDrain, deleteService, 4, false},

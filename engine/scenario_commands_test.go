@@ -25,6 +25,8 @@ var scenarioCommands = map[string]func(s *scenario, args []string) error{
 	"events": (*scenario).expectEvents,
 	"logged": (*scenario).expectLogged,
 
+	"never-raised": (*scenario).expectNoEvent,
+
 	// These commands concern the kernel.
 	"kernel":      (*scenario).expectTable,
 	"steps":       (*scenario).expectChanges,
@@ -63,6 +65,7 @@ var scenarioCommands = map[string]func(s *scenario, args []string) error{
 	"removed":        (*scenario).expectRemoved,
 	"kept":           (*scenario).expectStandIns,
 	"drains":         (*scenario).expectDrains,
+	"drain-reason":   (*scenario).expectDrainReason,
 	"hint":           (*scenario).expectHint,
 	"quorum":         (*scenario).expectQuorum,
 	"source":         (*scenario).expectSource,
@@ -116,6 +119,19 @@ func (s *scenario) wait(args []string) error {
 // stall implements "stall DURATION", which tells the engine that the process has just not run for that long.
 func (s *scenario) stall(args []string) error {
 	s.engine.stalls.Simulate(s.duration(args[0]), 0)
+	return nil
+}
+
+// expectNoEvent implements "never-raised KIND", which is like the command events, but only rules out one kind.
+func (s *scenario) expectNoEvent(args []string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	events := s.events
+	s.events = nil
+	isRuledOut := func(line string) bool { return strings.HasPrefix(line, args[0]) }
+	if slices.ContainsFunc(events, isRuledOut) {
+		return fmt.Errorf("got the events %q", events)
+	}
 	return nil
 }
 

@@ -147,6 +147,9 @@ var serverDefaults = map[string]string{
 	// "ttl DURATION" replaces the check with a passive one, which may have a name; see the command report.
 	"ttl": "", "name": "",
 
+	// "web yes" makes the check an HTTP check on the clients' port.
+	"web": "",
+
 	// These are the base, the maximum and the memory of a [health.HoldDown], and the duration of the slow start.
 	"hold": "", "max": "5m", "forget": "1m", "ramp": "0s",
 }
@@ -200,6 +203,7 @@ func (s *scenario) parseCheck(settings map[string]string) model.Check {
 		Initial:    initialStates[settings["initial"]],
 		Limits:     health.Limits{Rise: s.number(settings["rise"]), Fall: s.number(settings["fall"])},
 	}
+	check.IsHealthPage = settings["web"] == "yes"
 	if settings["degraded"] != "" {
 		check.Degraded = checks.Advice{Kind: checks.ScaleWeight, Value: s.number(settings["degraded"])}
 	}

@@ -88,8 +88,13 @@ func (src scenarioSource) List(ctx context.Context) (model.Listing, error) {
 	}
 
 	listing := model.Listing{Keep: src.validFor}
-	for _, d := range tabletest.Members(response) {
-		listing.Members = append(listing.Members, model.Member{Addr: d.Addr, Weight: d.Weight})
+	servers, areFailing := strings.CutPrefix(response, "failing ")
+	for _, d := range tabletest.Members(servers) {
+		m := model.Member{Addr: d.Addr, Weight: d.Weight}
+		if areFailing {
+			m.Mark, m.Failing = model.MarkDrain, true
+		}
+		listing.Members = append(listing.Members, m)
 	}
 	return listing, nil
 }
@@ -97,6 +102,7 @@ func (src scenarioSource) List(ctx context.Context) (model.Listing, error) {
 // setListing implements "list SOURCE [slow DURATION] RESPONSE", which sets how the source responds from now on:
 //
 //	[SERVER=WEIGHT...]   lists these servers.
+//	failing SERVER=...   lists them as failing the checks of the registry.
 //	error|panic TEXT     fails in that way.
 //	hang                 runs into the timeout.
 //	late TEXT            runs into the timeout, and says that a longer one would have been enough.

@@ -134,6 +134,15 @@ func (s *scenario) expectDrains(args []string) error {
 	return wantWords(got, args[1:])
 }
 
+// expectDrainReason implements "drain-reason SERVICE [TEXT]", which concerns the reasons of all its drains.
+func (s *scenario) expectDrainReason(args []string) error {
+	var reasons []string
+	for _, d := range s.serviceStatus(args[0]).Draining {
+		reasons = append(reasons, d.Why)
+	}
+	return wantText(strings.Join(reasons, "; "), args[1:])
+}
+
 // expectHint implements "hint SERVICE [TEXT]", which expects the hint of the service and of each draining server.
 func (s *scenario) expectHint(args []string) error {
 	svc := s.serviceStatus(args[0])

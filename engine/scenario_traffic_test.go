@@ -24,7 +24,7 @@ import (
 // These scenarios cover each kind of change to the table: servers and services come and go, weights change, connections
 // drain, and another program interferes.
 func TestTypicalScenariosForwardTraffic(t *testing.T) {
-	names := []string{"drain", "drain-service", "drift", "reload", "restart", "sorry", "weights"}
+	names := []string{"drain", "drain-service", "drift", "reload", "restart", "sorry", "web-server-fails", "weights"}
 	forwardTraffic(t, names, 100)
 }
 

@@ -26,8 +26,8 @@ type Drain struct {
 	waited     bool          // it has been Draining, and was not Ending from the start
 	due        schedule.Func // fires at Until
 
-	// isDeselected is true for a drain from [List.StartDeselected], until it gets another reason.
-	isDeselected bool
+	// cause is set for a drain from [List.StartGrace], until it gets another reason.
+	cause Cause
 }
 
 // State returns Draining or Ending.
@@ -40,6 +40,9 @@ func (d *Drain) State() State {
 
 // Reason says why it ends; empty while it drains.
 func (d *Drain) Reason() string { return d.reason }
+
+// Cause returns why it has a grace, or [NoCause] if it is an ordinary drain.
+func (d *Drain) Cause() Cause { return d.cause }
 
 // HasWaited reports whether its connections had time to end.
 func (d *Drain) HasWaited() bool { return d.waited }

@@ -9,40 +9,61 @@ import (
 	"luavs/ipvs"
 )
 
-// whyDeselected is the reason of a drain that [List.StartDeselected] has started. Its wording must not change, because
-// saved state has nothing else by which [List.Resume] could recognise such a drain.
-const whyDeselected = "no longer selected by the policy"
+// A Cause says why a destination leaves the rotation with a [Grace], and is shown to operators.
+type Cause string
 
-// A Grace is how long a healthy destination without a drain time keeps its connections after the policy
-// has deselected it.
+// The causes. Their wording must not change, because saved state has nothing else by which [List.Resume] could
+// recognise a grace.
+const (
+	NoCause    Cause = ""
+	Deselected Cause = "no longer selected by the policy"
+	Failed     Cause = "the server has failed"
+	Removed    Cause = "the server was removed"
+)
+
+// SavedCause returns the cause of a grace from the saved reason of its drain, or [NoCause] for any other drain.
+func SavedCause(why string) Cause {
+	switch cause := Cause(why); cause {
+	case Deselected, Failed, Removed:
+		return cause
+	}
+	return NoCause
+}
+
+// IsAnnounced reports whether handlers hear of the end of a drain with this cause. They may destroy a drained machine,
+// which neither a failed check nor a removal without a drain time must bring about.
+func (c Cause) IsAnnounced() bool { return c != Failed && c != Removed }
+
+// A Grace is how long a destination keeps its connections although no drain time applies to it.
 type Grace uint8
 
 // The values.
 const (
 	NoGrace     Grace = iota
-	ShortGrace        // until they close, or for shortGrace
+	ShortGrace        // until they close, or for GraceTime
 	UntilClosed       // without a deadline
 )
 
-const shortGrace = 30 * time.Second
+// GraceTime is the length of a [ShortGrace].
+const GraceTime = 30 * time.Second
 
-// StartDeselected takes such a destination out of rotation. [List.SetGrace] gives it a deadline.
-func (l *List) StartDeselected(e *ipvs.DestinationEntry, now time.Time) {
+// StartGrace takes such a destination out of rotation. [List.SetGrace] gives it a deadline.
+func (l *List) StartGrace(e *ipvs.DestinationEntry, cause Cause, now time.Time) {
 	d := l.add(model.Drain{
-		Destination: e.Destination, Why: whyDeselected, Since: now, Active: e.Active, Inactive: e.Inactive,
+		Destination: e.Destination, Why: string(cause), Since: now, Active: e.Active, Inactive: e.Inactive,
 	})
-	d.isDeselected = true
+	d.cause = cause
 	d.waited = true
 }
 
-// IsDeselected reports whether an address drains because of [List.StartDeselected].
-func (l *List) IsDeselected(addr netip.AddrPort) bool {
-	return l.StateOf(addr) == Draining && l.all[addr].isDeselected
+// IsGrace reports whether the drain of an address comes from [List.StartGrace]. It may be Ending.
+func (l *List) IsGrace(addr netip.AddrPort) bool {
+	return l.StateOf(addr) != InRotation && l.all[addr].cause != NoCause
 }
 
-// Deselected returns all those addresses.
-func (l *List) Deselected() []netip.AddrPort {
-	return slices.DeleteFunc(l.addrs(), func(addr netip.AddrPort) bool { return !l.IsDeselected(addr) })
+// Graces returns the addresses of those drains.
+func (l *List) Graces() []netip.AddrPort {
+	return slices.DeleteFunc(l.addrs(), func(addr netip.AddrPort) bool { return !l.IsGrace(addr) })
 }
 
 // SetGrace brings the end of such a drain forward as far as the grace requires. It never postpones it.
@@ -51,7 +72,7 @@ func (l *List) SetGrace(addr netip.AddrPort, g Grace, now time.Time) {
 	case NoGrace:
 		l.all[addr].end("its clients must move")
 	case ShortGrace:
-		l.EndBy(addr, now.Add(shortGrace))
+		l.EndBy(addr, now.Add(GraceTime))
 	}
 }
 
@@ -62,4 +83,12 @@ func (l *List) EndBy(addr netip.AddrPort, deadline time.Time) {
 		d.Until = deadline
 		l.queue.Schedule(&d.due, d.Until)
 	}
+}
+
+// Deadline returns when the connections of an address are cut off. It is zero without a drain or a deadline.
+func (l *List) Deadline(addr netip.AddrPort) time.Time {
+	if l.StateOf(addr) == InRotation {
+		return time.Time{}
+	}
+	return l.all[addr].Until
 }

@@ -18,12 +18,12 @@ func TestAGraceOnlyBringsTheEndOfADrainForward(t *testing.T) {
 		want  []time.Time
 	}{
 		{"no grace", NoGrace, soon, nil},
-		{"no deadline", ShortGrace, time.Time{}, []time.Time{noon.Add(shortGrace)}},
+		{"no deadline", ShortGrace, time.Time{}, []time.Time{noon.Add(GraceTime)}},
 		{"an earlier deadline", ShortGrace, soon, []time.Time{soon}},
 	}
 	for _, tt := range tests {
 		l := NewList(&schedule.Queue{}, func() {})
-		l.Resume(model.Drain{Destination: server, Why: whyDeselected, Until: tt.until}, model.Mark{})
+		l.Resume(model.Drain{Destination: server, Why: string(Deselected), Until: tt.until}, model.Mark{})
 
 		l.SetGrace(server.Addr, tt.grace, noon)
 
@@ -37,14 +37,19 @@ func TestAGraceOnlyBringsTheEndOfADrainForward(t *testing.T) {
 	}
 }
 
-func TestADeselectionIsRecognisedAfterARestart(t *testing.T) {
-	for why, want := range map[string]bool{whyDeselected: true, "removed": false} {
+func TestAGraceIsRecognisedAfterARestart(t *testing.T) {
+	for why, want := range map[string]bool{
+		"no longer selected by the policy": true,
+		"the server has failed":            true,
+		"the server was removed":           true,
+		"removed":                          false,
+	} {
 		l := NewList(&schedule.Queue{}, func() {})
 
 		l.Resume(model.Drain{Destination: server, Why: why}, model.Mark{})
 
-		if got := l.IsDeselected(server.Addr); got != want {
-			t.Errorf("%s: deselected = %v, want %v", why, got, want)
+		if got := l.IsGrace(server.Addr); got != want {
+			t.Errorf("%s: grace = %v, want %v", why, got, want)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (l *List) Start(to ipvs.Destination, r Removal, now time.Time) *Drain {
 		d = l.add(model.Drain{Destination: to, Since: now})
 	}
 	d.Why, d.Until, d.mark, d.reason = "removed from rotation", until, r.Mark, reason
-	d.isDeselected = false
+	d.cause = NoCause
 	d.waited = d.waited || reason == ""
 	if d.IsMarked() {
 		d.Why = d.mark.WhyText()
@@ -82,7 +82,9 @@ func (l *List) Start(to ipvs.Destination, r Removal, now time.Time) *Drain {
 func (l *List) Resume(was model.Drain, mark model.Mark) {
 	d := l.add(was)
 	d.mark, d.waited = mark, true
-	d.isDeselected = !d.IsMarked() && was.Why == whyDeselected
+	if !d.IsMarked() {
+		d.cause = SavedCause(was.Why)
+	}
 	l.queue.Schedule(&d.due, d.Until)
 }
 
@@ -104,7 +106,7 @@ func (l *List) FollowMark(addr netip.AddrPort, mark model.Mark) (ok bool) {
 	}
 	d := l.all[addr]
 	d.mark, d.Why = mark, mark.WhyText()
-	d.isDeselected = false
+	d.cause = NoCause
 	return true
 }
 

@@ -40,11 +40,11 @@ type Departure struct {
 	// its clients would continue to reach it, or be refused, instead of returning to the real servers.
 	MayDrain bool
 
-	// Deselected is true if the destination can probably still serve: the policy merely prefers others, it is full, it
-	// still responds under fail_open, or only the check of its registry fails. Its connections may then finish even if
-	// no drain time is configured (see [Service.Grace]). They would otherwise hang, because the kernel does not notify
-	// clients when it deletes a destination.
-	Deselected bool
+	// GraceCause is set if the destination can probably still serve: the policy merely prefers others, it is full, it
+	// still responds under fail_open, only the check of its registry fails, or it is a web server. Its connections may
+	// then finish even if no drain time applies (see [Service.Grace]). They would otherwise hang, because the kernel
+	// does not notify clients when it deletes a destination.
+	GraceCause drain.Cause
 }
 
 // findDepartures lists the current members that are missing from the new ones.
@@ -54,7 +54,7 @@ func findDepartures(s Service, r Rotation) Rotation {
 		r.Departures = append(r.Departures, Departure{
 			Destination: d,
 			MayDrain:    !s.wouldStrandClients(d, r.Members),
-			Deselected:  s.isDeselected(d.Addr, r.Members) && s.Grace(d.Addr) != drain.NoGrace,
+			GraceCause:  s.graceCause(d.Addr, r.Members),
 		})
 	}
 	return r
@@ -101,22 +101,29 @@ func (s Service) endsOutage(next []ipvs.Destination) bool {
 	return !s.hasServer(s.Members) && s.hasServer(next)
 }
 
-// isDeselected reports whether a departing member is in the kernel and can probably finish its connections.
-func (s Service) isDeselected(addr netip.AddrPort, next []ipvs.Destination) bool {
-	if plan.DestinationAt(s.Actual, addr) == nil {
-		return false
+// graceCause says why a departing member may finish its connections. It returns no cause if the member may not, or is
+// not in the kernel.
+func (s Service) graceCause(addr netip.AddrPort, next []ipvs.Destination) drain.Cause {
+	if plan.DestinationAt(s.Actual, addr) == nil || s.isMarked(addr) || s.Grace(addr) == drain.NoGrace {
+		return drain.NoCause
 	}
 
 	srv := s.Find(addr)
-	if srv == nil {
+	switch {
+	case s.FinishesRequests(s.Roster.FindRemoved(addr)):
+		return drain.Removed
+	case srv == nil && s.isSorryServer(addr, next):
 		// The address has no health checks, and only a sorry server is assumed to work without them.
-		return s.isSorryServer(addr, next)
+		return drain.Deselected
+	case srv == nil:
+		return drain.NoCause
+	case srv.State() == health.StateUp:
+		return drain.Deselected
+	case s.isDown(addr):
+		// Grace has ruled out those that cannot finish.
+		return drain.Failed
 	}
-	if srv.State() == health.StateUp {
-		return true
-	}
-	canFinish := srv.CanFinish() || srv.StillResponds()
-	return canFinish && !srv.IsMarked()
+	return drain.NoCause
 }
 
 // isSorryServer reports whether a departing address that is not a server was standing in for the servers. Policies need

@@ -3,6 +3,7 @@ package rotation
 import (
 	"testing"
 
+	"luavs/engine/drain"
 	"luavs/engine/tabletest"
 )
 
@@ -13,18 +14,24 @@ func TestWhatHappensToTheConnectionsOfADepartingMember(t *testing.T) {
 		scene scene
 
 		// departs is the one member that the decision removes.
-		departs              string
-		mayDrain, deselected bool
+		departs  string
+		mayDrain bool
+		cause    drain.Cause
 	}{
 		{
 			name:    "a healthy server may finish them",
 			scene:   scene{servers: "1 2 3", present: "1=1 2=1 3=1", decision: "1=1 3=1"},
-			departs: "2=1", mayDrain: true, deselected: true,
+			departs: "2=1", mayDrain: true, cause: drain.Deselected,
 		},
 		{
 			name:    "a server that fails only in its registry may finish them",
 			scene:   scene{servers: "1:unready 2", present: "1=1", decision: "2=1"},
-			departs: "1=1", mayDrain: true, deselected: true,
+			departs: "1=1", mayDrain: true, cause: drain.Failed,
+		},
+		{
+			name:    "so may a web server that has failed",
+			scene:   scene{servers: "1:down 2", present: "1=1", decision: "2=1", with: options{webServer}},
+			departs: "1=1", mayDrain: true, cause: drain.Failed,
 		},
 		{
 			name:    "an exclusive decision denies that",
@@ -49,7 +56,7 @@ func TestWhatHappensToTheConnectionsOfADepartingMember(t *testing.T) {
 		{
 			name:    "a sorry server may finish them when the outage ends",
 			scene:   scene{servers: "2", present: "9=1", decision: "2=1"},
-			departs: "9=1", mayDrain: true, deselected: true,
+			departs: "9=1", mayDrain: true, cause: drain.Deselected,
 		},
 		{
 			name:    "a server with weight 0 does not end the outage",
@@ -64,7 +71,7 @@ func TestWhatHappensToTheConnectionsOfADepartingMember(t *testing.T) {
 		{
 			name:    "a declared sorry server may always finish them",
 			scene:   scene{servers: "2", present: "2=1 9=1", decision: "2=1", with: options{declaredSorryServer}},
-			departs: "9=1", mayDrain: true, deselected: true,
+			departs: "9=1", mayDrain: true, cause: drain.Deselected,
 		},
 		{
 			name:    "a sorry server must not keep persistent clients",
@@ -74,7 +81,7 @@ func TestWhatHappensToTheConnectionsOfADepartingMember(t *testing.T) {
 		{
 			name:    "a real server may keep persistent clients",
 			scene:   scene{servers: "1 2", present: "1=0", decision: "2=1", with: options{persistence}},
-			departs: "1=0", mayDrain: true, deselected: true,
+			departs: "1=0", mayDrain: true, cause: drain.Deselected,
 		},
 		{
 			name:    "an unknown address that served alongside servers may drain",
@@ -83,7 +90,7 @@ func TestWhatHappensToTheConnectionsOfADepartingMember(t *testing.T) {
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			want := Departure{Destination: tabletest.Dest(tt.departs), MayDrain: tt.mayDrain, Deselected: tt.deselected}
+			want := Departure{Destination: tabletest.Dest(tt.departs), MayDrain: tt.mayDrain, GraceCause: tt.cause}
 
 			r, _ := tt.scene.run()
 

@@ -1,19 +1,53 @@
 package rotation
 
 import (
+	"cmp"
 	"net/netip"
+	"slices"
+	"time"
 
 	"luavs/engine/drain"
 	"luavs/engine/health"
 	"luavs/engine/hint"
 	"luavs/engine/model"
 	"luavs/engine/plan"
+	"luavs/engine/server"
 	"luavs/ipvs"
 )
 
-// Grace returns how long a destination that the policy no longer selects may stay in the table with weight 0, so that
-// its connections can finish. The result can change during that time, because it depends on health, sysctls and the
-// policy's latest decision.
+// timeToShutDown is how long a web server that has failed keeps its connections. It is shorter than the time of a
+// removed server, because clients with keep-alive get errors meanwhile if the failure is real.
+const timeToShutDown = 15 * time.Second
+
+// FinishesRequests reports whether a server, which may be nil, keeps its connections for a while when it fails or is
+// removed. Only a web server does, because a graceful shutdown begins with a failing health page. Any other server may
+// be a database, which must not keep its writers beside a successor.
+func (s Service) FinishesRequests(srv *server.Server) bool {
+	isHealthPage := func(c model.Check) bool { return c.IsHealthPage }
+	if srv == nil || !slices.ContainsFunc(srv.Declared().Checks, isHealthPage) {
+		return false
+	}
+	decl, spec := srv.Declared(), s.Decl.Spec
+	// A removed server has not inherited a drain = 0 that was set in the same edit.
+	forbidsDrain := decl.NoDrain || (decl.Drain == 0 && s.Decl.NoDrain)
+	mayBeSecondWriter := s.excludes(srv) || srv.WasStandby()
+	zeroMovesClients := model.Drains(spec) && !s.Sysctls.KeepsClients(spec)
+	return zeroMovesClients && !forbidsDrain && !mayBeSecondWriter && !srv.IsSilent()
+}
+
+// TimeToFinish returns how long a server that is down keeps its connections, if it may keep them at all.
+func (s Service) TimeToFinish(srv *server.Server) time.Duration {
+	if !s.FinishesRequests(srv) {
+		return srv.TimeToFinish()
+	}
+	// A long drain time is meant for healthy servers, so only a shorter one counts.
+	limit := max(timeToShutDown, srv.TimeToFinish())
+	return min(limit, cmp.Or(srv.Declared().Drain, limit))
+}
+
+// Grace returns how long a destination to which no drain time applies may stay in the table with weight 0, so that its
+// connections can finish. The result can change during that time, because it depends on health, sysctls and the
+// policy's latest decision. For a server that is down, the engine shortens it to [Service.TimeToFinish].
 func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	spec := s.Decl.Spec
 	srv := s.Find(addr)
@@ -24,6 +58,8 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	}
 
 	switch {
+	case s.FinishesRequests(s.Roster.FindRemoved(addr)):
+		return drain.ShortGrace
 	case noDrain, s.excludes(srv):
 		// The policy has asked for immediate removal.
 		return drain.NoGrace
@@ -36,8 +72,10 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	case isServer && srv.CanFinish() && model.Drains(spec):
 		// The server is full, or passes the checks of LuaVS like a pod that is only too busy to report readiness.
 		return drain.UntilClosed
-	case isServer && srv.StillResponds() && model.Drains(spec):
-		// The engine shortens this to the server's time to finish.
+	case isServer && s.isDown(addr) && srv.Responds() && model.Drains(spec):
+		// With fail_open = true, even a late server may finish, and keeps its sticky clients meanwhile.
+		return drain.ShortGrace
+	case s.isDown(addr) && s.FinishesRequests(srv):
 		return drain.ShortGrace
 	case s.isDown(addr):
 		return drain.NoGrace

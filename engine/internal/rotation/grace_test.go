@@ -7,7 +7,14 @@ import (
 	"luavs/engine/tabletest"
 )
 
-func TestHowLongADeselectedDestinationKeepsItsConnections(t *testing.T) {
+func standby(s *Service) { s.Servers[0].RememberStandby() }
+
+func TestHowLongADestinationWithoutADrainTimeKeepsItsConnections(t *testing.T) {
+	removed := func(s *Service) {
+		s.Roster.Restore(s.Servers[0])
+		s.Servers = nil
+		s.Find = s.Servers.Find
+	}
 	serviceNoDrain := func(s *Service) { s.Decl.NoDrain = true }
 	serverNoDrain := func(s *Service) { s.Servers[0].Declared().NoDrain = true }
 	onePacket := func(s *Service) { s.Decl.Spec.OnePacket = true }
@@ -30,6 +37,17 @@ func TestHowLongADeselectedDestinationKeepsItsConnections(t *testing.T) {
 		{"a server that must not drain", "1", options{serverNoDrain}, drain.NoGrace},
 		{"a server's own setting overrides that of the service", "1", options{serviceNoDrain}, drain.UntilClosed},
 		{"a server that is down", "1:down", nil, drain.NoGrace},
+		{"a web server that is down", "1:down", options{webServer}, drain.ShortGrace},
+		{"a web server that must not drain", "1:down", options{webServer, serverNoDrain}, drain.NoGrace},
+		{"a web server under an exclusive decision", "1:down", options{webServer, exclusive}, drain.NoGrace},
+		{"a web server that has become a standby", "1:down", options{webServer, standby}, drain.NoGrace},
+		{"a web server with persistent clients", "1:down", options{webServer, persistence}, drain.NoGrace},
+		{"a web server with UDP flows", "1:down", options{webServer, udp}, drain.NoGrace},
+		{"a web server whose clients would be refused", "1:down", options{webServer, sourceHashing}, drain.NoGrace},
+		{"a removed web server with persistent clients", "1", options{webServer, removed, persistence}, drain.NoGrace},
+		{"a removed web server", "1", options{webServer, removed}, drain.ShortGrace},
+		{"a removed web server under an exclusive decision", "1", options{webServer, removed, exclusive}, drain.NoGrace},
+		{"a web server that is removed as drain = 0 is set", "1", options{webServer, removed, serviceNoDrain}, drain.NoGrace},
 		{"a drained server", "1:drained", nil, drain.UntilClosed},
 		{"a server that fails only in its registry", "1:unready", options{expireFlows}, drain.UntilClosed},
 		{"a UDP server that fails only in its registry", "1:unready", options{udp}, drain.NoGrace},
@@ -48,8 +66,6 @@ func TestHowLongADeselectedDestinationKeepsItsConnections(t *testing.T) {
 }
 
 func TestAServerIsDemotedIfItIsDownAndAStandbyOrReplaced(t *testing.T) {
-	standby := func(s *Service) { s.Servers[0].RememberStandby() }
-
 	// Each row is about address 1.
 	for _, tt := range []struct {
 		name     string

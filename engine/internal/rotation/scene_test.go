@@ -47,6 +47,9 @@ func expireFlows(s *Service)      { s.Sysctls.ExpireFlows = true }
 func udp(s *Service)              { s.Decl.Spec.Protocol = ipvs.UDP }
 func notInKernel(s *Service)      { s.Actual = nil }
 
+// webServer gives the first server an HTTP check on the clients' port.
+func webServer(s *Service) { s.Servers[0].Declared().Checks = []model.Check{{IsHealthPage: true}} }
+
 func justStarted(s *Service) {
 	s.Roster.Adopt(s.Members)
 	s.Settled = false
