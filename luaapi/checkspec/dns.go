@@ -1,6 +1,8 @@
 package checkspec
 
 import (
+	"slices"
+
 	"luavs/checks"
 	"luavs/checks/dns"
 	"luavs/luaapi/args"
@@ -20,10 +22,21 @@ func readDNS(f *args.Fields, to Route) Probe {
 		Codes:       f.Strings("rcode"),
 		Answers:     f.Strings("answer"),
 		AnswerMatch: readPattern(f, "answer_match"),
-		MinAnswers:  f.Int("min_answers", 0, 0, 1000),
+		MinAnswers:  f.Int("min_answers", defaultMinAnswers(f), 0, 1000),
 	}
 	if f.Has("edns") && check.EDNS == 0 {
 		check.EDNS = -1
 	}
 	return accepted(f, check, check.Mistakes())
+}
+
+// defaultMinAnswers requires a record of a check that asks for one, unless other fields say what it must get. A name
+// alone is not enough, because the default type is SOA, which a host name lacks.
+func defaultMinAnswers(f *args.Fields) int {
+	asksForRecord := f.Has("name") && f.Has("type")
+	hasOwnCriteria := slices.ContainsFunc([]string{"rcode", "answer", "answer_match", "rules"}, f.Has)
+	if asksForRecord && !hasOwnCriteria {
+		return 1
+	}
+	return 0
 }

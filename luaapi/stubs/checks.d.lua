@@ -179,7 +179,7 @@ function check.udp(fields) end
 ---@field rcode? string|string[] the response codes that pass; "NOERROR" by default
 ---@field answer? string|string[] records that the response must contain
 ---@field answer_match? string a regular expression (RE2) that at least one record must match
----@field min_answers? integer the minimum number of records; 0 by default
+---@field min_answers? integer the minimum number of records; by default 1 with `name` and `type`, unless `rcode` or `rules` is set
 ---@param fields? luavs.DNSCheckFields
 ---@return luavs.Check
 function check.dns(fields) end
