@@ -145,7 +145,8 @@ var serverDefaults = map[string]string{
 	"initial": "", "degraded": "", "shared": "", "via": "",
 
 	// "ttl DURATION" replaces the check with a passive one, which may have a name; see the command report.
-	"ttl": "", "name": "",
+	// "and-ttl DURATION" adds one instead, which starts as up.
+	"ttl": "", "name": "", "and-ttl": "",
 
 	// "web yes" makes the check an HTTP check on the clients' port.
 	"web": "",
@@ -163,6 +164,11 @@ func (s *scenario) parseServer(d ipvs.Destination, pairs []string) model.Server 
 
 	settings := parseSettings(pairs, serverDefaults)
 	srv.Checks = []model.Check{s.parseCheck(settings)}
+	if settings["and-ttl"] != "" {
+		passive := s.parseCheck(map[string]string{"ttl": settings["and-ttl"]})
+		passive.Initial = health.InitialUp
+		srv.Checks = append(srv.Checks, passive)
+	}
 	srv.SlowStart = s.duration(settings["ramp"])
 	if settings["hold"] != "" {
 		srv.HoldDown = health.HoldDown{

@@ -59,6 +59,11 @@ for _, fields in ipairs { STANDARD, 'drain = "10m",', 'hold_down = "1m",', 'pers
     t:expect("web", { [ONE] = 0, TWO })
     t:server(ONE):refuses()
     t:wait "10s"
+    if not fields:find "persistence" then
+      -- A web server may be shutting down gracefully.
+      t:expect("web", { [ONE] = 0, TWO })
+      t:wait "15s"
+    end
     expect_cut_off(t, ONE)
   end)
 end

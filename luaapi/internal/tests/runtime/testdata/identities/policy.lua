@@ -10,7 +10,7 @@ virtual_server "10.0.0.1:80" {
     check.tcp { steps = { { send = "EHLO S3CR3Ta\r\n", expect = "250 " }, { send = "AUTH S3CR3Tb\r\n", expect = "235 " } } },
     check.tls { port = 993, server_name = "mail.example.org", warn_before = "14d" },
     check.udp { port = 53, send = "S3CR3Tudp", expect = "pong" },
-    check.dns { name = "example.org", type = "A", recursion = false },
+    check.dns { name = "example.org", type = "A", recursion = false, min_answers = 0 },
     check.exec { "/bin/true", "--password", "S3CR3Targ", "a b=c", env = { PW = "S3CR3Tenv", LANG = "C" }, stdin = "S3CR3Tstdin", dir = "/tmp", user = "nobody" },
     check.exec { "/bin/true", user = "nobody" },
     check.ldap { bind_dn = "cn=health,dc=example,dc=org", password = "S3CR3Tldap" },
