@@ -40,7 +40,11 @@ func TestKernelChecksDirectTraffic(t *testing.T) {
 	l.stop("web1")
 	// The kernel has a change by the time that the status shows its cause. A wait would also accept the next resync.
 	eventually(t, "web1 is down", func() bool { return d.server(0).State == health.StateDown })
-	l.expectWeights("web2=1")
+	// It stays at weight 0 for a moment, because the kernel still counts its closed connections.
+	if got := l.weightsByHost(); strings.TrimPrefix(got, "web1=0 ") != "web2=1" {
+		t.Fatalf("IPVS has %s, want a weight for web2 alone", got)
+	}
+	d.serving("web2")
 	if got := l.askMany(100); got["web2"] != 100 {
 		t.Errorf("after the switch answers came from %v, want web2 alone", got)
 	}
