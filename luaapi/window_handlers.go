@@ -90,6 +90,8 @@ func (h *windowHandlers) run(ctx context.Context, field string, handler *lua.LFu
 		return
 	}
 
+	title := func() string { return h.describe(field) }
+	ctx = h.rt.ReportDropped(ctx, title)
 	saveErr := h.save(windowChanging)
 	err := h.call(ctx, handler)
 	// Only an interrupted handler runs again. The final phase supersedes windowChanging, so once the handler has
@@ -98,7 +100,7 @@ func (h *windowHandlers) run(ctx context.Context, field string, handler *lua.LFu
 	if !wasInterrupted {
 		saveErr = h.save(phase)
 	}
-	h.rt.LogRunResult(ctx, func() string { return h.describe(field) }, errors.Join(err, saveErr))
+	h.rt.LogRunResult(ctx, title, errors.Join(err, saveErr))
 }
 
 // trigger says when a handler runs, as in "enter of window backup".

@@ -34,7 +34,7 @@ local timeouts   = {} -- by IP address
 
 local function restart(ip)
   log.warn("restarting a hung web server", { ip = ip })
-  must(exec.run { "ssh", ip, "-t", "sudo", "systemctl", "restart", "httpd", timeout = "30s" })
+  exec.run { "ssh", ip, "-t", "sudo", "systemctl", "restart", "httpd", timeout = "30s" }
 end
 
 every("2s", function()

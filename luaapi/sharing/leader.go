@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"luavs/engine/share"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/dropped"
 	"luavs/luaapi/internal/leadership"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/settings"
@@ -78,11 +80,12 @@ func (l Leader) Run(L *lua.LState) int {
 func (l Leader) runNow(L *lua.LState, name string, f *lua.LFunction) int {
 	var results []lua.LValue
 	var notRun, failure error
+	readsResults := dropped.ResultsOfCall(L)
 	vm.Wait(L, func(ctx context.Context) {
 		var term *share.Term
 		term, notRun = l.Host.Candidate.Term(ctx, name)
 		if notRun == nil {
-			results, failure = l.call(ctx, term, f)
+			results, failure = l.call(dropped.Nested(ctx, readsResults), term, f)
 			if failure != nil && term.Err() != nil {
 				notRun = fmt.Errorf("this director has stopped leading %s", name)
 			}
@@ -114,12 +117,13 @@ func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction
 		}
 		var retry <-chan time.Time
 		run, item := l.Host.Work.Start(ctx, listedAs)
+		run = dropped.Report(run, dropped.ResultsIgnored, ended)
 		_, err = l.call(run, term, f)
 		item.End()
 		if err != nil {
 			retry = time.After(retryPause)
 		}
-		ended(err)
+		ended(cmp.Or(err, dropped.Last(run)))
 		select {
 		case <-retry:
 		case <-term.Done():

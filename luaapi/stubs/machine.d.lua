@@ -30,6 +30,7 @@ exec = {}
 ---@field user? string the user to run as, one of --exec-user; default the first of them
 ---@field output_limit? integer bytes to keep of stdout and of stderr; default 1 MiB, up to 16 MiB
 
+---Runs a program to its end. If it fails and the result is dropped, that is a problem, and a job stops there.
 ---@param command luavs.exec.command
 ---@param options? luavs.exec.options
 ---@return luavs.exec.result?

@@ -66,6 +66,14 @@ func enterProtected(L *lua.LState) *thread {
 	return th
 }
 
+// Protector returns the thread that waits in a protected call for L, or nil.
+func Protector(L *lua.LState) *lua.LState {
+	if th := threadOf(L); th != nil {
+		return th.caller
+	}
+	return nil
+}
+
 // addNesting counts a nested protected call or coroutine. It raises an error if there are
 // too many.
 func (t *task) addNesting(L *lua.LState) {

@@ -30,14 +30,34 @@ type Call struct {
 // IsOfPolicy reports whether the call is written in the user's own code. The names of shipped files begin with "[".
 func (c Call) IsOfPolicy() bool { return c.Source != "" && !strings.HasPrefix(c.Source, "[") }
 
+// IsProtected reports whether the running Go function is inside a call of pcall or xpcall in the user's own code.
+func IsProtected(L *lua.LState) bool {
+	for outer := vm.Protector(L); outer != nil; outer = vm.Protector(outer) {
+		if Of(outer).IsOfPolicy() {
+			return true
+		}
+	}
+	return false
+}
+
 // DropsResults reports whether the call of the running Go function is a statement of its own.
 func DropsResults(L *lua.LState) bool {
 	caller, pc := vm.Caller(L)
-	if caller == nil {
-		return false
+	return caller != nil && isStatement(caller.Code[pc])
+}
+
+// LosesResults is like [DropsResults], but follows "return f()" to the code that gets the results. If they end the task,
+// it returns atTaskEnd.
+func LosesResults(L *lua.LState, atTaskEnd bool) bool {
+	receiver, pc, endsTask := vm.Receiver(L)
+	if receiver == nil {
+		return endsTask && atTaskEnd
 	}
+	return isStatement(receiver.Code[pc])
+}
+
+func isStatement(call uint32) bool {
 	// Operand C of a call is the number of results that it keeps, plus one.
-	call := caller.Code[pc]
 	return bytecode.Operation(call) == lua.OP_CALL && bytecode.C(call) == 1
 }
 

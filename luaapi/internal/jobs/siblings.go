@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"luavs/luaapi/internal/dropped"
 	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
@@ -49,6 +50,22 @@ func (l *siblingLog) join(name string) *round {
 	return l.open[name]
 }
 
+// watch returns the context for a job, or for a member of the rounds of a name. It says what a dropped failure leads to.
+func (l *siblingLog) watch(ctx context.Context, name string, results dropped.Results) context.Context {
+	if work.JobRunOf(ctx) != nil {
+		return dropped.Stop(ctx, results)
+	}
+	if work.IsSetUp(ctx) {
+		return ctx
+	}
+	return dropped.Report(ctx, results, func(err error) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.env.LogInRun(ctx, func() string { return name }, err)
+		l.failures[name] = &failure{}
+	})
+}
+
 // leave records how a member has ended. The error of an awaited one is not logged, because the policy receives it.
 func (l *siblingLog) leave(ctx context.Context, r *round, err error, isAwaited bool) {
 	l.mu.Lock()
@@ -57,7 +74,7 @@ func (l *siblingLog) leave(ctx context.Context, r *round, err error, isAwaited b
 		delete(l.open, r.name)
 	}
 	r.running--
-	r.hasSuccess = r.hasSuccess || err == nil
+	r.hasSuccess = r.hasSuccess || (err == nil && dropped.Last(ctx) == nil)
 
 	name, jobRun := func() string { return r.name }, work.JobRunOf(ctx)
 	if err != nil && !isAwaited {

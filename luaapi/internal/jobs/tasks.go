@@ -16,6 +16,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/calltime"
+	"luavs/luaapi/internal/dropped"
 	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
@@ -134,10 +135,14 @@ func (ts *Tasks) Spawn(L *lua.LState) int {
 		if caller, _ := vm.Caller(L); caller != nil && strings.HasPrefix(caller.SourceName, host.LibraryPrefix) {
 			return ts.env.Work.Start(work.WithMandate(ctx, work.MandateOf(parent)), work.Unlisted())
 		}
-		return ts.env.Work.Start(work.ParentOf(parent).PassOn(ctx), work.At(model.WorkTask, host.Here(L), ""))
+		ctx, item := ts.env.Work.Start(work.ParentOf(parent).PassOn(ctx), work.At(model.WorkTask, host.Here(L), ""))
+		// Nobody can wait for a task whose object is dropped.
+		return ts.log.watch(ctx, taskName(L), dropped.ResultsOfCall(L)), item
 	}
 	return ts.SpawnAs(L, 1, register, func(error) {})
 }
+
+func taskName(L *lua.LState) string { return "spawn at " + host.Here(L).String() }
 
 // SpawnAs is spawn for a task that register adds to the policy's work. The function is argument n, and its own
 // arguments follow. SpawnAs calls ended with the task's error.
@@ -151,7 +156,7 @@ func (ts *Tasks) SpawnAs(L *lua.LState, n int, register func() (context.Context,
 	for i := n + 1; i <= L.GetTop(); i++ {
 		given = append(given, L.Get(i))
 	}
-	t := &Task{name: "spawn at " + host.Here(L).String(), done: make(chan struct{})}
+	t := &Task{name: taskName(L), done: make(chan struct{})}
 	ctx, item := register()
 	ctx, cancel := context.WithCancel(ctx)
 	t.item, t.cancel = item, cancel

@@ -19,7 +19,7 @@ func trafficReport(t *testing.T) string {
 	must(t, err)
 	ownSite := regexp.MustCompile(`(?m)^(vrrp|share|  check|  fail_open) .*$`)
 	policy := ownSite.ReplaceAllString(string(text), "")
-	policy = regexp.MustCompile(`must\(exec.run .*`).ReplaceAllString(policy, `log.info("mail " .. report_of(day):match "connections: %d+")`)
+	policy = regexp.MustCompile(`exec.run .*`).ReplaceAllString(policy, `log.info("mail " .. report_of(day):match "connections: %d+")`)
 	return strings.Replace(policy, `time.format(moment, "%F", zone)`, `time.format(moment - 240, "%F")`, 1)
 }
 
