@@ -148,3 +148,25 @@ func TestADroppedFailureIsAnErrorOfTheTestedPolicy(t *testing.T) {
 		t:wait "1m"
 		t:expect_error "fail: exit code 3"`)
 }
+
+func TestALaterFailureOfAStartedProgramIsAProblemUntilItSucceeds(t *testing.T) {
+	for _, limits := range []string{``, `limits { reload_grace = 0 }`, `limits { reload_grace = "1m" }`} {
+		runStory(t, droppedSite+limits+` cron("0 3 * * *", { name = "promote" }, function()
+			exec.start { "promote" }
+			exec.start { "promote", "other" }
+		end)`, `
+			t:answer("exec.run", {}, { code = 4, after = "5m" })
+			t:answer("exec.run", { command = "other" }, { code = 0, after = "310s" })
+			t:load "p.lua"
+			t:run "promote"
+			t:reload()
+			t:wait "4m"
+			t:expect_no_problem()
+			t:wait "2m"
+			t:expect_problem("function-failed", "promote: exit code 4")
+			t:answer("exec.run", {}, { code = 0 })
+			t:run "promote"
+			t:wait "1m"
+			t:expect_no_problem()`)
+	}
+}

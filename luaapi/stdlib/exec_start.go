@@ -2,6 +2,7 @@ package stdlib
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -11,14 +12,22 @@ import (
 	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/callsite"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
 
 // luaStart implements exec.start({ program, argument, ... } [, options]). A failure goes to the caller while that
-// waits, and otherwise to the log.
+// waits. A later one is logged, and is a problem until the same command succeeds.
 func (m *execModule) luaStart(L *lua.LState) int {
 	command := m.readCommand(L, "exec.start", func(f *args.Fields) time.Duration { return f.Duration("wait", 0, 0) })
+
+	// The imported scripts of keepalived are only logged, because keepalived ignores their exit codes, and so are
+	// those of set-up code, which may fail on purpose.
+	noteEnd := func(error) {}
+	if callsite.Of(L).IsOfPolicy() && !work.IsSetUp(vm.Context(L)) {
+		noteEnd = func(err error) { m.host.Work.NoteProgramEnd(command.Args, err) }
+	}
 
 	awaitOwnWrites(L)
 	defer work.NoteProgram(vm.Context(L), "")
@@ -33,7 +42,7 @@ func (m *execModule) luaStart(L *lua.LState) int {
 		var ended <-chan error
 		ended, err = m.start(command.Command)
 		if err == nil {
-			err = m.await(ctx, ended, command.wait)
+			err = m.await(ctx, ended, command.wait, noteEnd)
 		}
 	})
 	if err != nil {
@@ -62,26 +71,38 @@ func (m *execModule) start(command checks.Command) (<-chan error, error) {
 	return ended, nil
 }
 
-// await returns the failure of a program that ends in time. It logs a later one.
-func (m *execModule) await(ctx context.Context, ended <-chan error, patience time.Duration) error {
+// await returns the failure of a program that ends in time. It logs a later one. It passes the other ends to noteEnd.
+func (m *execModule) await(ctx context.Context, ended <-chan error, patience time.Duration, noteEnd func(error)) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	select {
 	case err := <-ended:
+		if err == nil {
+			noteEnd(nil)
+		}
 		return err
 	case <-ctx.Done():
 	}
 	log := m.host.Log()
 	go func() {
-		if err := <-ended; err != nil {
+		err := <-ended
+		if err != nil {
 			log.Error("program failed", "err", err)
+		}
+		if !errors.Is(err, errTerminated) {
+			noteEnd(err)
 		}
 	}()
 	return nil
 }
 
+// errTerminated is how a worker ends that somebody has stopped on purpose.
+var errTerminated = errors.New("ended by SIGTERM")
+
 func failureOf(program string, out checks.Output) error {
 	switch {
+	case out.Signal == unix.SIGTERM:
+		return fmt.Errorf("%s: %w", program, errTerminated)
 	case out.Signal != 0:
 		return fmt.Errorf("%s: ended by %s", program, unix.SignalName(out.Signal))
 	case out.ExitCode != 0:

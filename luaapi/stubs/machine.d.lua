@@ -46,7 +46,7 @@ function exec.run(command, options) end
 ---@field dir? string
 ---@field user? string
 
----Starts a program that runs to its end, even across a reload. A failure after `wait` is logged.
+---Starts a program that runs to its end, even across a reload. A failure after `wait` is a problem.
 ---@param command luavs.exec.start
 ---@param options? luavs.exec.start
 ---@return true?

@@ -2,8 +2,11 @@ package work
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"luavs/engine/model"
 )
@@ -16,6 +19,24 @@ type itemKey struct{}
 // NoteProgram notes the program of exec.start for which the work of a context waits, or "" for none.
 func NoteProgram(ctx context.Context, program string) {
 	note(ctx, func(w *model.Work) { w.Program = program })
+}
+
+// NoteProgramEnd reports the failure of a program of exec.start, or ends that warning for nil. The program may have
+// outlived this version.
+func (r *Registry) NoteProgramEnd(command []string, err error) {
+	// The arguments tell commands apart, but may be secret. The hash is too short to reveal them.
+	const hashSize = 2
+	hash := sha256.Sum256([]byte(strings.Join(command, "\x00")))
+	origin := model.WorkOrigin{ID: fmt.Sprintf("exec.start of %s (%x)", command[0], hash[:hashSize])}
+
+	defer r.lock().unlock()
+	switch {
+	case r.supervisor == nil:
+	case err == nil:
+		r.supervisor.Succeeded(origin)
+	default:
+		r.supervisor.Failed(origin, "a program of exec.start failed: "+err.Error())
+	}
 }
 
 // IsListed reports whether a context belongs to work that operators can see and cancel, and that may therefore wait
