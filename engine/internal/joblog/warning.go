@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// soon is how near the next run of a job must be to make up for an interrupted one.
+	// soon is how near the next run of a job must be to make up for an interrupted or lost one.
 	soon = 10 * time.Minute
 
 	// warningTime is how long a warning lasts unless it concerns a declared job. An event may never happen again, and
@@ -47,6 +47,13 @@ func (l *Log) WarnOfInterruption(policy string, origin model.WorkOrigin, evidenc
 		return
 	}
 	l.warn(policy, origin, evidence, now)
+}
+
+// warnOfLostRun raises a problem for a run that has not begun, unless the next one will soon make up for it.
+func (r *Record) warnOfLostRun(reason string, now time.Time) {
+	if !r.runsSoon(now) {
+		r.log.warn(r.policy, r.origin, "job "+r.name+" did not run because "+reason, now)
+	}
 }
 
 func (r *Record) runsSoon(now time.Time) bool {
