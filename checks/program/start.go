@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"unicode"
 
 	"golang.org/x/sys/unix"
 
@@ -62,6 +63,9 @@ func (c Command) mistakes() error {
 	if len(c.Args) == 0 || c.Args[0] == "" {
 		return errors.New("exec: no program: give at least its name")
 	}
+	if c.hasLineAsName() {
+		return fmt.Errorf("exec: the program's name contains a space or =: %w; give each argument as an item of its own, and variables as env", os.ErrNotExist)
+	}
 	name := c.Args[0]
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
 		return fmt.Errorf("exec %s: relative path; give an absolute path, or a name in PATH", name)
@@ -78,6 +82,20 @@ func (c Command) mistakes() error {
 		}
 	}
 	return envMistake(name, c.Env)
+}
+
+// hasLineAsName reports whether a whole command line, or a variable, may stand in the place of the program. No error quotes such a
+// name, because it may include a password.
+func (c Command) hasLineAsName() bool {
+	looksLikeLine := strings.ContainsFunc(c.Args[0], unicode.IsSpace) || strings.Contains(c.Args[0], "=")
+	if !looksLikeLine {
+		return false
+	}
+	path, err := lookUp(c.Args[0], slices.Concat(cleanEnv, c.Env))
+	if err == nil {
+		_, err = os.Stat(path)
+	}
+	return err != nil
 }
 
 func envMistake(program string, env []string) error {
@@ -115,7 +133,7 @@ func lookUp(name string, env []string) (string, error) {
 // Forbidden returns why the program must not run: it is in none of the Folders. It returns nil if the
 // program is not installed.
 func (c Command) Forbidden() error {
-	if len(c.Args) == 0 || len(c.Folders) == 0 {
+	if len(c.Args) == 0 || len(c.Folders) == 0 || c.hasLineAsName() {
 		return nil
 	}
 	path, err := lookUp(c.Args[0], slices.Concat(cleanEnv, c.Env))

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path"
 	"strconv"
 	"strings"
@@ -138,4 +139,34 @@ func TestAPolicyKeepsItsOwnMust(t *testing.T) {
 			t.Errorf("%s: printed %q with the error %v, want own", code, got, err)
 		}
 	}
+}
+
+func TestNoErrorQuotesACommandLine(t *testing.T) {
+	spaced := path.Join(t.TempDir(), "my program")
+	err := os.Symlink("/bin/sh", spaced)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cases := []scripttest.Case{
+		{Name: "a program with a space", Script: fmt.Sprintf(`print(exec.run({ %q, "-c", ":" }, slow).ok)`, spaced), Want: "true"},
+	}
+	for _, call := range []string{
+		`exec.run "mysql -pSECRET"`,
+		`exec.run { "mysql -pSECRET" }`,
+		`exec.run { "/bin/sh -pSECRET" }`,
+		`exec.run { "mysql -pSECRET </tmp/dump" }`,
+		`exec.run { "mysql -pSECRET", dir = "tmp" }`,
+		`exec.run { { "mysql", "-pSECRET" } }`,
+		`exec.run { "PASSWORD=SECRET", "psql" }`,
+		`exec.run("mysql", "-pSECRET")`,
+		`exec.run({ "no-such-mysql" }, "-pSECRET")`,
+		`exec.run { command = "mysql -pSECRET" }`,
+		`exec.start "mysql -pSECRET"`,
+		`exec.start { "mysql -pSECRET" }`,
+		`exec.shell { "mysql", "-pSECRET" }`,
+	} {
+		script := `local ok, reason = pcall(function() must(` + call + `) end) print(ok, reason:match ".*SECRET.*")`
+		cases = append(cases, scripttest.Case{Name: call, Script: script, Want: "false\tnil"})
+	}
+	scripttest.Run(t, func(b *scripttest.Bench) { withMust(t, b) }, cases)
 }
