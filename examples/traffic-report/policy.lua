@@ -88,7 +88,7 @@ every("5m", { name = "report", once = true }, function()
   for _, key in ipairs(store.keys "traffic ") do
     local day = key:match "^traffic (%S+)"
     if day < today and not store.get("mailed " .. day) then
-      exec.run { "mail", "-s", "Traffic on " .. day, "ops@example.org", stdin = report_of(day), timeout = "30s" }
+      exec.run { "mail", "-s", "Traffic on " .. day, "ops@example.org", stdin = report_of(day) }
       try(store.set("mailed " .. day, true, { ttl = "192h" })) -- it outlasts the records of its day
     end
   end

@@ -7,6 +7,7 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/calltime"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
 
@@ -23,6 +24,12 @@ func defaultTimeout(L *lua.LState) time.Duration { return calltime.Timeout(vm.Co
 // readTimeout reads the option timeout.
 func readTimeout(f *args.Fields) time.Duration {
 	return f.Duration("timeout", defaultTimeout(f.State()), minTimeout)
+}
+
+// readProgramTimeout is readTimeout for a program, which gets more time in a job or a remedy.
+func readProgramTimeout(f *args.Fields) time.Duration {
+	L := f.State()
+	return f.Duration("timeout", max(defaultTimeout(L), work.ProgramTimeout(vm.Context(L))), minTimeout)
 }
 
 // argTimeout reads argument n: an optional table with a timeout.

@@ -33,7 +33,7 @@ func (d *director) expectLeftBehind(wantWarnings, wantUnfinished int) {
 	d.Helper()
 	d.update()
 	unfinished, _ := d.service.SettleRuns()
-	warnings := d.service.Warnings(nil)
+	warnings := d.service.Warnings()
 	if len(warnings) != wantWarnings || len(unfinished) != wantUnfinished {
 		d.Errorf("got the warnings %v and the unfinished marks %v, want %d and %d", warnings, unfinished, wantWarnings, wantUnfinished)
 	}

@@ -35,9 +35,6 @@ type Record struct {
 	// isPostponed is true after [Record.Postpone], until the next run is planned.
 	isPostponed bool
 
-	// hasSkipped is true if the run in progress has made a later one be skipped.
-	hasSkipped bool
-
 	// savedRun is the start of the last run that was saved as running.
 	savedRun time.Time
 

@@ -51,20 +51,20 @@ func TestWhichLongRunsCountAsStuck(t *testing.T) {
 		interval, body string
 		isStuck        bool
 	}{
-		"a drain":        {"10m", `rs:drain() hang()`, true},
-		"a maintenance":  {"1h", `rs:maintenance() hang()`, true},
-		"a task's drain": {"10m", `wait(spawn(function() rs:drain() end)) hang()`, true},
-		"a roll":         {"10m", `rolling()`, true},
+		"a drain":                  {"10m", `rs:drain() hang()`, true},
+		"a maintenance":            {"1h", `rs:maintenance() hang()`, true},
+		"a task's drain":           {"10m", `wait(spawn(function() rs:drain() end)) hang()`, true},
+		"a roll":                   {"10m", `rolling()`, true},
+		"no skipped run":           {"2h", `rs:drain() hang()`, true},
+		"a task of an earlier run": {"10m", `if runs == 1 then rs:drain() spawn(hang) end`, true},
 
-		"a loop":                    {"10m", `hang()`, false},
-		"a loop with short drains":  {"10m", `while true do rs:drain() sleep "25m" rs:resume() end`, false},
-		"a repeated drain":          {"10m", `while true do rs:drain() sleep "10m" end`, false},
-		"a renewed drain":           {"10m", `while true do rs:drain { duration = "20m" } sleep "10m" end`, false},
-		"an expired drain":          {"10m", `rs:drain { duration = "30m" } hang()`, false},
-		"no skipped run":            {"2h", `rs:drain() hang()`, false},
-		"a drain of an earlier run": {"10m", `if runs == 1 then rs:drain() else hang() end`, false},
-		"a task of an earlier run":  {"10m", `if runs == 1 then rs:drain() spawn(hang) else hang() end`, false},
-		"a run that ends after all": {"10m", `if runs == 1 then rs:drain() spawn(hang) sleep "61m" end`, false},
+		"a loop":                         {"10m", `hang()`, false},
+		"a loop with short drains":       {"10m", `while true do rs:drain() sleep "25m" rs:resume() end`, false},
+		"a repeated drain":               {"10m", `while true do rs:drain() sleep "10m" end`, false},
+		"a renewed drain":                {"10m", `while true do rs:drain { duration = "20m" } sleep "10m" end`, false},
+		"an expired drain":               {"10m", `rs:drain { duration = "30m" } hang()`, false},
+		"a drain with a longer duration": {"10m", `rs:drain { duration = "3h" } hang()`, false},
+		"a drain of an earlier run":      {"10m", `if runs == 1 then rs:drain() else hang() end`, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRestartJob(t, c.interval, c.body, func(l *policytest.Live) {
