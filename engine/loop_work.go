@@ -17,8 +17,10 @@ import (
 const maxWorkNamed = 5
 
 // FinishWork prepares a stop. From now on no job or remedy begins, while everything else continues. It returns when no
-// policy with reload_grace has work to wait for, or ctx is cancelled. If it has to wait, it first calls onWait.
-func (e *Engine) FinishWork(ctx context.Context, onWait func()) { e.registry.stop.Await(ctx, onWait) }
+// policy has work to wait for at this stage, or ctx is cancelled. If it has to wait, it first calls onWait.
+func (e *Engine) FinishWork(ctx context.Context, stage model.StopStage, onWait func()) {
+	e.registry.stop.Await(ctx, stage, onWait)
+}
 
 // runInBackground is [loop.inBackground] for the run of a job, which counts as begun from now on.
 func (l *loop) runInBackground(run func(context.Context)) {

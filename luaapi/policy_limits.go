@@ -45,7 +45,9 @@ func (ld *loader) limits(L *lua.LState) int {
 	})
 
 	undo.Save(ld.undo(), &ld.rt.Work.Grace)
-	ld.rt.Work.Grace = f.Duration("reload_grace", 0, 0)
+	if f.Has("reload_grace") {
+		ld.rt.Work.Grace = new(f.Duration("reload_grace", 0, 0))
+	}
 
 	limits := ld.rt.Limits
 	for _, slots := range []*host.Slots{&limits.Servers, &limits.Timers, &limits.Sockets, &limits.Processes} {

@@ -5,6 +5,16 @@ import "time"
 // MaxStopDelay limits how long a stop waits for runs. TimeoutStopSec in docs/luavs.service must be longer.
 const MaxStopDelay = time.Minute
 
+// A StopStage says what follows when a stop has waited for runs.
+type StopStage int
+
+const (
+	// BeforeFailover precedes the release of the VIPs. Only a policy that sets reload_grace delays that.
+	BeforeFailover StopStage = iota
+	// BeforeExit precedes the cancellation of all work.
+	BeforeExit
+)
+
 // LastingWork is a [WorkList] that decides itself what a reload or a stop does to its work. It also lists the work that
 // earlier versions of the policy are finishing. None of its methods blocks.
 type LastingWork interface {
@@ -22,7 +32,7 @@ type LastingWork interface {
 	Replace(next WorkList) (isFinishing bool)
 
 	// DelaysStop reports whether a stop that was requested at some time should still wait.
-	DelaysStop(requested time.Time) bool
+	DelaysStop(requested time.Time, stage StopStage) bool
 
 	// Close cancels the work of this version. If it is the active one, that includes the work of earlier versions.
 	Close()

@@ -4,8 +4,6 @@
 -- Only minutes with a good measurement count, so the rollout pauses while LuaVS or
 -- Prometheus is down, or the data is missing or partial. Progress and rollbacks survive a restart.
 
-limits { reload_grace = "1m" } -- a reload lets a running measurement finish
-
 local parts = require "policy.parts"
 
 local release          = "v2"

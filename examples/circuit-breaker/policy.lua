@@ -4,8 +4,6 @@
 --
 -- luavs run examples/circuit-breaker
 
-limits { reload_grace = "1m" } -- a reload lets a running measurement finish
-
 local MAX_ERROR_RATE = 0.2
 
 local web = virtual_server "10.0.0.1:80" {

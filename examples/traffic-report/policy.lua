@@ -24,8 +24,6 @@ virtual_server(address) {
 vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1" }, peers = { "10.0.0.2", "10.0.0.3" } }
 share { peers = { "10.0.0.2", "10.0.0.3" }, secret_file = "/etc/luavs/pair.secret" }
 
-limits { reload_grace = "1m" } -- a reload lets a mail finish
-
 ---@alias Traffic table<string, integer> a number for each counter
 
 ---@param moment number

@@ -78,10 +78,11 @@ func TestWhereASearchNamesReloadGrace(t *testing.T) {
 		add, raise     = "at web.lua:1; limits { reload_grace", `at web.lua:1 after reload_grace = "1m"`
 	)
 	for policy, want := range map[string]string{
-		fmt.Sprintf(nightly, `sleep "5s"`):                                                      add,
-		fmt.Sprintf(nightly, `exec.run { "backup" }`):                                           add,
+		fmt.Sprintf(nightly, `sleep "5s"`):                                                      "",
+		fmt.Sprintf(nightly, `exec.run { "backup" }`):                                           "",
 		fmt.Sprintf(nightly, `after("5s", function() end)`):                                     add,
-		`on("down", function() http.post "http://a.invalid" end) ` + faultySite:                 add,
+		`on("down", function() http.post "http://a.invalid" end) ` + faultySite:                 "",
+		`on("down", function() spawn(sleep, "5s") end) ` + faultySite:                           add,
 		grace + fmt.Sprintf(nightly, `sleep "2m"`):                                              raise,
 		grace + fmt.Sprintf(nightly, `sleep "50s"`):                                             "",
 		grace + fmt.Sprintf(nightly, `exec.run { "backup", timeout = "5m" }`):                   "",

@@ -281,7 +281,6 @@ func (o *observer) finish(t *test) {
 		if p == nil {
 			return
 		}
-		out.ReloadGrace = t.reloadGrace()
 		out.Outdated = o.outdatedDecisions(t)
 		o.markUnfinishedDrains()
 		out.LeftAt = map[string]time.Duration{}
@@ -316,10 +315,8 @@ func (t *test) work() []model.Work {
 	return p.Config().Work.List()
 }
 
-// reloadGrace returns that option of the most recently loaded policy, which must exist.
-func (t *test) reloadGrace() time.Duration {
-	return t.policies[t.policy].Config().Work.(*work.Registry).Grace
-}
+// registry returns the work of the most recently loaded policy, which must exist.
+func (t *test) registry() *work.Registry { return t.policies[t.policy].Config().Work.(*work.Registry) }
 
 func appendNew[T comparable](list []T, item T) []T {
 	if slices.Contains(list, item) {

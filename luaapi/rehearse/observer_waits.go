@@ -43,7 +43,7 @@ func (o *observer) look(t *test) {
 			o.firstRuns[w.Name] = w.Since
 		}
 		o.lookForPause(w)
-		o.lookForExposure(w, t.reloadGrace())
+		o.lookForExposure(w, t.registry().GraceOf(w.Name))
 		position, since := waitOf(w)
 		if position == "" || !since.After(o.lastWaits[position]) {
 			continue
@@ -103,7 +103,9 @@ func (o *observer) lookForExposure(w model.Work, grace time.Duration) {
 	position, _ := waitOf(w)
 	isWaitingRun := position != "" && w.Origin.ID != ""
 	if isWaitingRun && time.Since(w.Since) >= grace {
-		o.record(func(out *faultsearch.Outcome) { out.Exposed = appendNew(out.Exposed, position) })
+		o.record(func(out *faultsearch.Outcome) {
+			out.Exposed = appendNew(out.Exposed, faultsearch.Exposure{Position: position, Grace: grace})
+		})
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // patchJob takes a minute for each server.
@@ -117,7 +118,7 @@ func TestAWaitingRollFailsAtAStop(t *testing.T) {
 		p.runNightly()
 		pass(150 * time.Second)
 
-		p.engine.FinishWork(p.t.Context(), func() {})
+		p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 
 		p.expectStepsAfter(time.Minute, "a1 b1 c1 failed1")
 	})
@@ -128,7 +129,7 @@ func TestARollBeginsNoFurtherServerDuringAStop(t *testing.T) {
 		p.runNightly()
 		pass(30 * time.Second)
 
-		p.engine.FinishWork(p.t.Context(), func() {})
+		p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 
 		p.expectStepsAfter(time.Second, "a1")
 		p.expectLeftOut(false, "")

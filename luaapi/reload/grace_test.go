@@ -17,7 +17,7 @@ import (
 
 const (
 	withGrace    = `limits { reload_grace = "10m" }`
-	withoutGrace = ""
+	withoutGrace = `limits { reload_grace = 0 }`
 
 	// editedPrelude gets the option and the number of the version. A server fails while true is stored under its name.
 	editedPrelude = `%s local function step(name) print(name .. %d) end
@@ -273,7 +273,7 @@ func TestWhatEndsAnOldRun(t *testing.T) {
 			_, err := p.engine.CancelWork(p.t.Context(), engine.JobRequest{Name: "nightly"})
 			must(p.t, err)
 		}, ""},
-		"a version without the option": {func(p *editedPolicy) {
+		"a version without any grace": {func(p *editedPolicy) {
 			p.option = withoutGrace
 			p.edit()
 		}, "the policy was reloaded"},
@@ -309,7 +309,8 @@ func TestHowLongAStopWaits(t *testing.T) {
 		name, option, job string
 		want              time.Duration
 	}{
-		{"not without the option", withoutGrace, `sleep "31s"`, 0},
+		{"by default", "", `sleep "31s"`, 30 * time.Second},
+		{"not without any grace", withoutGrace, `sleep "31s"`, 0},
 		{"until the run ends", withGrace, `sleep "31s"`, 30 * time.Second},
 		{"at most a minute", withGrace, `sleep "1h"`, time.Minute},
 		{"at most for the grace", `limits { reload_grace = "5s" }`, `sleep "1h"`, 5 * time.Second},
@@ -319,7 +320,7 @@ func TestHowLongAStopWaits(t *testing.T) {
 		withEditedPolicy(t, test.option, "nightly(function() "+test.job+" end)", func(p *editedPolicy) {
 			p.runNightly()
 			began := time.Now()
-			p.engine.FinishWork(p.t.Context(), func() {})
+			p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 			expect(p.t, test.name, time.Since(began).Round(time.Second), test.want)
 		})
 	}
@@ -327,7 +328,7 @@ func TestHowLongAStopWaits(t *testing.T) {
 
 func TestDuringAStopChecksGoOnAndNoJobOrRemedyBegins(t *testing.T) {
 	withEditedPolicy(t, withGrace, `nightly(slow) cron("* * * * *", slow) on("down", remedy { slow })`, func(p *editedPolicy) {
-		p.engine.FinishWork(p.t.Context(), func() {})
+		p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 		p.runNightly()
 		p.breakServer()
 		p.expectStepsAfter(2*time.Minute, "")
@@ -360,7 +361,7 @@ func TestTheStatusSaysWhatAStopWaitsFor(t *testing.T) {
 		p.runNightly()
 		expect(p.t, "stopping before the request", p.status().Stopping != nil, false)
 
-		go p.engine.FinishWork(p.t.Context(), func() {})
+		go p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 		pass(time.Second)
 
 		verdict := new(outlook.Tally).Outlook(p.status())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/docs"
+	"luavs/engine/model"
 )
 
 func TestWhichInterruptionsAreWarnings(t *testing.T) {
@@ -188,7 +189,7 @@ func TestARunThatIsDueDuringAStopIsCaughtUpOrAWarning(t *testing.T) {
 		{`{ catch_up = "1h" }`, "begin1 end1", ""},
 	} {
 		withEditedPolicy(t, withGrace, `cron("CRON_TZ=UTC 1 0 * * *", `+test.options+`, slow)`, func(p *editedPolicy) {
-			p.engine.FinishWork(p.t.Context(), func() {})
+			p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 			p.expectStepsAfter(time.Minute, "")
 			p.stop()
 			pass(time.Minute)

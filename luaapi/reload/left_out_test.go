@@ -6,6 +6,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"luavs/engine/model"
 )
 
 const drainsB = `local function out() web:find("b"):drain "work" end local function back() web:find("b"):resume() end `
@@ -22,7 +24,7 @@ func (p *editedPolicy) splitFile() {
 }
 
 func (p *editedPolicy) stopGently() {
-	p.engine.FinishWork(p.t.Context(), func() {})
+	p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 	p.reboot()
 }
 
@@ -47,7 +49,7 @@ func TestWhichDrainsHaveAWarning(t *testing.T) {
 		{"the draining task fails", "", `nightly(function() wait(spawn(function() out() error "oops" end)) end)`, idle, true, "oops"},
 		{"a job fails after its task", "", `nightly(function() wait(spawn(out)) error "oops" end)`, idle, true, "oops"},
 		{"a timeout", "", `every("1m", { timeout = "5s" }, function() out() slow() end)`, idle, true, "timed out"},
-		{"an edit", "", backup, edit, true, reloaded},
+		{"an edit", withoutGrace, backup, edit, true, reloaded},
 		{"a restart", "", backup, restart, true, "job nightly did not finish"},
 		{"an operator cancels", "", backup, (*editedPolicy).cancelNightly, true, "cancelled by"},
 		{"a rename", withGrace, backup, (*editedPolicy).renameFile, true, reloaded},
@@ -55,6 +57,7 @@ func TestWhichDrainsHaveAWarning(t *testing.T) {
 		{"a lost timer", "", `nightly(` + onTimer + `)`, edit, true, reloaded},
 		{"a remedy's lost timer", "", `on("down", remedy { max = 1, ` + onTimer + ` })`, restart, true, "did not finish"},
 
+		{"an edit by default", "", backup, edit, false, ""},
 		{"the grace suffices", withGrace, backup, edit, false, ""},
 		{"a deliberate drain", "", `nightly(out)`, restart, true, ""},
 		{"a job ends during a stop", withGrace, `nightly(function() out() slow() end)`, (*editedPolicy).stopGently, true, ""},

@@ -37,7 +37,7 @@ func TestAProvenVersionHasMoreTimeToLoad(t *testing.T) {
 
 // Nothing may refer to a replaced policy, whatever its code was doing.
 func TestReplacedPoliciesAreGarbageCollected(t *testing.T) {
-	busy := service(1, 1) + `
+	busy := withoutGrace + service(1, 1) + `
 		local kept = {}
 		every("10ms", function() kept[#kept + 1] = { #kept } sleep("1h") end)
 		on("start", function() spawn(function() sleep("1h") end) pcall(sleep, "1h") end)

@@ -25,11 +25,11 @@ type Stop struct {
 
 // Await requests the stop, and returns when no work delays it or ctx is cancelled. It calls onWait if it has to wait.
 // A further call has only the rest of the time that the first one had.
-func (s *Stop) Await(ctx context.Context, onWait func()) {
+func (s *Stop) Await(ctx context.Context, stage model.StopStage, onWait func()) {
 	s.requested.CompareAndSwap(nil, new(time.Now()))
 	requested := *s.requested.Load()
 	announce := sync.OnceFunc(onWait)
-	for ctx.Err() == nil && len(s.delaying(requested)) > 0 {
+	for ctx.Err() == nil && len(s.delaying(requested, stage)) > 0 {
 		announce()
 		select {
 		case <-ctx.Done():
@@ -39,11 +39,11 @@ func (s *Stop) Await(ctx context.Context, onWait func()) {
 }
 
 // delaying returns the policies for whose work the stop waits.
-func (s *Stop) delaying(requested time.Time) (all []*Supervisor) {
+func (s *Stop) delaying(requested time.Time, stage model.StopStage) (all []*Supervisor) {
 	for key := range s.policies.Range {
 		policy := key.(*Supervisor)
 		work, isLasting := policy.list().(model.LastingWork)
-		if isLasting && work.DelaysStop(requested) {
+		if isLasting && work.DelaysStop(requested, stage) {
 			all = append(all, policy)
 		}
 	}
@@ -57,7 +57,7 @@ func (s *Stop) Status() *status.Stopping {
 		return nil
 	}
 	var titles []string
-	for _, policy := range s.delaying(*requested) {
+	for _, policy := range s.delaying(*requested, model.BeforeExit) {
 		shown, _ := policy.Status()
 		for _, w := range shown {
 			isOfRun := w.Origin.ID != ""

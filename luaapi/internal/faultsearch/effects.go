@@ -97,7 +97,7 @@ func (s *Search) interruptReaction(sc scenario, p Pause) {
 		if len(lost) > 0 {
 			interrupted.assertion = lost[0].required()
 			s.addFinding(interrupted, fmt.Sprintf("the policy never %v, as it does without the interruption\n"+
-				"The event does not come again. With reload_grace, a handler survives a reload, but a restart waits a minute at most.\n"+
+				"The event does not come again. A handler survives a reload, and with reload_grace its timers and tasks do too, but a restart waits a minute at most.\n"+
 				"For a longer wait, use a job that looks at the present state.", lost[0]))
 			return
 		}

@@ -7,24 +7,35 @@ import (
 	"luavs/checks/check"
 )
 
-// noteExposed collects the waits that a reload can cut off. A call that hangs can outlast any reload_grace, so a policy
-// with that option is judged only by its undisturbed runs.
+// An Exposure is a position at which a run has waited beyond the time that a reload would give it, which may be none.
+type Exposure struct {
+	Position string
+	Grace    time.Duration
+}
+
+// noteExposed collects the waits that a reload can cut off. A call that hangs can outlast any grace, so work that has
+// some is judged only by its undisturbed runs.
 func (s *Search) noteExposed(sc scenario, out Outcome) {
-	if out.ReloadGrace > 0 && sc.isVariation() {
-		return
-	}
-	for _, position := range out.Exposed {
-		if s.isNew("exposed", position, false) {
-			s.exposed = append(s.exposed, position)
+	for _, e := range out.Exposed {
+		isDisturbed := e.Grace > 0 && sc.isVariation()
+		if !isDisturbed && s.isNew("exposed", e.Position, false) {
+			s.exposed = append(s.exposed, e)
 		}
 	}
 }
 
-// graceHint returns [Report.Hint].
-func graceHint(positions []string, grace time.Duration) string {
+// graceHint returns [Report.Hint]. It names the waits that have the same grace as the first.
+func graceHint(exposed []Exposure) string {
 	const maxNamed = 5
-	if len(positions) == 0 {
+	if len(exposed) == 0 {
 		return ""
+	}
+	grace := exposed[0].Grace
+	var positions []string
+	for _, e := range exposed {
+		if e.Grace == grace {
+			positions = append(positions, e.Position)
+		}
 	}
 	where := check.ShortList(positions, maxNamed, ", ")
 	if grace > 0 {

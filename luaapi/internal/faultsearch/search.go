@@ -30,7 +30,7 @@ type Search struct {
 	seen         map[sight]bool
 	destinations map[string]int  // how many each kind of call has had
 	isIgnored    map[string]bool // by virtual server; see findIgnored
-	exposed      []string        // see [Outcome.Exposed]
+	exposed      []Exposure      // see [Outcome.Exposed]
 	drains       []drainTrial    // see examineDrains
 	reboots      []scenario      // see examineLongFaults
 	reported     []Fault
@@ -102,7 +102,7 @@ func (s *Search) Run() (Report, error) {
 	}
 	s.queue = s.starts()
 	s.examineQueue()
-	s.report.Hint = graceHint(s.exposed, s.declared.ReloadGrace)
+	s.report.Hint = graceHint(s.exposed)
 	s.report.ReloadHint = s.reloadHint()
 	s.examineLongFaults()
 	if s.err == nil {

@@ -17,7 +17,7 @@ type slowHandlers struct {
 
 func newVersion(grace time.Duration) *slowHandlers {
 	h := &slowHandlers{}
-	h.Grace, h.Handlers = grace, h
+	h.Grace, h.Handlers = &grace, h
 	return h
 }
 

@@ -9,11 +9,14 @@ import (
 )
 
 // DelaysStop implements [model.LastingWork].
-func (r *Registry) DelaysStop(requested time.Time) bool {
+func (r *Registry) DelaysStop(requested time.Time, stage model.StopStage) bool {
 	o := r.lock()
 	defer o.unlock()
 	return slices.ContainsFunc(o.versions, func(version *Registry) bool {
-		deadline := requested.Add(min(version.Grace, model.MaxStopDelay))
+		if stage == model.BeforeFailover && version.Grace == nil {
+			return false
+		}
+		deadline := requested.Add(min(version.grace(), model.MaxStopDelay))
 		return time.Now().Before(deadline) && version.hasRuns(deadline)
 	})
 }
@@ -36,12 +39,14 @@ func (r *Registry) InterruptForStop(ctx context.Context, advice string) {
 func (r *Registry) Close() {
 	o := r.lock()
 	defer o.unlock()
+	withoutGrace := model.Interruption{Why: stopped, Advice: setGrace + ", for up to a minute at a stop"}
 	switch {
 	case r.isReplaced:
 		r.close(model.Interruption{Why: reloaded, Advice: "reload_grace cannot help a policy that must be restarted"})
-	case r.Grace == 0:
-		o.closeAll(model.Interruption{Why: stopped, Advice: setGrace + ", for up to a minute at a stop"})
+	case !r.HasGrace():
+		o.closeAll(withoutGrace)
 	default:
+		r.interruptWithoutGrace(withoutGrace)
 		o.closeAll(model.Interruption{Why: stopped, Advice: "a stop waits for reload_grace, but at most a minute"})
 	}
 }

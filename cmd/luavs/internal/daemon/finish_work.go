@@ -4,20 +4,34 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
+
+	"luavs/engine/model"
+	"luavs/engine/vrrp"
 )
 
-// finishWork waits for the runs that reload_grace lets finish before the daemon exits, or until a further signal
+// finishWork waits for the runs that may finish before a stage of the stop, or until a further signal
 // arrives. If it has to wait, it tells the service manager why.
-func (p *process) finishWork(ctx context.Context) (wasInterrupted bool) {
+func (p *process) finishWork(ctx context.Context, stage model.StopStage) (wasInterrupted bool) {
 	if !p.surroundings.areSimulated() {
 		var stopListening context.CancelFunc
 		ctx, stopListening = signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
 		defer stopListening()
 	}
-	p.engine.FinishWork(ctx, func() {
+	p.engine.FinishWork(ctx, stage, func() {
 		p.log.Info("waiting up to a minute for running work before stopping; a second signal ends the wait")
 		p.supervisor.notify("STATUS=waiting for running work; see luavs jobs")
 	})
 	return ctx.Err() != nil
+}
+
+// stageAfterRelease returns the stage of a stop that has released its VIPs. If no director is known to hold one of them,
+// there has been no failover, and any wait would prolong an outage.
+func stageAfterRelease(vips []vrrp.Status) model.StopStage {
+	lacksMaster := func(vip vrrp.Status) bool { return vip.State != vrrp.Master && !vip.Master.IsValid() }
+	if slices.ContainsFunc(vips, lacksMaster) {
+		return model.BeforeFailover
+	}
+	return model.BeforeExit
 }

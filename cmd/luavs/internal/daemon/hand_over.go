@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/capability"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 	"luavs/ipvs/proxy"
 )
@@ -86,7 +87,7 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 				p.log.Error("not handing over to another version, because policies have mistakes")
 				continue
 			}
-			wasInterrupted := p.finishWork(ctx)
+			wasInterrupted := p.finishWork(ctx, model.BeforeExit)
 			if !wasInterrupted && !p.isStopping.Load() {
 				p.vips.Seal()
 				return errHandOver

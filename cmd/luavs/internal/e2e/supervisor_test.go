@@ -151,7 +151,7 @@ func shutdownTime(t *testing.T, before func(m *manager, addr string)) time.Durat
 		t.Fatal(err)
 	}
 	cmd := m.start(addr, "--allow-exec", "--on-exit", "flush", policyFile(t, `
-limits { budget = "20ms" } -- Under the race detector, the endless loop below runs for ten times as long.
+limits { budget = "20ms", reload_grace = 0 } -- Under the race detector, the endless loop below runs for ten times as long.
 virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80" {},
   real_server "192.168.0.2:80" { check = check.lua { every = "1m", timeout = "50s", function() while true do pcall(sleep, 60) end end } },

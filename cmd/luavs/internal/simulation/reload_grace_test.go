@@ -123,9 +123,9 @@ func TestAReloadWithGraceChangesNoOutsideCall(t *testing.T) {
 					t.Errorf("a reload %s changes the calls (-without +with):\n%s", when, diff)
 				}
 			}
-			withoutGrace := l.play(t, "", everySecond...)
+			withoutGrace := l.play(t, `limits { reload_grace = 0 }`, everySecond...)
 			if slices.Equal(withoutGrace, want) {
-				t.Error("the reloads change nothing without the option either, so they miss the work")
+				t.Error("the reloads change nothing without any grace either, so they miss the work")
 			}
 		})
 	}

@@ -135,6 +135,7 @@ func TestClosingAPolicyCancelsItsHTTPRequests(t *testing.T) {
 func TestAReplacedPolicyCannotChangeTheKernel(t *testing.T) {
 	// A handler, a job and a task all try every kind of change in an endless loop, and ignore all errors.
 	const src = `
+limits { reload_grace = 0 }
 local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
 local function add_service(ip, n)
   ipvs.service { addr = ip .. ":" .. n % 60000 + 1, scheduler = "rr" }:add()

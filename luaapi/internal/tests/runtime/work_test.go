@@ -108,7 +108,7 @@ func TestAnOperatorCancelsEachKindOfWorkOnce(t *testing.T) {
 
 func TestAReloadReportsWhatItCancels(t *testing.T) {
 	withBusyPolicy(t, func(l *policytest.Live) {
-		l.Load("")
+		l.Load(`limits { reload_grace = 0 }`)
 
 		for _, line := range []string{"3", "5", "6", "8", "9", "12"} {
 			l.ExpectIn("log", l.Logged.String(), "policy.lua:"+line)
