@@ -17,7 +17,7 @@
 //	                                │
 //	   monitor.Set ──▶ servers ─────┤ each cycle:
 //	                                ▼
-//	      read the kernel ▶ update servers ▶ send events ▶ apply marks ▶ decide ▶ save ▶ reconcile
+//	      read the kernel ▶ update servers ▶ apply marks ▶ decide ▶ save ▶ reconcile ▶ send events
 //
 // Each policy has one loop. Its goroutine alone uses the parts below it, which are plain structs without locks.
 // A feature that can be separated is a package that owns its state, and sees the loop only through a small Env
@@ -71,8 +71,8 @@
 //
 // The kernel is read first, so that no decision uses old facts. Servers are added and removed before a decision, so
 // that it knows all of them. The commands of other directors come next, so that a server that they have drained never
-// enters the rotation. Events are sent before a decision, so that a handler learns of the cause before the effect.
-// Marks are applied before a decision too, so that they never wait for a policy function. State is saved before the
+// enters the rotation. Events are sent last, so that a handler sees what has resulted from its event.
+// Marks are applied before a decision, so that they never wait for a policy function. State is saved before the
 // kernel is changed, so that there is always saved state for the services that we own. A new service waits until that
 // state is on disk; the others do not.
 //

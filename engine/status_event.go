@@ -29,6 +29,16 @@ type event struct {
 	changes  []string
 	drift    []plan.Difference
 	problem  *model.Problem
+	// decisions is that field of the service at the time of the event.
+	decisions uint8
+}
+
+// awaitsDecision reports whether the policy function has yet to decide on the event. The first call to return may have
+// begun before it, but the second has seen it.
+func (e event) awaitsDecision() bool {
+	const enoughCalls = 2
+	s := e.service
+	return s != nil && (s.deciding || s.holdsBackPolicy()) && s.decisions-e.decisions < enoughCalls
 }
 
 // defaultReason returns the reason of an event that has none of its own.
@@ -106,6 +116,7 @@ func (l *eventLog) enqueue(e event) {
 	var key ipvs.ServiceKey
 	if e.service != nil {
 		key = e.service.key()
+		e.decisions = e.service.decisions
 	}
 	if !l.hasHandler(e.kind, key) {
 		return
@@ -119,7 +130,8 @@ func (l *eventLog) enqueue(e event) {
 	l.waiting = append(l.waiting, e)
 }
 
-// deliver passes the events to the observer, in order.
+// deliver passes the events to the observer, in order. Those of a service wait for its decision, so that a handler sees
+// the rotation that has resulted from its event.
 func (l *eventLog) deliver() {
 	events := l.waiting
 	l.waiting = nil
@@ -127,7 +139,11 @@ func (l *eventLog) deliver() {
 		return
 	}
 	for _, e := range events {
-		l.observer.Observe(e.export())
+		if e.awaitsDecision() {
+			l.waiting = append(l.waiting, e)
+		} else {
+			l.observer.Observe(e.export())
+		}
 	}
 }
 
