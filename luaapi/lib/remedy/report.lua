@@ -61,12 +61,15 @@ end
 ---Says when the backoff of a case ends, and what happens then.
 ---@param case luavs.remedy.Case
 ---@param alarms luavs.remedy.Alarm[]
+---@param room_at number? before this time, the rate of runs allows no attempt
 ---@param suspension string? why no attempt could begin now, even without the backoff
-function Report:explain_backoff(case, alarms, suspension)
+function Report:explain_backoff(case, alarms, room_at, suspension)
   local runs = case:runs_after_backoff()
   local next_step = "the remedy gives up"
+  local next_at = case.rest_until
   if runs < self.o.max then next_step = ("attempt %d of %s follows"):format(runs + 1, self.o.max) end
-  local reason = ("unless it recovers, %s at %s"):format(next_step, time_text(case.rest_until))
+  if runs < self.o.max and room_at and room_at > next_at then next_step, next_at = "the next attempt follows", room_at end
+  local reason = ("unless it recovers, %s at %s"):format(next_step, time_text(next_at))
   if suspension and runs < self.o.max then reason = reason .. " or later, because " .. suspension end
   for _, alarm in ipairs(alarms) do Report.explain(case, alarm, "remedy_waiting", reason) end
 end
@@ -94,6 +97,7 @@ function Report:clear_problem(case)
   if not case.problem_alarm then return end
   self:set_problem(case.problem_alarm, nil)
   case.problem_alarm = nil
+  case.awaits_room = nil
 end
 
 ---Marks a case as given up, and raises the problem for one of its alarms. The log and the event history get an entry
@@ -115,7 +119,7 @@ function Report:give_up(case, alarm)
     case.is_changed = true
   end
 
-  if case.problem_alarm == alarm then return end
+  if case.problem_alarm == alarm and not case.awaits_room then return end
   self:clear_problem(case)
   case.problem_alarm = alarm
   case.problem_key = loader.event_key(alarm.ev)
@@ -124,7 +128,27 @@ function Report:give_up(case, alarm)
   self:set_problem(alarm, "the remedy " .. given_up_text(case.gave_up_after), advice)
 end
 
----Undoes give_up, if it was called for the case.
+---Warns that a case has had all the runs that max allows for now, although some have helped for a while.
+---@param case luavs.remedy.Case
+---@param alarms luavs.remedy.Alarm[]
+---@param room_at number when it may have the next
+function Report:wait_for_room(case, alarms, room_at)
+  if case.gave_up then self:end_giving_up(case) end
+  local reason = ("has made all attempts that max = %s allows, and continues at %s"):format(self.o.max, time_text(room_at))
+  for _, alarm in ipairs(alarms) do
+    alarm:pass_over()
+    Report.explain(case, alarm, "remedy_waiting", "it " .. reason)
+  end
+
+  local alarm = case:choose_problem_alarm(alarms)
+  if case.problem_alarm == alarm then return end
+  self:clear_problem(case)
+  case.problem_alarm = alarm
+  case.awaits_room = true
+  self:set_problem(alarm, "the remedy " .. reason, "Find out why the server keeps failing, or raise max.")
+end
+
+---Undoes give_up and wait_for_room, if they were called for the case.
 ---@param case luavs.remedy.Case
 function Report:end_giving_up(case)
   if case.gave_up then

@@ -189,7 +189,7 @@ func TestGivingUpStaysTrueAfterAnEdit(t *testing.T) {
 		name, before, after, want string
 		repairs                   int
 	}{
-		{"max is raised", `name = "a", max = 2,`, `name = "a", max = 5,`, afterTwo + "The server needs manual repair.", 0},
+		{"max is raised", `name = "a", max = 2,`, `name = "a", max = 3,`, "the remedy has given up after 3 attempts. ", 1},
 		{"max is lowered", `name = "a", max = 5,`, `name = "a", max = 1,`, afterTwo, 0},
 		{"retry is set", `name = "a", max = 2,`, `name = "a", max = 2, retry = true,`, afterTwo + "The remedy starts over at TIME.", 0},
 		{"it is renamed", `name = "a", max = 2,`, `name = "b", max = 2,`, afterTwo, 2},

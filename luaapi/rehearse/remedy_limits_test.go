@@ -1,0 +1,63 @@
+package rehearse
+
+import (
+	"fmt"
+	"testing"
+)
+
+// remedySite is the format of a policy with the servers web1 to web4. It takes the fields of the remedy, and those of
+// its program, whose arguments are the server and the attempt.
+const remedySite = `local servers = {}
+for i = 1, 4 do servers[i] = real_server("192.168.0." .. i .. ":80") { name = "web" .. i } end
+virtual_server "10.0.0.1:80" { name = "web", check = check.http { every = "2s" }, unpack(servers) }
+on("down", remedy { name = "r", %s function(ev) exec.run { "restart", ev.server.name, ev.attempt, %s } end })
+`
+
+// leakyStory lets web1 fail four times in 20 minutes, and recover after each of the first three.
+const leakyStory = `
+	t:answer("exec.run", {}, { code = 0 })
+	t:load "p.lua"
+	for i = 1, 4 do
+		t:wait "4m"
+		t:server("web1"):refuses()
+		t:wait "30s"
+		if i < 4 then t:server("web1"):recovers() end
+	end `
+
+func TestMaxLimitsTheRateOfRepairsThatHelp(t *testing.T) {
+	for _, disturbance := range []string{``, `t:reload()`, `t:restart()`} {
+		runStory(t, fmt.Sprintf(remedySite, ``, ``), leakyStory+disturbance+`
+			t:wait "40m"
+			t:expect_called("exec.run", {}, 3)
+			t:expect_problem("remedy-gave-up", "max = 3 allows, and continues at")
+			t:wait "7m"
+			t:expect_called("exec.run", { command = "restart web1 1" }, 4)
+			t:server("web1"):recovers()
+			t:wait "1m"
+			t:expect_no_problem()`)
+	}
+}
+
+func TestWithSettleRepairsThatHelpAreNotLimited(t *testing.T) {
+	runStory(t, fmt.Sprintf(remedySite, `settle = "1m",`, ``), leakyStory+`
+		t:expect_called("exec.run", { command = "restart web1 1" }, 4)
+		t:expect_no_problem "remedy-gave-up"`)
+}
+
+func TestAHigherMaxRevivesARemedyThatHasGivenUp(t *testing.T) {
+	runStory(t, fmt.Sprintf(remedySite, `max = tonumber(data.load("max.json")[1]),`, ``), `
+		t:answer("exec.run", {}, { code = 0 })
+		t:file("max.json", "[2]")
+		t:load "p.lua"
+		t:wait "1m"
+		t:server("web1"):refuses()
+		t:wait "10m"
+		t:file("max.json", "[1]")
+		t:wait "5m"
+		t:expect_called("exec.run", {}, 2)
+		t:expect_problem("remedy-gave-up", "after 2 attempts")
+		t:file("max.json", "[3]")
+		t:wait "2h"
+		t:expect_called("exec.run", {}, 3)
+		t:expect_problem("remedy-gave-up", "after 3 attempts")`)
+}
