@@ -61,3 +61,38 @@ func TestAHigherMaxRevivesARemedyThatHasGivenUp(t *testing.T) {
 		t:expect_called("exec.run", {}, 3)
 		t:expect_problem("remedy-gave-up", "after 3 attempts")`)
 }
+
+func TestServersThatStillRespondAreRepairedOneAfterAnother(t *testing.T) {
+	for failure, want := range map[string]int{`answers { status = 503 }`: 1, `refuses()`: 3, `hangs()`: 3} {
+		runStory(t, fmt.Sprintf(remedySite, `backoff = "10m",`, ``), fmt.Sprintf(`
+			t:answer("exec.run", {}, { code = 0 })
+			t:load "p.lua"
+			t:wait "1m"
+			for i = 1, 3 do t:server("web" .. i):%s end
+			t:wait "40s"
+			t:expect_called("exec.run", {}, %d)
+			t:wait "3m"
+			t:expect_called("exec.run", {}, 3)`, failure, want))
+	}
+}
+
+func TestOnlyAProgramWithATimeoutDelaysOtherRepairsForLong(t *testing.T) {
+	for timeout, want := range map[string]int{``: 1, `timeout = "5m"`: 0} {
+		for _, step := range []string{
+			`t:server("web2"):refuses()`, `t:server("web2"):answers { status = 503 }`, `t:reload() t:server("web2"):refuses()`,
+		} {
+			runStory(t, fmt.Sprintf(remedySite, ``, timeout), fmt.Sprintf(`
+				t:answer("exec.run", {}, { code = 0 })
+				t:answer("exec.run", { command = "web1" }, "hangs")
+				t:load "p.lua"
+				t:wait "1m"
+				t:server("web1"):refuses()
+				t:wait "10s"
+				%s
+				t:wait "40s"
+				t:expect_called("exec.run", { command = "web2" }, 0)
+				t:wait "40s"
+				t:expect_called("exec.run", { command = "web2" }, %d)`, step, want))
+		}
+	}
+}

@@ -165,9 +165,9 @@ virtual_server "10.0.0.2:80" {
 			after4s: 1, after20s: 3, after50s: 3,
 		},
 		{
-			name:    "servers without clients do not wait",
+			name:    "servers that respond wait without clients too",
 			policy:  remedyPolicy("max = 1,", ""),
-			after4s: 3, after20s: 3, after50s: 3,
+			after4s: 1, after20s: 1, after50s: 1,
 		},
 	}
 	for _, tt := range tests {

@@ -139,7 +139,7 @@ func TestARepairBehindAnotherSaysSoOnce(t *testing.T) {
 }
 
 func TestOnlyALongRepairOfAnotherServerReplacesAnObjection(t *testing.T) {
-	const fields = `backoff = "10s", only_if = function(ev) return ev.server.ip ~= "192.168.0.1" end,`
+	const fields = `grace = 0, backoff = "10s", only_if = function(ev) return ev.server.ip ~= "192.168.0.1" end,`
 	policy := remedyPolicy(fields, `sleep(ev.attempt < 3 and "10s" or "1h")`) + firstFails
 	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
 		l.Advance(10 * time.Second)

@@ -107,7 +107,7 @@ func TestAtOnceLimitsConcurrentRepairs(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.limit, func(t *testing.T) {
-			policytest.WithActivePolicy(t, remedyPolicy(tt.limit+`, max = 1,`, `sleep("30s")`), func(l *policytest.Live) {
+			policytest.WithActivePolicy(t, remedyPolicy(tt.limit+`, max = 1, grace = 0,`, `sleep("30s")`), func(l *policytest.Live) {
 				l.Advance(3 * time.Second)
 
 				l.FailChecks("192.168.0.1:80", "192.168.0.2:80")
