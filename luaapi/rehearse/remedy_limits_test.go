@@ -96,3 +96,18 @@ func TestOnlyAProgramWithATimeoutDelaysOtherRepairsForLong(t *testing.T) {
 		}
 	}
 }
+
+func TestAClockThatIsSetBackRestartsTheBackoff(t *testing.T) {
+	const clock = `local real_time, step = os.time, 0
+		rawset(os, "time", function() return real_time() - step end)
+		after("90s", function() step = 7200 end) `
+	runStory(t, clock+fmt.Sprintf(remedySite, ``, ``), `
+		t:answer("exec.run", {}, { code = 0 })
+		t:load "p.lua"
+		t:wait "1m"
+		t:server("web1"):refuses()
+		t:wait "80s"
+		t:expect_called("exec.run", {}, 1)
+		t:wait "20s"
+		t:expect_called("exec.run", {}, 2)`)
+}
