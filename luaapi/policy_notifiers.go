@@ -37,9 +37,6 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 		n.Name = readOwnerName(f, "name", "")
 		n.Pause = pause.Switch{Values: rt.storedValues(), Kind: model.PauseNotifier, Name: n.Name}
 	}
-	if services, isList := f.Value("services").(*lua.LTable); isList && services.Len() == 0 {
-		ld.hints.add(n.At, emptyServicesHint)
-	}
 	gate := readGate(rt, f)
 	ld.reporter.finishTable(n.At, f)
 
@@ -103,18 +100,17 @@ func (rt *runtime) forwardFailovers(notifiers []*notify.Notifier) (stop func()) 
 // Notifiers returns the notifiers that the policy declares.
 func (p *Policy) Notifiers() []*notify.Notifier { return p.events.notifiers }
 
-// notifierHints returns a warning for each notifier that could never report an outage, because it covers no server.
-func (p *Policy) notifierHints() []string {
-	// With data.follow, servers may still arrive later. With alerts, a notifier has something else to report.
-	if len(p.followers) > 0 || !p.rt.alerts.IsEmpty() {
-		return nil
-	}
-	const advice = ` covers no server, because this file declares none; add services = "*" to cover all files`
-	var hints []string
-	for _, n := range p.events.notifiers {
-		if n.CoversNoServer() {
-			hints = append(hints, n.String()+advice)
+// chooseCoverage lets the notifiers of a file that has nothing of its own to report cover all files. In a file with
+// virtual servers, it warns of an empty list of them. It must be called after the whole file has run.
+func (ld *loader) chooseCoverage() {
+	// With data.follow, virtual servers may still arrive later.
+	hasOwnSubjects := len(ld.services) > 0 || len(ld.followers) > 0 || !ld.rt.alerts.IsEmpty()
+	for _, n := range ld.notifiers {
+		if !hasOwnSubjects {
+			n.DefaultToAllPolicies()
+		}
+		if len(ld.services) > 0 && n.HasEmptyServices() {
+			ld.hints.add(n.At, emptyServicesHint)
 		}
 	}
-	return hints
 }

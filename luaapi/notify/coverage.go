@@ -31,6 +31,10 @@ type coverage struct {
 	// names has both the name and the key of each covered virtual server of the policy. [Notifier.Watch] fills it in.
 	names map[string]bool
 
+	// lacksServices is true if the Lua field "services" is omitted, and isGlobal if the notifier covers all
+	// policies for that reason.
+	lacksServices, isGlobal bool
+
 	onlyCritical bool
 	ignored      []model.ProblemName
 
@@ -40,6 +44,7 @@ type coverage struct {
 
 func readCoverage(f *args.Fields) coverage {
 	c := coverage{services: f.Strings("services"), grace: f.Duration("grace", defaultGrace, 0)}
+	c.lacksServices = !f.Has("services")
 	minSeverity := f.Enum("min_severity", string(warning), string(warning), string(critical))
 	c.onlyCritical = severity(minSeverity) == critical
 
@@ -64,7 +69,9 @@ func problemNames() (all []string) {
 	return all
 }
 
-func (c *coverage) coversAllPolicies() bool { return slices.Contains(c.services, allPolicies) }
+func (c *coverage) coversAllPolicies() bool {
+	return c.isGlobal || slices.Contains(c.services, allPolicies)
+}
 
 // Watch binds the notifier to the virtual servers that its policy declares; it starts nothing. The notifier covers
 // those listed in its Lua field "services", or all of them if that list is empty. It is an error if the list has a
@@ -89,9 +96,14 @@ func (n *Notifier) Watch(declared []model.Service) error {
 	return nil
 }
 
-// CoversNoServer reports whether the notifier covers no virtual server, so that it would never report an outage.
-func (n *Notifier) CoversNoServer() bool {
-	return len(n.coverage.names) == 0 && !n.coverage.coversAllPolicies()
+// DefaultToAllPolicies makes the notifier cover all policies, unless it has the Lua field "services".
+func (n *Notifier) DefaultToAllPolicies() {
+	n.coverage.isGlobal = n.coverage.lacksServices
+}
+
+// HasEmptyServices reports whether the Lua field "services" is an empty list.
+func (n *Notifier) HasEmptyServices() bool {
+	return !n.coverage.lacksServices && len(n.coverage.services) == 0
 }
 
 // covered returns the problems that a notifier in the given policy reports. Problems with the same key are merged into

@@ -129,26 +129,3 @@ func TestWhichFindingsAreReported(t *testing.T) {
 		},
 	})
 }
-
-func TestANotifierKnowsIfItCoversNoServer(t *testing.T) {
-	tests := []struct {
-		fields   string
-		declared []model.Service
-		want     bool
-	}{
-		{fields: ``, want: true},
-		{fields: ``, declared: []model.Service{{Name: "shop"}}, want: false},
-		{fields: `services = "*"`, want: false},
-	}
-	for _, tt := range tests {
-		r := newRig(t)
-		r.load(tt.fields)
-
-		err := r.notifier.Watch(tt.declared)
-
-		wantError(t, err, "")
-		if got := r.notifier.CoversNoServer(); got != tt.want {
-			t.Errorf("with { %s } and %d virtual servers, got %v, want %v", tt.fields, len(tt.declared), got, tt.want)
-		}
-	}
-}
