@@ -73,7 +73,7 @@ stream {
 virtual_server %q { %[2]s protocol = "udp", real_server "127.0.0.1:%[5]d" }
 `, p.tcp, field, webPort, p.udp, echoPort)
 		at := filepath.Join(dir, name)
-		p.process = exec.Command(program, "run", "--dataplane", "proxy", "--log-level", level, "--listen", at+".sock", at+".lua")
+		p.process = exec.Command(program, "run", "--dataplane", "proxy", "--state", "none", "--log-level", level, "--listen", at+".sock", at+".lua")
 		if logs {
 			log, err := os.Create(at + ".log")
 			if err != nil {

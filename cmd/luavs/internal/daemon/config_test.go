@@ -31,7 +31,7 @@ func TestOnlyADaemonThatChangesTheMachineHasADefaultStateDirectory(t *testing.T)
 		want   string
 	}{
 		{Config{Dataplane: Kernel}, DefaultStateDir},
-		{Config{Dataplane: Proxy}, ""},
+		{Config{Dataplane: Proxy}, DefaultStateDir},
 		{Config{Dataplane: Proxy, ProxyVIPs: true}, DefaultStateDir},
 		{Config{Dataplane: Kernel, StateDir: "none"}, ""},
 		{Config{Dataplane: Kernel, StateDir: "saved"}, "saved"},

@@ -40,7 +40,7 @@ func (c Config) stateDir() string {
 	switch {
 	case c.StateDir == noState:
 		return ""
-	case c.StateDir == "" && c.changesMachine():
+	case c.StateDir == "" && c.Dataplane != Memory:
 		return DefaultStateDir
 	}
 	return c.StateDir

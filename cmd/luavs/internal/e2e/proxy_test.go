@@ -91,6 +91,9 @@ func startProxy(t *testing.T, policy string, members int, flags ...string) (daem
 		t.Fatal(err)
 	}
 	defer log.Close()
+	if !slices.Contains(flags, "--state") {
+		flags = append(flags, "--state", "none")
+	}
 	process = exec.Command(os.Args[0], append([]string{"run", "--dataplane", "proxy", "--listen", socket, policy}, flags...)...)
 	process.Env = append(os.Environ(), "LUAVS_TEST_MAIN=1")
 	process.Stderr = log
