@@ -99,6 +99,8 @@ type KeyReply struct {
 
 var errNoDashboard = errors.New("there is no dashboard: start luavs run with --dashboard 127.0.0.1:9755; if you did, its log says why")
 
+var errUnsavedKey = errors.New("the key is not created, because a restart would lose it; repair the disk of --state, and try again")
+
 var errUnsavedRevocation = errors.New("the key is revoked, but that is not saved; if the daemon restarts before it is, revoke the key again")
 
 // Change carries out a request, and waits until the change is on the disk. Nil keys are those of a daemon with
@@ -115,12 +117,30 @@ func (k *Keys) Change(ctx context.Context, r KeyRequest) (reply KeyReply, err er
 	if err != nil || r == (KeyRequest{}) {
 		return reply, err
 	}
-	// An unsaved new key is no error: an operator needs one on a full disk too, and the status reports the disk.
 	err = k.sync(ctx)
-	if err != nil && r.Revoke != "" {
-		return reply, fmt.Errorf("%w: %w", errUnsavedRevocation, err)
+	if err == nil {
+		return reply, nil
 	}
-	return reply, nil
+	// An unsaved link to the dashboard is no error: an operator needs one on a full disk too.
+	var failures []error
+	if r.Revoke != "" {
+		failures = append(failures, fmt.Errorf("%w: %w", errUnsavedRevocation, err))
+	}
+	if reply.Secret != "" {
+		k.withdraw(reply.Secret)
+		reply = KeyReply{}
+		failures = append(failures, fmt.Errorf("%w: %w", errUnsavedKey, err))
+	}
+	return reply, errors.Join(failures...)
+}
+
+// withdraw deletes a key with a role that nobody has received.
+func (k *Keys) withdraw(secret string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	hash := rolePrefix + hashOf(secret)
+	delete(k.byHash, hash)
+	k.keeper.Keep(hash, nil)
 }
 
 // A syncer is a keeper that writes in the background, and can wait for the disk.

@@ -2,12 +2,14 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"luavs/engine/state"
 )
@@ -43,9 +45,27 @@ func TestKeysAreOnTheDiskBeforeTheReply(t *testing.T) {
 	}
 }
 
+func TestOnAFullDiskOnlyALinkToTheDashboardIsCreated(t *testing.T) {
+	keeper := &bufferedKeys{savedKeys: savedKeys{}, failure: syscall.ENOSPC}
+	keys := NewKeys("", keeper)
+	until := time.Now().Add(time.Hour)
+
+	reply, err := keys.Change(t.Context(), KeyRequest{New: &Key{Name: "ci", Role: RoleRead, Until: until}})
+	if !errors.Is(err, syscall.ENOSPC) || reply.Secret != "" || len(keeper.savedKeys) > 0 {
+		t.Errorf("a key for the API: got %+v and %v, with %d keys to save", reply, err, len(keeper.savedKeys))
+	}
+
+	reply, err = keys.Change(t.Context(), KeyRequest{New: &Key{Name: "me", Until: until}})
+	if err != nil || reply.URL == "" || len(reply.Keys) != 1 {
+		t.Errorf("a link: got %+v and %v, want it as the only key", reply, err)
+	}
+}
+
 func TestOnAFullDiskKeysWorkAndARevocationIsReportedAsUnsaved(t *testing.T) {
-	keys := NewKeys("", &bufferedKeys{savedKeys: savedKeys{}, failure: syscall.ENOSPC})
+	keeper := &bufferedKeys{savedKeys: savedKeys{}}
+	keys := NewKeys("", keeper)
 	secret := secretOf(t, keys, Key{Name: "ci", Role: RoleRead})
+	keeper.failure = syscall.ENOSPC
 	if _, valid := keys.Find(secret); !valid {
 		t.Error("the new key is not valid")
 	}

@@ -133,7 +133,7 @@ func postHandler[Request, Reply any](
 		}
 		reply, err := do(r.Context(), request)
 		switch {
-		case errors.Is(err, engine.ErrStopped), errors.Is(err, errUnsavedRevocation):
+		case errors.Is(err, engine.ErrStopped), errors.Is(err, errUnsavedRevocation), errors.Is(err, errUnsavedKey):
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		case errors.Is(err, model.ErrKeep):
 			http.Error(w, err.Error(), http.StatusConflict)
