@@ -37,6 +37,7 @@ type Journal struct {
 	details  int          // the size of those of all entries
 	revision uint64
 	outages  map[string][]Outage
+	indexes  map[uint64]*detailIndex // by the ID of the entry
 	pruned   time.Time
 
 	now      time.Time // of the present call
@@ -204,11 +205,12 @@ func (j *Journal) beginWindow() {
 	j.pruneOutages()
 }
 
-// Tidy releases the memory of a window that has ended.
+// Tidy releases the memory of a window that has ended, and that of past queries.
 func (j *Journal) Tidy() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.now = time.Now()
+	j.indexes = nil
 	if j.now.Sub(j.opened) > window {
 		j.beginWindow()
 		j.opened = time.Time{} // the next entry begins one

@@ -32,7 +32,7 @@ func (j *Journal) Find(q Query) Found {
 	}
 	for _, e := range j.entries {
 		if e.Revision > q.After && !e.At.Before(q.Since) {
-			records = append(records, *e)
+			records = append(records, j.copyFor(q, e))
 		}
 	}
 	j.mu.Unlock() // loops need not wait for the search
@@ -57,6 +57,15 @@ func (j *Journal) Find(q Query) Found {
 		found.Outages = j.Outages(server)
 	}
 	return found
+}
+
+// copyFor returns a copy of a record that has at least what a query needs.
+func (j *Journal) copyFor(q Query, r *record) record {
+	copied := *r
+	if q.Service != "" && q.Within == nil && r.size() > 0 {
+		j.indexOf(r).narrow(&copied, q.Service)
+	}
+	return copied
 }
 
 // Outages returns those of the last week, of the server with the Service and the Addr of a subject.

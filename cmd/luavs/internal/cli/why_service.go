@@ -72,7 +72,7 @@ func storyOf(all status.Status, policy string, s *status.ServiceStatus) serviceS
 	story := serviceStory{
 		Service: s.Service, Name: s.Name, Policy: policy, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs,
 		Decision: s.Decision, Open: outlook.RowOf(policy, s).Open, servers: map[string]status.ServerStatus{},
-		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed, storyContext: contextOf(all, policy, s),
+		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed, storyContext: contextOf(outlook.DirectorProblems(all), policy, s),
 		Closure: outlook.ClosureText(s),
 	}
 	for _, srv := range s.Servers {
