@@ -3,6 +3,7 @@ package monitor
 import (
 	"time"
 
+	"luavs/engine/model"
 	"luavs/engine/schedule"
 )
 
@@ -26,6 +27,18 @@ func (m *Monitor) RunNow() {
 	}
 	m.owningSet().scheduleExtraRun(m, now)
 }
+
+// RunNewCode is [Monitor.RunNow] after a reload, if the check runs Lua code at an interval.
+func (m *Monitor) RunNewCode() {
+	_, hasInterval := m.check.Schedule.(model.Every)
+	m.awaitsNewCode = m.check.RunsLua && hasInterval && !m.isPassive()
+	if m.awaitsNewCode {
+		m.RunNow()
+	}
+}
+
+// AwaitsNewCode reports whether the run of [Monitor.RunNewCode] has yet to end.
+func (m *Monitor) AwaitsNewCode() bool { return m.awaitsNewCode }
 
 // rerunIfRequested schedules the run that was requested while the previous one was in progress.
 func (s *Set) rerunIfRequested(m *Monitor, now time.Time) {

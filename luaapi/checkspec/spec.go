@@ -133,7 +133,7 @@ func (s *Spec) Check() model.Check {
 		Schedule: s.schedule, Fast: s.fast, Slow: s.slow, Jitter: s.jitter, Timeout: s.timeout, ConnectTimeout: s.ConnectTimeout,
 		Limits: s.limits, Initial: s.initial, Degraded: s.degraded, Private: s.private,
 		OnDemand: s.onDemand && s.HasInterval(), RisesOnPromotion: s.hasDefaultRise, FallsOnDemotion: s.hasDefaultFall,
-		ReadsNoResponse: readsNoResponse(s.Probe), Rules: s.rules,
+		ReadsNoResponse: readsNoResponse(s.Probe), Rules: s.rules, RunsLua: s.Probe == nil || s.Function != nil,
 	}
 }
 
