@@ -38,7 +38,7 @@ bench-loss: ## the requests that fail when a server does, with and without obser
 	LUAVS_KERNEL_CLOCK=$(CLOCK) LUAVS_KERNEL_TIMEOUT=10800 go test -count=1 -v -timeout 3h -tags kernel,soak -run 'KernelLoss$(ROWS)' -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
 
 # Each of the four servers completes five requests a second and queues 15 more, including the checks.
-bench-overload: ## the requests that slow or full servers serve, beside keepalived, HAProxy and no checks; ROWS='surge|peak', BALANCERS='none|fail_open', RUNS=1
+bench-overload: ## the requests that slow or full servers serve, beside keepalived, HAProxy and no checks; ROWS='surge|peak', BALANCERS='none|defaults', RUNS=1
 	@mkdir -p build
 	LUAVS_KERNEL_TIMEOUT=10800 go test -vet=off -count=1 -v -timeout 3h -tags kernel,soak -run 'KernelOverload/($(BALANCERS))' -exec '"$(KERNELEXEC)"' $(E2E) \
 		-overload.rows '$(ROWS)' $(if $(RUNS),-overload.runs $(RUNS)) >build/bench-overload.log; \

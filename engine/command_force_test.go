@@ -228,7 +228,7 @@ func TestADrainWarnsIfFailedServersWillGetTheClients(t *testing.T) {
 		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 			e.pages.Listen = new(pagePorts).listen
 			config := twoPorts(tt.first, tt.second)
-			config.Services[0].FailOpen, config.Services[0].SorryPage = true, tt.page
+			config.Services[0].FailOpen, config.Services[0].SorryPage = model.FailOpenAll, tt.page
 			mustLoad(t, e, config)
 			advance(2 * time.Minute)
 

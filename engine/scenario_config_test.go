@@ -112,7 +112,7 @@ func (s *scenario) parseServiceLine(svc *model.Service, keyword string, args []s
 	case "sorry-page":
 		svc.SorryPage = &sorrypage.Page{}
 	case "fail-open":
-		svc.FailOpen = true
+		svc.FailOpen = model.FailOpenAll
 	case "selects-one":
 		svc.DeciderTraits.SelectsOne = true
 	case "early":

@@ -61,8 +61,7 @@ func TestQuickstartDoesWhatItSays(t *testing.T) {
 	}
 	q.until("web1 left", func(serving string, _ []string) bool { return serving == "127.0.0.1:8082" })
 	q.expectOutput("status", `(?m)web1.* down .* connection refused$`)
-	q.expectOutput("why web1", "fail_open does not keep it")
-	q.expectOutput("status --json", "fail_open does not keep it")
+	q.expectOutput("why web1", "connection refused")
 	// An ordinary user can examine less than root.
 	q.expectOutput("doctor", `2 virtual servers: 0 problems, 0 hints, \d items? not examined`)
 	q.sh("examples/quickstart/web.sh 1 >/dev/null 2>&1")

@@ -13,6 +13,16 @@ const timeoutReason = "no answer in time"
 type fault struct {
 	cause  Cause
 	reason string
+
+	// isServerError becomes [Result.ServerError].
+	isServerError bool
+}
+
+// HTTPStatusFault returns the error for an HTTP status that a check does not accept.
+func HTTPStatusFault(status int, want fmt.Stringer) error {
+	const firstServerError = 500
+	reason := fmt.Sprintf("status %d, want %v", status, want)
+	return &fault{cause: Status, reason: reason, isServerError: status >= firstServerError}
 }
 
 // Error implements error.

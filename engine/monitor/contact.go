@@ -23,7 +23,7 @@ func (m *Monitor) excuseLostHandshake(result checks.Result) checks.Result {
 	}
 
 	asIfUp := health.Health{State: health.StateUp, Progress: m.failures.lostHandshakes}
-	asIfUp = asIfUp.Observe(result.Outcome, result.Cause, m.check.Limits)
+	asIfUp = m.count(asIfUp, result)
 	m.failures.lostHandshakes = asIfUp.Progress
 	switch {
 	case asIfUp.State != health.StateUp:

@@ -59,7 +59,7 @@ func (m *Monitor) applyExcuse(result checks.Result) checks.Result {
 	// Count the failure on an imaginary check that is up, so that the usual fall limits decide when the excuse ends.
 	asIfUp := health.Health{State: health.StateUp, Progress: m.worsening}
 	if !m.resultIgnored {
-		asIfUp = asIfUp.Observe(result.Outcome, result.Cause, m.check.Limits)
+		asIfUp = m.count(asIfUp, result)
 	}
 	m.worsening = asIfUp.Progress
 	if asIfUp.State == health.StateUp {

@@ -68,6 +68,7 @@ func (m *Monitor) voteFor(result checks.Result) *share.Vote {
 		Cause:    result.Cause,
 		Advice:   m.ownAdvice(),
 
+		ServerError:      result.ServerError,
 		WithdrawnContact: result.WithdrawnContact,
 	}
 	if equalExceptReason(next, *previous) {

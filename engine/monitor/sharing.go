@@ -30,6 +30,7 @@ type sharingKey struct {
 
 	risesOnPromotion bool
 	fallsOnDemotion  bool
+	isPatient        bool
 
 	// causes is the printed form of Limits.Causes, because a map cannot be part of a key. Package fmt sorts the map.
 	causes string
@@ -54,6 +55,7 @@ func sharingKeyOf(check *model.Check) sharingKey {
 
 		risesOnPromotion: check.RisesOnPromotion,
 		fallsOnDemotion:  check.FallsOnDemotion,
+		isPatient:        check.IsPatient,
 	}
 	if len(check.Limits.Causes) > 0 {
 		key.causes = fmt.Sprint(check.Limits.Causes)

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"testing"
+	"time"
 
 	"luavs/engine/model"
 )
@@ -16,5 +17,20 @@ func TestTheTargetIDDependsOnThePositionOnlyForAnUnsharedCheck(t *testing.T) {
 		isSame := server.monitors[1].targetID() == monitorAfter(check).targetID()
 
 		expect(t, "the same ID in another position", isSame, isShared)
+	}
+}
+
+func TestTheLongDefaultTimeoutHasTheTargetIDOfTheShortOne(t *testing.T) {
+	for _, tt := range []struct {
+		check model.Check
+		want  time.Duration
+	}{
+		{model.Check{Schedule: model.Every(2 * time.Second), Timeout: 3 * time.Second, IsPatient: true}, time.Second},
+		{model.Check{Schedule: model.Every(time.Second / 2), Timeout: 750 * time.Millisecond, IsPatient: true}, time.Second / 2},
+		{model.Check{Schedule: model.Every(2 * time.Second), Timeout: 3 * time.Second}, 3 * time.Second},
+	} {
+		if got := timeoutInID(&tt.check); got != tt.want {
+			t.Errorf("%+v: got %v, want %v", tt.check, got, tt.want)
+		}
 	}
 }

@@ -10,8 +10,7 @@ import (
 
 // ConfirmFailure implements [model.Handle.ConfirmFailure].
 func (srv *Server) ConfirmFailure(due, now time.Time) bool {
-	isOnlyHeldDown := srv.recovery != nil && srv.isOnlyHeldDown()
-	if srv.health != health.StateDown || isOnlyHeldDown {
+	if srv.health != health.StateDown || srv.IsOnlyHeldDown() {
 		return false
 	}
 	// A registry reports each change by itself, so a failure that only it sees is always current.

@@ -6,6 +6,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/engine/model"
 )
 
 func TestWhichFailuresShowThatAServerIsDead(t *testing.T) {
@@ -42,7 +43,7 @@ func TestWhichFailuresShowThatAServerIsDead(t *testing.T) {
 			f := after(t, append(results(pass, pass), tt.results...), needingTwoResults)
 			expect(t, name, f.IsDead(), tt.want)
 
-			f.Service().FailOpen = true
+			f.Service().FailOpen = model.FailOpenAll
 			expect(t, name+" with fail_open", f.IsDead(), tt.wantFailOpen)
 		})
 	}

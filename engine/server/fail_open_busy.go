@@ -6,6 +6,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/monitor"
 )
 
@@ -106,10 +107,10 @@ func (o *overload) explains(r checks.Result, now time.Time) bool {
 }
 
 // IsBusy reports whether the server has timed out lately, and so has no room for the clients of another. If it is down,
-// nothing else must be wrong with it at present. It is always false without [model.Service.FailOpen].
+// nothing else must be wrong with it at present. It is always false below [model.FailOpenBesideHealthy].
 func (srv *Server) IsBusy() bool {
 	o := srv.overload()
-	if o == nil || o.copes || !srv.service.FailOpen {
+	if o == nil || o.copes || srv.service.FailOpen < model.FailOpenBesideHealthy {
 		return false
 	}
 	isOnlyBusy := srv.stillResponds && !o.respondsWrongly

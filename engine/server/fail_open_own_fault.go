@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"luavs/engine/health"
+	"luavs/engine/model"
 )
 
 // Servers that fail together probably share a cause, such as a surge or a broken health page. One that fails while the
@@ -33,11 +34,22 @@ func (srv *Server) HasOwnFault(now time.Time) bool {
 	if !srv.failsAlone() {
 		return false
 	}
-	limit := togetherTime
-	for _, m := range srv.checks {
-		limit = max(limit, m.TimeToFall())
+	return now.Sub(srv.history.failsAloneSince) >= srv.timeToFailTogether()
+}
+
+// timeToFailTogether returns how long after this server others may go down from the same cause. By default a failed server
+// can only stay, so that is no longer than the checks need to notice a fault.
+func (srv *Server) timeToFailTogether() time.Duration {
+	var toFall, timeout time.Duration
+	for i, m := range srv.checks {
+		toFall = max(toFall, m.TimeToFall())
+		timeout = max(timeout, srv.decl.Checks[i].Timeout)
 	}
-	return now.Sub(srv.history.failsAloneSince) >= limit
+	switch srv.service.FailOpen {
+	case model.FailOpenBesideHealthy, model.FailOpenHealthPages:
+		return toFall + timeout
+	}
+	return max(toFall, togetherTime)
 }
 
 func (srv *Server) failsAlone() bool {

@@ -60,7 +60,7 @@ func (srv *Server) isPortVisible() bool {
 // hasUncheckedPort reports whether fail_open or a force depends on a clients' port that no check is known to use.
 func (srv *Server) hasUncheckedPort() bool {
 	isForcedWithAgent := srv.HasForce() && slices.ContainsFunc(srv.decl.Checks, srv.connectsElsewhere)
-	if !srv.service.FailOpen && !isForcedWithAgent {
+	if srv.service.FailOpen != model.FailOpenAll && !isForcedWithAgent {
 		return false
 	}
 	if srv.service.PortProbe == nil || srv.Addr().Port() == 0 || len(srv.checks) == 0 {

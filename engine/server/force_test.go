@@ -35,7 +35,7 @@ func TestAnEarlierVerdictDoesNotMakeAForcedServerDead(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := after(t, append(results(verdict, verdict), tt.results...), needingTwoResults)
-			f.Service().FailOpen = true
+			f.Service().FailOpen = model.FailOpenAll
 			f.wait(0)
 			expect(t, name+": usable for fail_open", f.StillResponds(), false)
 
@@ -96,10 +96,10 @@ func TestThePortOfAForcedServerTellsADeadAgentFromADeadServer(t *testing.T) {
 		"listens only on the VIP":    {3, tunnelled, results(fail, fail, fail, fail), false},
 		"tunnelled, and then closed": {3, tunnelled, results(pass, fail, fail, fail), true},
 	} {
-		for _, failsOpen := range []bool{false, true} {
+		for _, scope := range []model.FailOpenScope{model.FailOpenNever, model.FailOpenHealthPages, model.FailOpenAll} {
 			synctest.Test(t, func(t *testing.T) {
 				f := withDeadAgent(t, tt.fall, tt.options...)
-				f.Service().FailOpen = failsOpen
+				f.Service().FailOpen = scope
 				expect(t, name+": a probe before the force", f.StartPortProbe(true), false)
 
 				f.force()

@@ -161,9 +161,9 @@ func (srv *Server) pruneRecovery() {
 // isHeldDown reports whether a hold-down is in progress. It is false if r is nil.
 func (r *recovery) isHeldDown(now time.Time) bool { return r != nil && now.Before(r.heldUntil) }
 
-// isOnlyHeldDown implements [model.ServerView.OnlyHeldDown].
-func (srv *Server) isOnlyHeldDown() bool {
-	if srv.health != health.StateDown || srv.recovery.heldUntil.IsZero() {
+// IsOnlyHeldDown implements [model.ServerView.OnlyHeldDown].
+func (srv *Server) IsOnlyHeldDown() bool {
+	if srv.health != health.StateDown || srv.recovery == nil || srv.recovery.heldUntil.IsZero() {
 		return false
 	}
 	return srv.applyRegistry(srv.checkedHealth()).state == health.StateUp

@@ -12,8 +12,7 @@ local green = { "192.168.0.3:80", "192.168.0.4:80" }
 local service = {
   name      = "shop",
   scheduler = "wlc",
-  check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check     = check.http { path = "/healthz" },
   policy    = policy.blue_green {
     blue = blue, green = green, active = active,
     minimum_up   = 2,                    -- switch only when both servers are up

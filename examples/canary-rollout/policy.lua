@@ -44,8 +44,8 @@ end
 
 local shop = virtual_server "10.0.0.1:80" {
   name      = "shop",
-  check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check     = check.http { path = "/healthz" },
+  fail_open = true, -- with a policy, clients would be refused if all servers fail the check
   policy    = parts.over(policy.canary { share = share }, omit_after_rollback),
 
   real_server "192.168.0.1:80" { name = "web1" },

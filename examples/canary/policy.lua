@@ -4,12 +4,11 @@
 
 local share = "5%"
 
-local health = check.http { path = "/healthz", host = "www.example.org", every = "2s", timeout = "5s" }
+local health = check.http { path = "/healthz", host = "www.example.org" }
 
 virtual_server "10.0.0.1:80" {
   name      = "shop",
   check     = health,
-  fail_open = true,
   policy    = policy.canary {
     share = share,
     over  = policy.standard { sorry_server = "192.168.0.9:80", quorum = 200 },

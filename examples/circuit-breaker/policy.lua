@@ -8,7 +8,7 @@ local MAX_ERROR_RATE = 0.2
 
 local web = virtual_server "10.0.0.1:80" {
   name  = "web",
-  check = check.http { path = "/healthz", every = "2s", timeout = "5s" },
+  check = check.http { path = "/healthz" },
   real_server "192.168.0.1:80" { name = "web1" },
   real_server "192.168.0.2:80" { name = "web2" },
   real_server "192.168.0.3:80" { name = "web3" },

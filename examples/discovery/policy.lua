@@ -7,8 +7,7 @@ virtual_server "10.0.0.1:80" {
   name      = "shop",
   scheduler = "wlc",
   drain     = "1m",
-  check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check     = check.http { path = "/healthz" },
   observe   = true,
 
   servers_from = {

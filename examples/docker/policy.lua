@@ -61,8 +61,7 @@ end
 
 virtual_server "10.0.0.1:80" {
   name = "web",
-  check = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check = check.http { path = "/healthz" },
   observe = true, -- a container closes its port long before Docker reports its exit
   drain = "10s", -- lets requests finish; keep it short, because another container may get the address
   servers_from = source.lua { id = "docker", watch = watch },

@@ -13,10 +13,9 @@ virtual_server "10.0.0.1:80" {
   scheduler = "wlc",
   forward = "dr",
   observe = true,
-  fail_open = true,
   check = {
-    check.http { path = "/healthz", host = "www.example.org", every = "2s", timeout = "5s" },
-    check.http { path = "/healthz", host = "www.example.org", via = "service", every = "5s", timeout = "5s", fall = 2 },
+    check.http { path = "/healthz", host = "www.example.org" },
+    check.http { path = "/healthz", host = "www.example.org", via = "service", every = "5s", fall = 2 },
   },
   real_server "10.0.0.11:80" { name = "web1" },
   real_server "10.0.0.12:80" { name = "web2" },

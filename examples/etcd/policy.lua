@@ -17,8 +17,7 @@ end
 virtual_server "10.0.0.1:80" {
   name = "web",
   scheduler = "wrr",
-  check = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check = check.http { path = "/healthz" },
   drain = "2m",
   servers_from = source.etcd {
     etcd = { "https://10.0.0.5:2379", "https://10.0.0.6:2379", "https://10.0.0.7:2379" },

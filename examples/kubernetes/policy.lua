@@ -5,8 +5,7 @@
 -- start the daemon with --allow-files=/etc/luavs/kubernetes. The director needs a route to the pods.
 virtual_server "10.0.0.1:80" {
   name = "web",
-  check = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check = check.http { path = "/healthz" },
   drain = "1m",
   servers_from = source.kubernetes {
     service = "default/web",

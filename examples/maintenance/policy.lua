@@ -9,7 +9,7 @@
 -- A server that is down or in maintenance loses its connections, so that clients with
 -- keep-alive move too. To let them finish first, make the agent respond with drain.
 
-local healthy = check.http { path = "/healthz", host = "www.example.org", every = "2s", timeout = "5s" }
+local healthy = check.http { path = "/healthz", host = "www.example.org" }
 
 -- Creating a file takes effect immediately. Name it after the server's name, IP, or
 -- IP and port.
@@ -29,7 +29,6 @@ virtual_server "10.0.0.1:80" {
   name      = "www",
   scheduler = "wrr",
   check     = { healthy, maintenance, agent },
-  fail_open = true,
   real_server "192.168.0.1:80" { name = "web1", weight = 100 },
   real_server "192.168.0.2:80" { name = "web2", weight = 100 },
   real_server "192.168.0.3:80" { name = "web3", weight = 100, check = { healthy, maintenance, reports } },

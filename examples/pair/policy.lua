@@ -6,8 +6,7 @@
 
 virtual_server "10.0.0.1:80" {
   name       = "http",
-  check      = check.http { host = "www.example.org", path = "/healthz", status = { 200, 301 }, every = "2s", timeout = "5s" },
-  fail_open  = true, -- if all servers fail the check, keep those that accept connections
+  check      = check.http { host = "www.example.org", path = "/healthz", status = { 200, 301 } },
   sorry_page = "sorry.html", -- what clients get while no server is left
   real_server "192.168.0.1:80" { name = "web1" },
   real_server "192.168.0.2:80" { name = "web2" },
@@ -18,8 +17,7 @@ virtual_server "10.0.0.1:80" {
 --   policy = policy.standard { sorry_server = "192.168.0.9:443" },
 virtual_server "10.0.0.1:443" {
   name      = "https",
-  check     = check.https { host = "www.example.org", path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check     = check.https { host = "www.example.org", path = "/healthz" },
   real_server "192.168.0.1:443" { name = "web1" },
   real_server "192.168.0.2:443" { name = "web2" },
 }

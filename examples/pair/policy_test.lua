@@ -22,19 +22,20 @@ test("a server that hangs leaves both ports, and returns when it recovers", func
   expect_in_rotation(t, servers)
 end)
 
-test("servers that are slow, but respond within five seconds, stay up", function(t)
+test("servers that are slow, but respond within three seconds, stay up", function(t)
   start(t)
-  t:server(first):answers { after = "4s" }
+  t:server(first):answers { after = "2s" }
   t:wait "1m"
   expect_in_rotation(t, servers)
   t:expect_no_problem()
 end)
 
-test("if only the health page breaks everywhere, the servers keep their clients", function(t)
+test("if only the health page breaks everywhere, HTTP gets the sorry page and HTTPS keeps its servers", function(t)
   start(t)
   for _, name in ipairs(servers) do t:server(name):answers { status = 500 } end
   t:wait "1m"
-  expect_in_rotation(t, servers)
+  t:expect("http", { "sorry page" })
+  t:expect("https", servers)
 end)
 
 test("while all servers are stopped, HTTP clients get the sorry page", function(t)

@@ -5,8 +5,7 @@
 -- The targets have the port of their exporter, so the policy sets that of the web server.
 virtual_server "10.0.0.1:80" {
   name = "web",
-  check = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check = check.http { path = "/healthz" },
   drain = "2m",
   servers_from = source.file { path = "/etc/prometheus/targets/nodes.json", tags = { job = "web" }, port = 80 },
 }

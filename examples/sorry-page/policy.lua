@@ -4,7 +4,7 @@
 local farm = { "192.168.0.1", "192.168.0.2" }
 
 local function servers(port)
-  local list = { check = check.http { path = "/healthz", every = "2s", timeout = "5s" } }
+  local list = { check = check.http { path = "/healthz" } }
   for i, ip in ipairs(farm) do list[i] = real_server(ip .. ":" .. port) end
   return list
 end

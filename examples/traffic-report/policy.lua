@@ -16,8 +16,7 @@ local counters = { "connections", "in_bytes", "out_bytes" }
 
 virtual_server(address) {
   name      = "web",
-  check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
-  fail_open = true,
+  check     = check.http { path = "/healthz" },
   real_server "192.168.0.1:80", real_server "192.168.0.2:80",
 }
 

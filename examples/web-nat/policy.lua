@@ -6,8 +6,7 @@ virtual_server "10.10.31.100:80" {
   name      = "web",
   scheduler = "rr",
   forward   = "nat",
-  check     = check.http { path = "/", every = "1s", timeout = "5s", rise = 2, fall = 2 },
-  fail_open = true, -- if all servers fail the check, keep those that accept connections
+  check     = check.http { path = "/", every = "1s", rise = 2, fall = 2 },
 
   real_server "192.168.31.101:80" { name = "web1" },
   real_server "192.168.31.102:80" { name = "web2" },

@@ -23,7 +23,7 @@ type checkDefaults struct {
 }
 
 // defaultRules are the defaults of LuaVS: the intervals and counts of HAProxy, a timeout
-// of one second, and an unknown state before the first result.
+// of one second unless [Timing.WaitForBusyServer] lengthens it, and an unknown state before the first result.
 var defaultRules = checkDefaults{every: 2 * time.Second, timeout: time.Second, short: true, rise: 2, fall: 3, initial: "unknown"}
 
 // readRules reads the field rules. Kind is such as "check.tcp".

@@ -42,6 +42,9 @@ type Kind struct {
 	// overTCP is set if the check has the fields that only checks over TCP have. It then needs no route.
 	overTCP bool
 
+	// isPatient is set if a check without overTCP has the same default timeout as those with it.
+	isPatient bool
+
 	// route reads where any other check connects; nil if it connects to nothing.
 	route func(*args.Fields) Route
 
@@ -75,9 +78,9 @@ func Kinds(h *host.Host) map[string]Kind {
 		"grpc":       {Usage: `check.grpc { service = "shop" }`, overTCP: true, probe: readGRPC, onDemand: true},
 		"mysql":      {Usage: `check.mysql { user = "health", password = "s3cret" }`, overTCP: true, probe: readMySQL, onDemand: true},
 		"postgresql": {Usage: `check.postgresql { user = "health", database = "shop" }`, overTCP: true, probe: readPostgreSQL, onDemand: true},
-		"agent":      {Usage: "check.agent { port = 9707 }", route: readRoute, probe: readAgent, oneResult: true},
+		"agent":      {Usage: "check.agent { port = 9707 }", route: readRoute, probe: readAgent, oneResult: true, isPatient: true},
 		"file":       {Usage: `check.file { path = "/run/maintenance", want = "absent" }`, probe: file, oneResult: true},
-		"exec":       {Usage: `check.exec { "program", "argument" }`, probe: exec},
+		"exec":       {Usage: `check.exec { "program", "argument" }`, probe: exec, isPatient: true},
 		"process":    {Usage: `check.process { "haproxy", min = 2 }`, TakesName: true, probe: readProcess, oneResult: true},
 		"interface":  {Usage: `check.interface { "eth0" }`, TakesName: true, probe: readInterface, oneResult: true},
 		"ttl":        {Usage: `check.ttl { ttl = "30s" }`, probe: readTTL},
@@ -89,6 +92,9 @@ func (k Kind) Read(f *args.Fields, name string) Spec {
 	s := Spec{Timing: ReadTiming(f, name), onDemand: k.onDemand}
 	if k.oneResult {
 		s.needOneResult(f)
+	}
+	if k.overTCP || k.isPatient {
+		s.WaitForBusyServer()
 	}
 	switch {
 	case k.overTCP:
@@ -103,6 +109,9 @@ func (k Kind) Read(f *args.Fields, name string) Spec {
 	s.Probe = k.probe(f, s.Route)
 	if s.Probe != nil {
 		s.ID = s.Probe.String()
+	}
+	if dns, ok := s.Probe.(checks.DNS); ok && dns.TCP {
+		s.WaitForBusyServer()
 	}
 	if ttl, ok := s.Probe.(checks.TTL); ok {
 		s.waitForReports(ttl.Limit)
@@ -134,6 +143,7 @@ func (s *Spec) Check() model.Check {
 		Limits: s.limits, Initial: s.initial, Degraded: s.degraded, Private: s.private,
 		OnDemand: s.onDemand && s.HasInterval(), RisesOnPromotion: s.hasDefaultRise, FallsOnDemotion: s.hasDefaultFall,
 		ReadsNoResponse: readsNoResponse(s.Probe), Rules: s.rules, RunsLua: s.Probe == nil || s.Function != nil,
+		IsPatient: s.isPatient,
 	}
 }
 
@@ -148,9 +158,10 @@ func readsNoResponse(p Probe) bool {
 	return false
 }
 
-// PortCheck returns check.tcp {}, which only connects to the server's own port.
+// PortCheck returns check.tcp {}, which only connects to the server's own port. It has the short default timeout, because
+// the server's kernel completes the handshake however busy the application is.
 func PortCheck() model.Check {
-	tcp := Kind{overTCP: true, probe: readTCP, onDemand: true}
+	tcp := Kind{route: ReadTCPRoute, probe: readTCP, onDemand: true}
 	spec := tcp.Read(args.Table(nil, nil, "check.tcp"), "check.tcp")
 	return spec.Check()
 }

@@ -15,6 +15,14 @@ import (
 	"luavs/luaapi/settings"
 )
 
+const (
+	// patientTimeout is the default timeout of a check that waits in the same queue as the clients.
+	patientTimeout = 3 * time.Second
+
+	// patientIntervals limits that timeout, so that a check with a short interval still notices a frozen server soon.
+	patientIntervals = 1.5
+)
+
 // maxCount bounds rise and fall.
 const maxCount = 1000
 
@@ -32,6 +40,8 @@ type Timing struct {
 	initial  health.Initial
 	degraded checks.Advice
 	private  bool // see [model.Check]
+
+	isPatient bool // see [model.Check]
 
 	// These are true if the table sets neither the field nor rules.
 	hasDefaultRise, hasDefaultFall, hasDefaultTimeout bool
@@ -64,8 +74,18 @@ func (t *Timing) HasInterval() bool {
 	return ok
 }
 
-// HasDefaultTimeout reports whether the table of the check sets neither timeout nor rules.
-func (t *Timing) HasDefaultTimeout() bool { return t.hasDefaultTimeout }
+// WaitForBusyServer lengthens the default timeout. It is for checks over TCP, programs and functions. Over UDP or ICMP, a
+// timeout means a lost packet, for which it is no use to wait.
+func (t *Timing) WaitForBusyServer() {
+	if !t.hasDefaultTimeout {
+		return
+	}
+	t.isPatient = true
+	t.timeout = patientTimeout
+	if every, ok := t.schedule.(model.Every); ok {
+		t.timeout = min(patientTimeout, time.Duration(patientIntervals*float64(every)))
+	}
+}
 
 // defaultTimeout returns the timeout of a check that does not set one.
 func (r checkDefaults) defaultTimeout(every time.Duration) time.Duration {

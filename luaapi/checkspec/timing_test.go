@@ -60,6 +60,34 @@ func TestTimingAndItsDefaults(t *testing.T) {
 	}
 }
 
+func TestTheDefaultTimeoutSuitsTheTransport(t *testing.T) {
+	for declaration, want := range map[string]string{ // the timeout, and whether it is the long default
+		`http {}`:                               "3s true",
+		`tcp {}`:                                "3s true",
+		`postgresql {}`:                         "3s true",
+		`exec { "/bin/true" }`:                  "3s true",
+		`dns { transport = "tcp" }`:             "3s true",
+		`agent { port = 9707 }`:                 "3s true",
+		`dns {}`:                                "1s false",
+		`udp { send = "a" }`:                    "1s false",
+		`icmp {}`:                               "1s false",
+		`interface { "eth0" }`:                  "1s false",
+		`http { every = "500ms" }`:              "750ms true",
+		`http { every = "1s" }`:                 "1.5s true",
+		`http { every = "10s" }`:                "3s true",
+		`http { cron = "* * * * *" }`:           "3s true",
+		`http { every = "2s", timeout = "3s" }`: "3s false",
+		`http { rules = "haproxy" }`:            "2s false",
+	} {
+		kind, f := fieldsOf(t, declaration)
+		spec := Kinds(&host.Host{})[kind].Read(f, "check."+kind)
+		c := spec.Check()
+		if got := fmt.Sprint(c.Timeout, " ", c.IsPatient); got != want {
+			t.Errorf("%s: got %s, want %s", declaration, got, want)
+		}
+	}
+}
+
 func TestHowTheEngineMayRunACheck(t *testing.T) {
 	type traits struct {
 		shared, onDemand bool

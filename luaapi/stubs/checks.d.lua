@@ -32,7 +32,7 @@
 ---@field [string] luavs.unknown_field
 ---@field every? luavs.duration the interval between runs; "2s" by default, or timeout if that is longer
 ---@field cron? string a crontab schedule, instead of every
----@field timeout? luavs.duration "1s" by default, or every if that is shorter
+---@field timeout? luavs.duration "3s" by default, or 1.5 times every if that is shorter; over UDP and ICMP "1s", or every
 ---@field rise? integer passes in a row until the check is up; 2 by default
 ---@field fall? integer|luavs.FallByCause failures in a row until the check is down; 3 by default
 ---@field fastinter? luavs.duration the interval while results contradict the verdict, but not yet rise or fall times

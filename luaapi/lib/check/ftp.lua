@@ -7,6 +7,7 @@ local MAX_LINES = 1000 -- in one response
 local READY_SOON = "120"
 local READY = "220"
 local NEEDS_PASSWORD = "331"
+local TRY_LATER = "421" -- the greeting of a full server
 
 -- These Lua patterns match the codes that pass each step.
 local GREETING_CODES = "[12]20"
@@ -18,8 +19,10 @@ local PASSWORD_CODES = "2[03][02]"
 ---@param conn luavs.connection
 ---@param step string begins the reason of a failure
 ---@param wanted string a Lua pattern
+---@param tolerated string? another code that does not fail the check
 ---@return string code
-local function expect(conn, step, wanted)
+---@return string line the last one
+local function expect(conn, step, wanted, tolerated)
   local line = try(conn:receive("line"))
   local code, separator = (line .. " "):match("^(%d%d%d)([ %-])")
   try(code, step .. ": got " .. line, "protocol")
@@ -27,8 +30,8 @@ local function expect(conn, step, wanted)
   for _ = 1, MAX_LINES do
     local is_last = separator == " " or (line .. " "):match("^" .. code .. " ")
     if is_last then
-      try(code:match(wanted), step .. ": " .. line, "status")
-      return code
+      try(code == tolerated or code:match(wanted), step .. ": " .. line, "status")
+      return code, line
     end
     line = try(conn:receive("line"))
   end
@@ -49,7 +52,10 @@ end
 ---@param o table the settings of the check
 local function probe(_, o)
   local conn = try(tcp.connect(o.addr, o.route))
-  local code = expect(conn, "greeting", GREETING_CODES)
+  local code, line = expect(conn, "greeting", GREETING_CODES, TRY_LATER)
+  -- Other load balancers take a full server for a failed one.
+  if code == TRY_LATER and o.rules then return false, "greeting: " .. line, "status" end
+  if code == TRY_LATER then return "busy", "greeting: " .. line, "status" end
   if code == READY_SOON then expect(conn, "greeting", READY) end
 
   if o.user ~= "" then log_in(conn, o) end

@@ -6,17 +6,21 @@
 local MAX_LINES = 100 -- in one response
 local READY = "220"
 local OK = "250"
+local TRY_LATER = "421" -- the greeting of a full server
 
 ---Reads a response, and fails the check unless it has the wanted code. A dash after the code announces another line
 ---(RFC 5321, 4.2.1).
 ---@param conn luavs.connection
 ---@param step string begins the reason of a failure
 ---@param wanted string
-local function expect(conn, step, wanted)
+---@param tolerated string? another code that does not fail the check
+---@return string? line the first line of the response, if it has the tolerated code
+local function expect(conn, step, wanted, tolerated)
   for _ = 1, MAX_LINES do
     local line = try(conn:receive("line"))
     local code, dash = line:match("^(%d%d%d)(%-?)")
     try(code, step .. ": got " .. line, "protocol")
+    if code == tolerated then return line end
     try(code == wanted, step .. ": " .. line, "status")
     if dash == "" then return end
   end
@@ -36,7 +40,11 @@ local function probe(_, o)
   local conn = try(tcp.connect(o.addr, o.route))
   if o.tls == "implicit" then try(conn:starttls(o.secure)) end
 
-  expect(conn, "greeting", READY)
+  local refusal = expect(conn, "greeting", READY, TRY_LATER)
+  -- Other load balancers take a full server for a failed one.
+  if refusal and o.rules then return false, "greeting: " .. refusal, "status" end
+  if refusal then return "busy", "greeting: " .. refusal, "status" end
+
   if o.esmtp then
     request(conn, "EHLO " .. o.helo, OK)
   else

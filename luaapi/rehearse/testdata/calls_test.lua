@@ -8,7 +8,7 @@ test("each kind of check judges the answer by its own settings", function(t)
     udp = { { text = "no" }, { text = "pong" } },
     tls = { { expires = 0 }, { text = "* OK", expires = "1d" } },
     exec = { { code = 2 }, { code = 0 } },
-    mysql = { { after = "2s" }, { after = "500ms" } },
+    mysql = { { after = "4s" }, { after = "500ms" } },
     lua = { { body = '{"ready": false}' }, { body = '{"ready": true}' } },
   } do
     assert(t:server(name).state == "up", name)

@@ -1,15 +1,16 @@
 local function page_of(rs) return try(http.get("http://" .. rs.addr .. "/")) end
 
+-- The stories count the runs of the HTTP checks, so none must be skipped.
 local checks = {
-  http = function() return check.http {} end,
-  https = function() return check.https {} end,
-  health_port = function() return check.http { port = 81 } end,
+  http = function() return check.http { timeout = 1 } end,
+  https = function() return check.https { timeout = 1 } end,
+  health_port = function() return check.http { port = 81, timeout = 1 } end,
   exec = function() return check.exec { "/bin/true" } end,
   dns = function() return check.dns { name = "example.org" } end,
   memcached = function() return check.memcached {} end,
   primary = function() return check.postgresql { role = "primary" } end,
   replica = function() return check.postgresql { role = "replica" } end,
-  agent = function() return { check.http {}, check.agent { port = 81 } } end,
+  agent = function() return { check.http { timeout = 1 }, check.agent { port = 81 } } end,
   status = function() return check.lua { function(rs) return page_of(rs).status == 200, "its status", "status" end } end,
   verdict = function() return check.lua { function(rs) return page_of(rs).status == 200, "its status" end } end,
 }

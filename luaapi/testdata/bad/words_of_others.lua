@@ -6,7 +6,7 @@ virtual_server "10.0.0.1:80" {
   sorry_server = "192.168.0.9:80", -- want: unknown field "sorry_server" (is for policy = policy.standard {
   every = "5s", -- want: unknown field "every" (is a field of a check
   check = check.http { verify = false, -- want: unknown field "verify" (is for check.https)
-    connect_timeout = 3 }, -- want: field "connect_timeout": 3s is not shorter than timeout = 1s, which limits the whole run; write timeout
+    connect_timeout = 3 }, -- want: field "connect_timeout": 3s is not shorter than timeout = 3s, which limits the whole run; write timeout
   real_server "192.168.0.1:80" { scheduler = "rr" }, -- want: unknown field "scheduler" (is a field of the virtual server)
   real_server "192.168.0.2:80" { schedul = "rr" }, -- want: unknown field "schedul"
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // An overloadBalancer starts a load balancer with a virtual server for each site. Those with health checks check every
-// two seconds, with their default timeouts and retries. Only the column for the README's first policy sets a timeout.
+// two seconds, with their default timeouts and retries. Nothing listens at the address of the sorry server, so its
+// clients count as lost.
 type overloadBalancer func(*lab, []*overloadSite)
 
 var overloadColumns = []struct {
@@ -18,10 +19,10 @@ var overloadColumns = []struct {
 	{"none", balanceWithoutChecks},
 	{"keepalived", balanceWithKeepalived},
 	{"haproxy", balanceWithHAProxy},
-	{"defaults", balanceWithLuaVS("", "")},
-	{"observe", balanceWithLuaVS("", "observe = true,")},
-	{"fail_open", balanceWithLuaVS("", "observe = true, fail_open = true,")},
-	{"readme", balanceWithLuaVS(`every = "2s", timeout = "5s"`, "observe = true, fail_open = true,")},
+	{"defaults", balanceWithLuaVS("")},
+	{"sorry_server", balanceWithLuaVS(fmt.Sprintf(`policy = policy.standard { sorry_server = "%s:1" },`, ipOf("web4")))},
+	{"observe", balanceWithLuaVS("observe = true,")},
+	{"fail_open", balanceWithLuaVS("fail_open = true,")},
 }
 
 func balanceWithoutChecks(l *lab, sites []*overloadSite) {
@@ -84,15 +85,15 @@ func balanceWithHAProxy(l *lab, sites []*overloadSite) {
 	l.haproxy(conf.String())
 }
 
-// balanceWithLuaVS adds fields to each check and to each virtual server.
-func balanceWithLuaVS(checkFields, fields string) overloadBalancer {
+// balanceWithLuaVS adds fields to each virtual server.
+func balanceWithLuaVS(fields string) overloadBalancer {
 	const virtualServer = `virtual_server %q {
-  name = %q, scheduler = %q, check = check.http { path = %q, %s }, %s
+  name = %q, scheduler = %q, check = check.http { path = %q }, %s
 `
 	return func(l *lab, sites []*overloadSite) {
 		var policy strings.Builder
 		for _, site := range sites {
-			fmt.Fprintf(&policy, virtualServer, site.vip, site.name, site.scheduler(), overloadHealthPath, checkFields, fields)
+			fmt.Fprintf(&policy, virtualServer, site.vip, site.name, site.scheduler(), overloadHealthPath, fields)
 			for _, host := range site.hosts() {
 				fmt.Fprintf(&policy, "  real_server '%s:%d',\n", ipOf(host), site.vip.Port())
 			}

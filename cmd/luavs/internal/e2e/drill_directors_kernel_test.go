@@ -71,8 +71,8 @@ func (d *drill) writePolicy() {
 		policy.edit(`serve\("https".*`, "")
 	}
 	if !d.site.patient {
-		policy.edit(`fail_open = true,`, "")
-		policy.edit(`every = "3s", timeout = "5s"`, `every = "5s", fastinter = "1s"`)
+		policy.edit(`fail_open = true,`, `fail_open = false,`)
+		policy.edit(`every = "3s"`, `every = "5s", fastinter = "1s", timeout = "1s"`)
 	}
 	if d.site.proxied {
 		policy.edit(`{ gateway, .*`, "")

@@ -46,7 +46,8 @@ func (w *world) judgeServed(d *director, shown display) {
 
 func (s site) failsOpen() bool {
 	if s.example != nil {
-		return strings.Contains(s.example.text, "fail_open")
+		keepsLateByDefault := strings.Contains(s.example.text, "check.http")
+		return keepsLateByDefault || strings.Contains(s.example.text, "fail_open")
 	}
 	return s.has(failOpen)
 }

@@ -195,6 +195,10 @@ func (s site) text(declared []server, dir string) string {
 		serverFields[singledOut] += featureFields[f].server
 		vrrpFields += featureFields[f].vrrp
 	}
+	if !s.has(failOpen) {
+		// The rules then need no exception for servers that hang or are held down. The examples have the default.
+		serviceFields += "fail_open = false,"
+	}
 	if s.has(ownTimes) {
 		serverFields[singledOut] += "check = " + s.checkText(dir)
 	}

@@ -42,7 +42,7 @@ func TestConnectTimeoutMustBeShorterThanTimeout(t *testing.T) {
 	for _, kind := range []string{"tcp", "redis"} {
 		src := fmt.Sprintf(`local c = check.%s { connect_timeout = 3 }`, kind)
 
-		policytest.ExpectLoadError(t, src, luaapi.Options{}, "3s is not shorter than timeout = 1s")
+		policytest.ExpectLoadError(t, src, luaapi.Options{}, "3s is not shorter than timeout = 3s")
 	}
 }
 

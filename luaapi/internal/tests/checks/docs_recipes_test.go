@@ -239,9 +239,9 @@ service imap-login {
 		results := runRecipe(t, recipe, ports{25: overloaded, 587: overloaded, 993: imaps})
 
 		policytest.ExpectPrefix(t, "an overloaded server on port 25", results["tcp 10.0.0.1:25"],
-			"fail status: greeting: 421")
+			"busy status: greeting: 421")
 		policytest.ExpectPrefix(t, "an overloaded server on port 587", results["tcp 10.0.0.1:587"],
-			"fail status: greeting: 421")
+			"busy status: greeting: 421")
 		policytest.ExpectPrefix(t, "Dovecot on port 993", results["tcp 10.0.0.1:993"], "pass")
 	})
 	exim("recipe-exim", cert, key).Test(t, func(t *testing.T, smtp netip.AddrPort) {
@@ -261,7 +261,7 @@ func TestFTPRecipe(t *testing.T) {
 	recorded.Server{Name: "recipe-vsftpd", Start: startVsftpd}.Test(t, func(t *testing.T, healthy netip.AddrPort) {
 		expectRecipe(t, recipe, ports{21: healthy}, "pass")
 	})
-	expectRecipe(t, recipe, ports{21: serveOverloaded(t)}, "fail status: greeting: 421")
+	expectRecipe(t, recipe, ports{21: serveOverloaded(t)}, "busy status: greeting: 421")
 }
 
 func TestTheTableOfSchedulersIsComplete(t *testing.T) {

@@ -2,6 +2,7 @@ package checks_test
 
 import (
 	"testing"
+	"time"
 
 	"luavs/luaapi/internal/policytest"
 )
@@ -19,6 +20,21 @@ func TestOnlyAnHTTPCheckOnTheClientsPortIsAHealthPage(t *testing.T) {
 		got := policytest.LoadCheck(t, "192.168.0.1:80", check).IsHealthPage
 		if got != want {
 			t.Errorf("%s: IsHealthPage is %v, want %v", check, got, want)
+		}
+	}
+}
+
+func TestChecksInLuaWaitThreeSecondsUnlessTheyUseUDP(t *testing.T) {
+	for check, want := range map[string]time.Duration{
+		`check.lua { function() return true end }`: 3 * time.Second,
+		`check.smtp {}`:                   3 * time.Second,
+		`check.sip { transport = "tcp" }`: 3 * time.Second,
+		`check.sip {}`:                    time.Second,
+		`check.ntp {}`:                    time.Second,
+	} {
+		got := policytest.LoadCheck(t, "192.168.0.1:80", check).Timeout
+		if got != want {
+			t.Errorf("%s: the timeout is %v, want %v", check, got, want)
 		}
 	}
 }

@@ -234,9 +234,20 @@ func TestNNTPCheckSelectsAGroupAsAReader(t *testing.T) {
 	})
 }
 
-func TestNNTPCheckFailsIfTheGreetingIsARefusal(t *testing.T) {
+func TestAGreetingThatSaysToTryLaterIsBusy(t *testing.T) {
 	t.Parallel()
-	addr := scripttest.TextServer(t, "400 overloaded\r\n")
-
-	expectResult(t, addr, `check.nntp {}`, "fail status: greeting: 400 overloaded")
+	for _, tt := range []struct{ kind, greeting, want string }{
+		{"smtp", "421 too many connections", "busy"},
+		{"smtp", "421-too many connections", "busy"},
+		{"smtp", "554 no service", "fail"},
+		{"ftp", "421 too many users", "busy"},
+		{"ftp", "530 not from there", "fail"},
+		{"nntp", "400 overloaded", "busy"},
+		{"nntp", "502 no permission", "fail"},
+	} {
+		addr := scripttest.TextServer(t, tt.greeting+"\r\n")
+		reason := " status: greeting: " + tt.greeting
+		expectResult(t, addr, "check."+tt.kind+" {}", tt.want+reason)
+		expectResult(t, addr, "check."+tt.kind+` { rules = "ldirectord" }`, "fail"+reason)
+	}
 }

@@ -34,7 +34,7 @@ func nightlyExample(t *testing.T, check string) string {
 	t.Helper()
 	policy := policytest.ReadFile(t, "../../../../examples/nightly-restart/policy.lua")
 	edits := []struct{ from, to string }{
-		{from: `check.http { path = "/healthz", every = "2s", timeout = "5s" }`, to: check},
+		{from: `check.http { path = "/healthz" }`, to: check},
 		{from: `cron("0 3 * * *"`, to: `after("1m"`},
 		{from: "local web =", to: "web ="},
 	}

@@ -32,10 +32,10 @@ local function new_site(t, needs)
   end
   s.grace = s.boot < 60 and 60 or s.boot + 60
   s.backoff = math.max(s.backoff, s.grace)
-  local timeout = s.timeout or 1
-  local interval = math.max(s.interval or s.every or 2, timeout)
+  local timeout = s.timeout or 3
+  local interval = math.max(s.interval or s.every or 2, s.timeout or 0)
   -- A run that times out after a whole interval skips the next one.
-  local between_failures = timeout < interval and interval or 2 * interval
+  local between_failures = (s.timeout or 0) < interval and interval or 2 * interval
   return setmetatable({
     t = t, settings = s, objects = {}, lives = {}, rotation = {}, has_entered = {}, repairs = 0, updates = 0,
     interval = interval,
