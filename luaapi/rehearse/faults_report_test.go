@@ -82,7 +82,7 @@ func TestWhereASearchNamesReloadGrace(t *testing.T) {
 		fmt.Sprintf(nightly, `exec.run { "backup" }`):                                           "",
 		fmt.Sprintf(nightly, `after("5s", function() end)`):                                     add,
 		`on("down", function() http.post "http://a.invalid" end) ` + faultySite:                 "",
-		`on("down", function() spawn(sleep, "5s") end) ` + faultySite:                           add,
+		`on("down", function() spawn(function() sleep "5s" end) end) ` + faultySite:             add,
 		grace + fmt.Sprintf(nightly, `sleep "2m"`):                                              raise,
 		grace + fmt.Sprintf(nightly, `sleep "50s"`):                                             "",
 		grace + fmt.Sprintf(nightly, `exec.run { "backup", timeout = "5m" }`):                   "",

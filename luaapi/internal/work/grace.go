@@ -51,6 +51,9 @@ func (r *Registry) lacksGrace(i *Item) bool {
 func (o *owner) limitToDefault() {
 	for _, old := range o.finishing() {
 		old.hasDefaultScope = true
+		old.reportSchedules(model.Interruption{Why: reloaded, Advice: useLoop}, func(creator Parent) bool {
+			return creator.run == nil || old.lacksGrace(&Item{run: creator.run, caller: creator.caller})
+		})
 		old.cancelWithoutGrace()
 	}
 }

@@ -130,7 +130,7 @@ func TestAJobWithOnceRunsOnceOrIsReported(t *testing.T) {
 		{"etcd is away", etcdShare, catchUp, "-30s unshare:1 unshare:2 2m reshare:2 3m reshare:1", "lb2", ""},
 
 		{"a single director", "", "", "", "lb1", ""},
-		{"a single director restarts", "", "", "-5s stop:1 5s start:1", "", ""},
+		{"a single director restarts", "", "", "-5s stop:1 5s start:1", "", "lb1"},
 		{"a single director catches up", "", catchUp, "-5s stop:1 2m start:1", "lb1", ""},
 	}
 	for _, tt := range tests {
