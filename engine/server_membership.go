@@ -29,8 +29,7 @@ func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) 
 	if isNewResult {
 		l.changes.add(s, inputChanged)
 	}
-	concernsAbandoned := len(s.abandoned) > 0 || slices.ContainsFunc(s.roster.Listed(), s.isAbandoned)
-	if listChanged || concernsAbandoned {
+	if listChanged || slices.ContainsFunc(s.roster.Listed(), s.mustAbandon) {
 		l.changes.add(s, listingChanged)
 	} else {
 		// A resume overrides the drain or maintenance in a server's entry only until the next list, even an equal one.
@@ -93,13 +92,8 @@ func (l *loop) updateMembership() {
 	for _, r := range removals {
 		for _, srv := range r.servers {
 			l.log.Info("server removed", "service", r.from.decl.Name, "server", srv.Name(), "origin", srv.Origin())
-			if r.from.listed.ListsNobody(srv.Origin()) {
-				r.from.abandoned.add(&l.events, r.from.removalEvent(srv))
-			} else {
-				l.events.record(r.from.removalEvent(srv))
-			}
+			l.events.record(r.from.removalEvent(srv))
 		}
-		r.from.abandoned.report(&l.events, r.from)
 		l.removeServers(r.from, r.servers, time.Now())
 	}
 	l.declarePaths()
@@ -111,7 +105,7 @@ func (l *loop) syncServers(s *service) (removed server.List) {
 	// A server that is about to be removed should still drain as a mark from this cycle says.
 	l.applyMarks(s)
 
-	s.forgetAbandoned()
+	s.abandonGoneServers()
 	all, rejected := s.listed.Resolve()
 	l.recordIgnored(s, rejected)
 	now := time.Now()

@@ -21,7 +21,7 @@ func previous(servers server.List, restored []model.Added) members {
 		}
 		if srv.FailsInRegistry() {
 			m.Mark, m.Failing = model.MarkDrain, true
-			m.Doubt = srv.RegistryDoubt()
+			m.Doubt, m.Abandoned = srv.RegistryDoubt(), srv.IsAbandoned()
 		}
 		all = append(all, m)
 	}
@@ -72,17 +72,18 @@ func (l *List) ListsNobody(origin string) bool {
 	return slices.ContainsFunc(l.sources, func(s *Source) bool { return s.listsNobody && s.decl.ID == origin })
 }
 
-// HasValidList reports whether an origin of servers is a source whose last run has delivered a valid list.
-func (l *List) HasValidList(origin string) bool {
-	return slices.ContainsFunc(l.sources, func(s *Source) bool { return s.polled && s.problem == "" && s.decl.ID == origin })
-}
-
-// Forget removes servers from the sources that have them only because an empty list was refused.
-func (l *List) Forget(addrs map[netip.AddrPort]bool) {
+// Abandon makes servers fail in the sources that have them only because an empty list was refused.
+func (l *List) Abandon(addrs map[netip.AddrPort]bool) {
 	for _, s := range l.sources {
-		if s.listsNobody {
-			// Sources without a list share their servers.
-			s.servers = slices.DeleteFunc(slices.Clone(s.servers), func(m model.Member) bool { return addrs[m.Addr] })
+		if !s.listsNobody {
+			continue
+		}
+		s.servers = slices.Clone(s.servers) // Sources without a list share their servers.
+		for i := range s.servers {
+			m := &s.servers[i]
+			if addrs[m.Addr] {
+				m.Mark, m.Failing, m.Doubt, m.LastResort, m.Abandoned = model.MarkDrain, true, "", false, true
+			}
 		}
 	}
 }

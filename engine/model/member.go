@@ -42,6 +42,9 @@ type Member struct {
 	// Doubt is set if Failing is weak evidence.
 	Doubt Doubt `json:"doubt,omitempty"`
 
+	// Abandoned is true if the server is Failing because it died while its source listed nobody.
+	Abandoned bool `json:"abandoned,omitempty"`
+
 	// LastResort is true if the server can still serve clients, so that Mark applies only while another server is up.
 	LastResort bool `json:"last_resort,omitempty"`
 

@@ -25,6 +25,9 @@ type registryResult struct {
 	// doubt is set if failing is true, but is weak evidence.
 	doubt model.Doubt
 
+	// isAbandoned is [model.Member.Abandoned].
+	isAbandoned bool
+
 	// needsUpdate is true if failing or doubt has changed since the last [Server.Update].
 	needsUpdate bool
 
@@ -60,7 +63,7 @@ func (srv *Server) setFailing(d Declaration, now time.Time) {
 	if !d.Failing {
 		d.Doubt = ""
 	}
-	if d.Failing == srv.FailsInRegistry() && d.Doubt == srv.RegistryDoubt() {
+	if d.Failing == srv.FailsInRegistry() && d.Doubt == srv.RegistryDoubt() && d.Abandoned == srv.IsAbandoned() {
 		return
 	}
 	if srv.registry == nil {
@@ -71,6 +74,7 @@ func (srv *Server) setFailing(d Declaration, now time.Time) {
 	}
 	srv.registry.failing = d.Failing
 	srv.registry.doubt = d.Doubt
+	srv.registry.isAbandoned = d.Abandoned
 	srv.registry.needsUpdate = true
 }
 
@@ -94,6 +98,9 @@ func (srv *Server) restoreRegistryWait(saved *model.KeptServer, now time.Time) {
 
 // FailsInRegistry reports whether the server's registry lists it as failing.
 func (srv *Server) FailsInRegistry() bool { return srv.registry != nil && srv.registry.failing }
+
+// IsAbandoned reports whether the server fails in its registry because it died while that listed nobody.
+func (srv *Server) IsAbandoned() bool { return srv.registry != nil && srv.registry.isAbandoned }
 
 // RegistryDoubt says why the failure that the registry lists is weak evidence, if it is.
 func (srv *Server) RegistryDoubt() model.Doubt {
@@ -181,6 +188,9 @@ func (srv *Server) applyRegistry(own rawHealth) rawHealth {
 }
 
 func (srv *Server) registryReason() string {
+	if srv.IsAbandoned() {
+		return "it died while " + srv.Origin() + " listed no server, so its address may be another's; list it again, or use luavs force"
+	}
 	switch srv.RegistryDoubt() {
 	case model.DoubtAgent:
 		return srv.Origin() + " lists its agent as failing"

@@ -9,7 +9,7 @@ source = {}
 ---@field [string] luavs.unknown_field
 ---@field every? luavs.duration how often the list is read, "1s" or longer
 ---@field timeout? luavs.duration
----@field allow_empty? boolean accept an empty list; otherwise the last servers stay until they are dead
+---@field allow_empty? boolean accept an empty list; otherwise the last servers get clients until they die
 ---@field at_once? boolean listed servers enter rotation before their first check
 
 ---@class luavs.ResolvingSourceFields: luavs.SourceFields
@@ -88,7 +88,7 @@ function source.http(fields) end
 ---@field family? "inet"|"inet6" which addresses of host names to use; "inet" by default
 ---@field resolver? string the address of a name server for host names; the system's by default
 ---@field timeout? luavs.duration to connect and read all keys; "10s" by default
----@field allow_empty? boolean accept an empty list; otherwise the last servers stay until they are dead
+---@field allow_empty? boolean accept an empty list; otherwise the last servers get clients until they die
 ---@field at_once? boolean listed servers enter rotation before their first check
 
 ---Follows the keys below a prefix in etcd.
@@ -124,7 +124,7 @@ function source.serf(fields) end
 ---@field verify_name? boolean false verifies the CA in roots, but not the name
 ---@field family? "inet"|"inet6" of the servers' addresses; "inet" by default
 ---@field timeout? luavs.duration for a response; "10s" by default
----@field allow_empty? boolean accept an empty list; otherwise the last servers stay until they are dead
+---@field allow_empty? boolean accept an empty list; otherwise the last servers get clients until they die
 ---@field at_once? boolean listed servers enter rotation before their first check
 
 ---@class luavs.ConsulSourceFields: luavs.RegistryFields

@@ -118,6 +118,20 @@ for name, case in pairs {
   end)
 end
 
+test("servers that restart during an empty list stay down, until they are listed", function(t)
+  start(t)
+  t:edit("drain = 0,", "drain = 0, check = check.tcp {},")
+  lists(t, {})
+  for _, addr in ipairs { ONE, TWO, THREE } do t:server(addr):refuses() end
+  t:wait "30s"
+  for _, addr in ipairs { ONE, TWO, THREE } do t:server(addr):recovers() end
+  t:wait "1m"
+  t:expect("web", {})
+  lists(t, { instance(1), instance(2) })
+  t:wait "10s"
+  t:expect("web", { ONE, TWO })
+end)
+
 test("a server that dies during an empty list raises removed only if a valid list lacks it", function(t)
   start(t)
   t:answer("http.post", {})
