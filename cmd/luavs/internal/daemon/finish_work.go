@@ -26,11 +26,11 @@ func (p *process) finishWork(ctx context.Context, stage model.StopStage) (wasInt
 	return ctx.Err() != nil
 }
 
-// stageAfterRelease returns the stage of a stop that has released its VIPs. If no director is known to hold one of them,
-// there has been no failover, and any wait would prolong an outage.
-func stageAfterRelease(vips []vrrp.Status) model.StopStage {
-	lacksMaster := func(vip vrrp.Status) bool { return vip.State != vrrp.Master && !vip.Master.IsValid() }
-	if slices.ContainsFunc(vips, lacksMaster) {
+// stageAfterRelease returns the stage of a stop that has released its VIPs. A wait must delay no failover. The director
+// cannot hear any more whether another holds a VIP that it lacks, and in a cluster it stays the leader until it exits.
+func stageAfterRelease(vips []vrrp.Status, isInCluster bool) model.StopStage {
+	isNotHeld := func(vip vrrp.Status) bool { return vip.State != vrrp.Master }
+	if isInCluster || slices.ContainsFunc(vips, isNotHeld) {
 		return model.BeforeFailover
 	}
 	return model.BeforeExit
