@@ -75,6 +75,9 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	case isServer && s.isDown(addr) && srv.Responds() && model.Drains(spec):
 		// With fail_open = true, even a late server may finish, and keeps its sticky clients meanwhile.
 		return drain.ShortGrace
+	case isServer && s.isDown(addr) && s.isOverloaded(srv) && model.Drains(spec) && !s.Sysctls.KeepsClients(spec):
+		// An overloaded server is not silent, but about to finish a queue of requests.
+		return drain.ShortGrace
 	case s.isDown(addr) && s.FinishesRequests(srv):
 		return drain.ShortGrace
 	case s.isDown(addr):
@@ -90,6 +93,12 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 		return drain.NoGrace
 	}
 	return drain.ShortGrace
+}
+
+// isOverloaded reports whether a server times out together with another. One that does so alone is taken for frozen.
+func (s Service) isOverloaded(srv *server.Server) bool {
+	isAlsoBusy := func(other *server.Server) bool { return other != srv && other.IsBusy() }
+	return srv.IsBusy() && slices.ContainsFunc(s.Servers, isAlsoBusy)
 }
 
 // IsDemoted reports whether a server has lost its role, like a database primary that has become a replica. Its

@@ -12,6 +12,7 @@ end)]]
 ---Starts the site with further fields, or with other fields in place of its check.
 local function start(t, fields)
   t:load "fail_open_default.lua"
+  for _, name in ipairs(ALL) do t:server(name):answers(HEALTHY) end
   if fields and fields:match "check =" then
     t:edit("check = check.http {}", fields)
   elseif fields then
@@ -129,13 +130,21 @@ for fields, keeps_late in pairs {
   end)
 end
 
-test("the connections of a frozen server are cut at once", function(t)
+test("the connections of a server that freezes alone are cut at once", function(t)
   start(t)
   t:server("web1"):connections(5)
   each(t, "hangs", { "web1" })
-  t:wait "9s"
-  assert(t:server("web1").state == "down")
-  t:expect_logged "- tcp 10.0.0.1:80 -> 192.168.0.1:80"
+  t:expect("web", { "web2", "web3" }, { within = "9s" })
+end)
+
+test("servers that are late together may finish their requests for twice the timeout", function(t)
+  start(t)
+  for _, name in ipairs { "web1", "web2" } do
+    t:server(name):connections(5)
+    t:server(name):answers(LATE)
+  end
+  t:expect("web", { "web3", web1 = 0, web2 = 0 }, { within = "10s" })
+  t:expect("web", { "web3" }, { within = "7s" })
 end)
 
 test("a late server that passes again replaces the sorry server before it is up", function(t)
@@ -179,16 +188,23 @@ for name, leave in pairs {
     t:reopen "web"
   end,
 } do
-  test("servers that " .. name .. " return only when they are up", function(t)
+  test("servers that " .. name .. " return only when they pass", function(t)
     start(t, "check = check.http { rise = 10 }")
     leave(t)
     answer(t, ERROR)
     t:expect("web", NONE)
     answer(t, HEALTHY)
-    t:expect("web", NONE)
-    t:expect("web", ALL, { within = "10s" })
+    assert(t:server("web1").state == "down")
+    t:expect("web", ALL)
   end)
 end
+
+test("a server that was out waits for rise while another is up", function(t)
+  start(t, "check = check.http { rise = 10 }")
+  answer(t, { status = 404 }, { "web1" })
+  answer(t, HEALTHY, { "web1" })
+  t:expect("web", { "web2", "web3" })
+end)
 
 test("jobs, remedies and eligibility go by the checks", function(t)
   t:answer("exec.run", {}, { code = 0 })
@@ -238,7 +254,7 @@ end
 
 for fields, want in pairs {
   ["policy = nil"] = { "web1" },
-  ["check = check.redis {}"] = { "web1" },
+  ["check = check.http { port = 81 }"] = { "web1" },
   [WITH_SORRY] = { "web1" },
   ["policy = function(vs) return vs:up() end"] = { "web1" },
   ["policy = policy.primary { roles = false }"] = NONE,
