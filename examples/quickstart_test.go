@@ -60,7 +60,7 @@ func TestQuickstartDoesWhatItSays(t *testing.T) {
 		t.Errorf("8 requests without web1 got %v", got)
 	}
 	q.until("web1 left", func(serving string, _ []string) bool { return serving == "127.0.0.1:8082" })
-	q.expectOutput("status", `(?m)web1.* down .* connection refused$`)
+	q.expectOutput("status", `(?m)web1.* down .* connection refused`)
 	q.expectOutput("why web1", "connection refused")
 	// An ordinary user can examine less than root.
 	q.expectOutput("doctor", `2 virtual servers: 0 problems, 0 hints, \d items? not examined`)

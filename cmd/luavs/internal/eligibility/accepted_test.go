@@ -85,6 +85,11 @@ var exceptions = []exception{
 		"watched off, yield":               {"haproxy monitor, priority; web"},
 		"watched off, lb1 loses the farms": {"haproxy monitor, priority; web"},
 	}},
+	{needlessMove, "Eligibility goes by the checks, although the default of fail_open lets the master serve meanwhile.", layoutsByFault{
+		"watched off, lb1 loses the farms": unweightedTracks,
+		"A's page fails for lb1 first":     {"recipe, slow web"},
+		"A's page returns for lb2 first":   {"recipe, slow web"},
+	}},
 	{needlessMove, "The vrrps of one file are eligible together.", layoutsByFault{
 		"lb1 loses B":        {"two vrrps; web; big staging"},
 		"A off, lb1 loses B": vrrpsOfOneFile,
