@@ -84,7 +84,7 @@ func TestStoriesThatMustFail(t *testing.T) {
 		`t:expect_error "oops"`:     `no function of the policy has failed`,
 		`t:source("dns", {})`:       `no source has dns`,
 		`t:edit("web", "x")`:        `times, want once`,
-		`t:edit("path =", "pth =")`: `(?s)the policy has errors.*web.lua:5: .*"pth"`,
+		`t:edit("path =", "pth =")`: `(?s)the policy has errors.*web.lua:3: .*"pth"`,
 		`t:edit('on("quorum', [[after('1s', error) on("quorum]]) t:wait "2s"`:           `after .*web.lua`,
 		`t:edit('on("quorum', [[on('stop', function() error 'late' end) on("quorum]])`:  `late`,
 		`t:edit("policy.standard", "function() error 'oops' end, --")`:                  `policy function of web: .*oops`,
