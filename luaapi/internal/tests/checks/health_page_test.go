@@ -24,6 +24,20 @@ func TestOnlyAnHTTPCheckOnTheClientsPortIsAHealthPage(t *testing.T) {
 	}
 }
 
+func TestACheckForThePrimaryWaitsOneSecond(t *testing.T) {
+	for check, want := range map[string]time.Duration{
+		`check.redis { role = "primary" }`:                       time.Second,
+		`check.postgresql { user = "health", role = "primary" }`: time.Second,
+		`check.redis { role = "primary", timeout = "2s" }`:       2 * time.Second,
+		`check.redis { role = "replica" }`:                       3 * time.Second,
+	} {
+		got := policytest.LoadCheck(t, "192.168.0.1:80", check).Timeout
+		if got != want {
+			t.Errorf("%s: the timeout is %v, want %v", check, got, want)
+		}
+	}
+}
+
 func TestChecksInLuaWaitThreeSecondsUnlessTheyUseUDP(t *testing.T) {
 	for check, want := range map[string]time.Duration{
 		`check.lua { function() return true end }`: 3 * time.Second,
