@@ -32,7 +32,7 @@ var conditions = map[string]status.ServerStatus{
 	"returned":   {State: health.StateUp, Serving: true, Serves: 1, Returned: time.Unix(1, 0)},
 	"unused":     {State: health.StateUp, Serves: 1},
 	"weightless": {State: health.StateUp},
-	"suspect":    {State: health.StateUp, Suspect: &status.SuspectStatus{Reason: "resets"}},
+	"suspect":    {State: health.StateUp, Suspect: &status.SuspectStatus{Reason: "resets"}, Why: []status.Reason{{Text: "resets"}}},
 	"backup":     {State: health.StateUp, Standby: true},
 	"replica":    {State: health.StateDown, Health: health.StateDown, Standby: true},
 	"starting":   {State: health.StateDown, Health: health.StateDown, Standby: true, Starting: true},

@@ -22,7 +22,7 @@ local function now() return os.time() - %d end
 local outages = { %s }
 local alive = check.lua { every = "2s", fall = 1, rise = 1, per_director = true, function(rs)
   for _, period in ipairs(outages[rs.name] or {}) do
-    if now() >= period[1] and now() < (period[2] or math.huge) then return false end
+    if now() >= period[1] and now() < (period[2] or math.huge) then return false, "crashed", "refused" end
   end
   return true
 end }
@@ -141,7 +141,7 @@ func TestANewMasterWaitsForTheRepairsOfTheFormerOne(t *testing.T) {
 func TestAnInterruptedRepairOnTheFormerMasterFreesItsSlot(t *testing.T) {
 	servertest.Slow(t)
 	withPagingSite(t, sharingPair, func(s *pagingSite) {
-		policy := sharingPair + repairPolicy(`a = { { 0 } }, b = { { 30 } }`, `backoff = "5m"`)
+		policy := sharingPair + repairPolicy(`a = { { 0 } }, b = { { 30 } }`, `backoff = "5m"`) + `limits { reload_grace = 0 } `
 		s.editAll(policy)
 		s.play("10s yield:1 60s")
 

@@ -190,7 +190,7 @@ func TestAWaitingDrainUnderEachIntervention(t *testing.T) {
 			keptOut, keptOut, workedAndOut,
 		},
 		"second failure": {func(s *backupSite) { s.set(&s.isWeb2Dead) }, untouched, untouched, workedAndBack},
-		"reload":         {func(s *backupSite) { s.master.editPolicy() }, workedAndBack, untouched, workedAndOut},
+		"reload":         {func(s *backupSite) { s.master.editPolicy() }, workedAndBack, workedAndBack, workedAndBack},
 		"restart": {
 			func(s *backupSite) {
 				s.master.stop()

@@ -134,7 +134,7 @@ func TestKernelSetupForAPIServersServesTheirOwnNodes(t *testing.T) {
 	t.Setenv("PATH", l.dir+":"+os.Getenv("PATH"))
 	l.follow("director", networkPage, "snat-director")
 	// Package registrytest runs the recipe's check against a real API server.
-	plainHTTP := strings.NewReplacer(":6443", ":80", "check.https", "check.http", `roots = "/etc/luavs/kubernetes-ca.crt",`, "")
+	plainHTTP := strings.NewReplacer(":6443", ":80", "check.https", "check.http", `, roots = "/etc/luavs/kubernetes-ca.crt"`, "")
 	l.runOn("director", l.policy("setup.lua", plainHTTP.Replace(docs.Snippet(t, setupsPage, "kubernetes"))))
 
 	for _, node := range []string{"web1", "web2"} {

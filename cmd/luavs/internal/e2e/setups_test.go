@@ -29,10 +29,11 @@ func TestSetupWithSharedAlerts(t *testing.T) {
 	defer chat.Close()
 	mails := make(chan []byte, 9)
 	mailServer := checktest.Serve(t, submission(chat.TLS, mails))
+	const quickly = `verify = false, gather = "1s", pause = "1s",`
 	local := strings.NewReplacer(
 		"https://hooks.slack.com", chat.URL,
-		"services =", `verify = false, gather = "1s", pause = "1s", services =`,
-		"notify.mail {", fmt.Sprintf(`notify.mail { server = "%v", tls = "starttls", user = "lb", password = "s3cret",`, mailServer))
+		"notify.slack {", "notify.slack { "+quickly,
+		"notify.mail {", fmt.Sprintf(`notify.mail { %s server = "%v", tls = "starttls", user = "lb", password = "s3cret",`, quickly, mailServer))
 	server := regexp.MustCompile(`192\.168\.0\.\d:\d+`)
 	closedPort := func(string) string { return servertest.Port(t).String() }
 	dir := t.TempDir()
