@@ -15,13 +15,15 @@ import (
 )
 
 // allFilesWebhook declares a notifier that covers the virtual servers and the VIPs of all policy files.
-const allFilesWebhook = `notify.webhook { url = "http://chat/", services = "*" }`
+const (
+	allFilesWebhook = `notify.webhook { url = "http://chat/", services = "*" }`
+	ownFileWebhook  = `notify.webhook { url = "http://chat/", services = {} }`
+)
 
-func TestANotifierInAFileOfItsOwnNeedsAnAsterisk(t *testing.T) {
+func TestANotifierInAFileOfItsOwnCoversAllFiles(t *testing.T) {
 	tests := []struct {
 		rule, notifier string
 		wantAlerts     []string
-		wantHints      int
 	}{
 		{
 			rule:       "with an asterisk it covers the other files",
@@ -29,10 +31,11 @@ func TestANotifierInAFileOfItsOwnNeedsAnAsterisk(t *testing.T) {
 			wantAlerts: []string{"problem server-down"},
 		},
 		{
-			rule:      "without one it covers nothing, and there is a hint",
-			notifier:  chatWebhook,
-			wantHints: 1,
+			rule:       "without one too",
+			notifier:   chatWebhook,
+			wantAlerts: []string{"problem server-down"},
 		},
+		{rule: "with an empty list it covers none", notifier: ownFileWebhook},
 	}
 	for _, tt := range tests {
 		t.Run(tt.rule, func(t *testing.T) {
@@ -47,9 +50,6 @@ func TestANotifierInAFileOfItsOwnNeedsAnAsterisk(t *testing.T) {
 				advance(2 * time.Minute)
 
 				chat.wantAlerts(t, tt.wantAlerts...)
-				if got := own.Hints(); len(got) != tt.wantHints {
-					t.Errorf("got the hints %q, want %d", got, tt.wantHints)
-				}
 			})
 		})
 	}
@@ -87,7 +87,7 @@ func TestOnlyAnActiveNotifierForAllFilesNotesTheFailoverOfAnotherFile(t *testing
 		wantAlerts     []string
 	}{
 		{rule: "for all files", notifier: allFilesWebhook, wantAlerts: []string{"note note"}},
-		{rule: "for its own file", notifier: chatWebhook},
+		{rule: "for its own file", notifier: ownFileWebhook},
 	}
 	for _, tt := range tests {
 		t.Run(tt.rule, func(t *testing.T) {
