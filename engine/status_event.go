@@ -38,7 +38,11 @@ type event struct {
 func (e event) awaitsDecision() bool {
 	const enoughCalls = 2
 	s := e.service
-	return s != nil && (s.deciding || s.holdsBackPolicy()) && s.decisions-e.decisions < enoughCalls
+	if s == nil {
+		return false
+	}
+	isUndecided := s.deciding || s.holdsBackPolicy()
+	return isUndecided && s.decisions-e.decisions < enoughCalls
 }
 
 // defaultReason returns the reason of an event that has none of its own.

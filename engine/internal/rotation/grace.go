@@ -29,7 +29,8 @@ func (s Service) FinishesRequests(srv *server.Server) bool {
 	}
 	decl, spec := srv.Declared(), s.Decl.Spec
 	// A removed server has not inherited a drain = 0 that was set in the same edit.
-	forbidsDrain := decl.NoDrain || (decl.Drain == 0 && s.Decl.NoDrain)
+	inheritsNoDrain := decl.Drain == 0 && s.Decl.NoDrain
+	forbidsDrain := decl.NoDrain || inheritsNoDrain
 	mayBeSecondWriter := s.excludes(srv) || srv.WasStandby()
 	zeroMovesClients := model.Drains(spec) && !s.Sysctls.KeepsClients(spec)
 	return zeroMovesClients && !forbidsDrain && !mayBeSecondWriter && !srv.IsSilent()

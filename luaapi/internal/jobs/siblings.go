@@ -74,7 +74,8 @@ func (l *siblingLog) leave(ctx context.Context, r *round, err error, isAwaited b
 		delete(l.open, r.name)
 	}
 	r.running--
-	r.hasSuccess = r.hasSuccess || (err == nil && dropped.Last(ctx) == nil)
+	hasSucceeded := err == nil && dropped.Last(ctx) == nil
+	r.hasSuccess = r.hasSuccess || hasSucceeded
 
 	name, jobRun := func() string { return r.name }, work.JobRunOf(ctx)
 	if err != nil && !isAwaited {

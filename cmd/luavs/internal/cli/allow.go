@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v3"
@@ -123,7 +124,7 @@ func allowPrograms(programs *host.Programs, value string, absent absenceRule) er
 // flag without a value would allow every program.
 func checkAllowExec(words []string) error {
 	for i, word := range words {
-		followsFlag := i > 0 && (words[i-1] == "--allow-exec" || words[i-1] == "-allow-exec")
+		followsFlag := i > 0 && slices.Contains([]string{"--allow-exec", "-allow-exec"}, words[i-1])
 		if !followsFlag {
 			continue
 		}
