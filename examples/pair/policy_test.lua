@@ -30,12 +30,11 @@ test("servers that are slow, but respond within three seconds, stay up", functio
   t:expect_no_problem()
 end)
 
-test("if only the health page breaks everywhere, HTTP gets the sorry page and HTTPS keeps its servers", function(t)
+test("if only the health page breaks everywhere, HTTP clients get the sorry page", function(t)
   start(t)
   for _, name in ipairs(servers) do t:server(name):answers { status = 500 } end
   t:wait "1m"
   t:expect("http", { "sorry page" })
-  t:expect("https", servers)
 end)
 
 test("while all servers are stopped, HTTP clients get the sorry page", function(t)

@@ -146,7 +146,7 @@ func TestFaultSearchComparesEffects(t *testing.T) {
 		end
 		` + strings.Replace(pair, "policy =", `real_server "192.168.0.3:5432", policy =`, 1), `assert(not t:has_served("db", "192.168.0.2:5432")`},
 		"a lost call": {
-			fmt.Sprintf(lateReaction, `http.post "http://db2/promote"`, `sleep "30s" promote()`), `t:expect_called("http.post"`,
+			fmt.Sprintf(lateReaction, `http.post "http://db2/promote"`, `sleep "2m" promote()`), `t:expect_called("http.post"`,
 		},
 		"a lost failover": {
 			fmt.Sprintf(lateReaction, `store.set("primary", 2) db:decide()`, `after("2m", promote)`), `assert(t:has_served(`,

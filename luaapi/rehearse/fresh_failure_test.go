@@ -115,7 +115,7 @@ func TestAPresentFailureIsActedOnInTime(t *testing.T) {
 			`t:wait "82s" calls("repair", 1)`},
 		{"a failure follows a pass", `check.http { every = "5m" }`, repairAndPage,
 			`boot(c) t:wait "45s" c:refuses() t:wait "10m" calls("repair", 3) calls("page", 1)`},
-		{"a server that has settled starts over", `check.http { every = "30s" }`, `repair { max = 1 }`,
+		{"a server that has settled starts over", `check.http { every = "30s" }`, `repair { max = 1, settle = "1m" }`,
 			`upon("repair", function() c:recovers() end) t:wait "5m" c:refuses() t:wait "2m" calls("repair", 2)`},
 		{"a roll stops", hourlyCheck, `deploy "1m"`,
 			`t:wait "5s" t:run("roll", { wait = false }) t:wait "70s" t:expect_error "did not come back" calls("update", 1)`},

@@ -96,7 +96,8 @@ cron("0 0 29 2 *", { name = "count" }, function()
   sleep "1m"
   store.set("runs", { n = store.get("runs", { n = 0 }).n + 1 })
 end)
-cron("0 0 29 2 *", { name = "bad" }, function() error "oops" end)`, `
+cron("0 0 29 2 *", { name = "bad" }, function() error "oops" end)
+limits { reload_grace = 0 }`, `
 t:load "p.lua"
 assert(t:stored "runs" == nil)
 t:run "count"

@@ -48,8 +48,9 @@ func TestKeepalivedHooksWaitForAFreeProcess(t *testing.T) {
 			story:  `fail "30s" t:reload() t:wait "3m" started(4)`,
 		},
 		{
-			name:  "any other reload logs their loss",
-			story: `fail "30s" t:reload() t:wait "3m" started(1) t:expect_logged "/bin/true: cancelled before it could start"`,
+			name:   "a reload without any grace logs their loss",
+			limits: `reload_grace = 0`,
+			story:  `fail "30s" t:reload() t:wait "3m" started(1) t:expect_logged "/bin/true: cancelled before it could start"`,
 		},
 		{
 			name:  "a program that hangs does not block the handlers for ever",

@@ -122,14 +122,14 @@ test("servers that restart during an empty list stay down, until they are listed
   start(t)
   t:edit("drain = 0,", "drain = 0, check = check.tcp {},")
   lists(t, {})
-  for _, addr in ipairs { ONE, TWO, THREE } do t:server(addr):refuses() end
+  for _, addr in ipairs { ONE, TWO } do t:server(addr):refuses() end
   t:wait "30s"
-  for _, addr in ipairs { ONE, TWO, THREE } do t:server(addr):recovers() end
+  for _, addr in ipairs { ONE, TWO } do t:server(addr):recovers() end
   t:wait "1m"
-  t:expect("web", {})
-  lists(t, { instance(1), instance(2) })
+  t:expect("web", { THREE })
+  lists(t, { instance(1), instance(2), instance(3) })
   t:wait "10s"
-  t:expect("web", { ONE, TWO })
+  t:expect("web", { ONE, TWO, THREE })
 end)
 
 test("a server that dies during an empty list raises removed only if a valid list lacks it", function(t)

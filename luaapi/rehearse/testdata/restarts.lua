@@ -1,4 +1,5 @@
 -- Tests replace OPTIONS and HANDLERS.
+limits { reload_grace = 0 } -- The tests are about interrupted work.
 local function setting() return try(file.read "/etc/luavs/setting") end
 local night = window { cron = "0 1 * * *", duration = "2h" }
 

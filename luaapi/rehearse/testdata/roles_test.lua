@@ -7,6 +7,7 @@ end
 
 local function start(t, old, new)
   answer(t, "primary", "replica", "replica")
+  t:answer("http.post", {})
   t:load "roles.lua"
   if old then t:edit(old, new) end
   t:wait(MANY_CHECKS)

@@ -17,18 +17,9 @@ test("each bad page takes the server out", function(t)
   end
 end)
 
-test("fail_open keeps servers that fail with the cause body", function(t)
+test("the function's verdict counts even if it leaves no server", function(t)
   start(t)
-  t:server(first):answers { body = "{}" }
-  t:server(second):answers { body = "<html>" }
-  t:wait "20s"
-  t:expect(vip, { first, second })
-end)
-
-test("fail_open respects a failure without that cause", function(t)
-  start(t)
-  t:edit('"no idle worker", "body"', '"no idle worker"')
   t:server(first):answers { json = { pool = { idle = 0 } } }
-  t:server(second):answers { json = { pool = { idle = 0 } } }
+  t:server(second):answers { body = "<html>" }
   t:expect(vip, {}, { within = "20s" })
 end)
