@@ -87,6 +87,7 @@ func TestARecordHoldsEveryFieldOfAMarkAndOfAMember(t *testing.T) {
 	}
 
 	member := filled[model.Member]()
+	member.Abandoned = false // Only a source's server can be, and those are not commands.
 	if got := MemberOf(new(OfMember(member))); got != member {
 		t.Errorf("got %+v, want %+v", got, member)
 	}
