@@ -44,6 +44,8 @@ type lossLab struct {
 	lossSetup
 	port    uint16 // of the virtual server and the real servers
 	servers []*lossServer
+
+	clientGroups int // see newClients
 }
 
 // newLossLab creates the network. Except with NAT, responses go directly to a second interface of the client.

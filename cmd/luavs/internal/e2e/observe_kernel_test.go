@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"syscall"
@@ -23,11 +24,23 @@ var persistentClients = clientProfile{rate: 30, timeout: 20 * time.Second}
 // suspensions returns how often the daemon has suspended a server since it was launched.
 func (d *daemon) suspensions() int { return strings.Count(d.logged(), "server suspect") }
 
+// newClients starts clients on source ports that no earlier client of the test has used. The kernel remembers a failed
+// connection for a minute, and would send a client with the same port to the same server, even at weight 0.
+func (l *lossLab) newClients(profile clientProfile, seed uint64) *arrivals {
+	const usualPorts, firstPort, portsPerGroup = "32768 60999", 30000, 5000
+	const setPorts = "ip netns exec client sysctl -qw net.ipv4.ip_local_port_range='%s'"
+	first := firstPort + l.clientGroups*portsPerGroup
+	l.clientGroups++
+	l.sh(setPorts, fmt.Sprint(first, first+portsPerGroup-1))
+	l.t.Cleanup(func() { l.sh(setPorts, usualPorts) })
+	return l.arrive(l.vip(), profile, seed)
+}
+
 // failFirstServer makes the first server fail once all have served clients, and returns when it is suspended.
 func (l *lossLab) failFirstServer(d *daemon, how serverFault) (clients *arrivals, faultAt time.Time) {
 	l.t.Helper()
 	eventually(l.t, "all servers are in rotation", func() bool { return len(d.service().Members) == len(lossHosts) })
-	clients = l.arrive(l.vip(), persistentClients, 1)
+	clients = l.newClients(persistentClients, 1)
 	eventually(l.t, "all servers have served clients", func() bool {
 		return !slices.ContainsFunc(l.servers, func(s *lossServer) bool { return s.served.Load() == 0 })
 	})
@@ -45,7 +58,7 @@ func (d *daemon) awaitSuspension() {
 // expectNewClientsServed checks that no client fails that arrives from now on.
 func (l *lossLab) expectNewClientsServed(when string) {
 	l.t.Helper()
-	expectNoLoss(l.t, when, l.arrive(l.vip(), patientClients, 2))
+	expectNoLoss(l.t, when, l.newClients(patientClients, 2))
 }
 
 func TestKernelObserveSavesRequests(t *testing.T) {
@@ -105,13 +118,13 @@ func TestExtendedKernelObserveAcrossReloadAndRestart(t *testing.T) {
 	clients, _ := l.failFirstServer(d, serverFrozen)
 	clients.stop()
 
-	clients = l.arrive(l.vip(), patientClients, 2)
+	clients = l.newClients(patientClients, 2)
 	l.writePolicy(2)
 	awaitWeights("it stays suspended across a reload", 0, 2)
 	expectNoLoss(t, "across a reload", clients)
 
 	d.restart(syscall.SIGKILL)
-	clients = l.arrive(l.vip(), patientClients, 3)
+	clients = l.newClients(patientClients, 3)
 	d.settled()
 	awaitWeights("it gets no clients after a restart", 0, 2) // the first check may have removed it
 	clients.stop()
