@@ -9,6 +9,7 @@ import (
 	"luavs/engine/drain"
 	"luavs/engine/health"
 	"luavs/engine/internal/departed"
+	"luavs/engine/internal/roster"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -101,7 +102,9 @@ func (s *service) updateGraces(now time.Time) {
 	for _, addr := range s.drains.Graces() {
 		s.drains.SetGrace(addr, s.facts().Grace(addr), now)
 		srv := s.roster.Find(addr)
-		if s.leavesWhileDown(srv) {
+		// A removed server is expected to fail its checks as it shuts down, so that does not shorten its time.
+		isFinishing := s.roster.PhaseOf(addr) == roster.Finishing
+		if s.leavesWhileDown(srv) && !isFinishing {
 			s.drains.EndBy(addr, now.Add(s.facts().TimeToFinish(srv)))
 		}
 	}

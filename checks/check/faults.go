@@ -14,15 +14,14 @@ type fault struct {
 	cause  Cause
 	reason string
 
-	// isServerError becomes [Result.ServerError].
-	isServerError bool
+	// httpStatus is set if the cause is the status of an HTTP response.
+	httpStatus int
 }
 
 // HTTPStatusFault returns the error for an HTTP status that a check does not accept.
 func HTTPStatusFault(status int, want fmt.Stringer) error {
-	const firstServerError = 500
 	reason := fmt.Sprintf("status %d, want %v", status, want)
-	return &fault{cause: Status, reason: reason, isServerError: status >= firstServerError}
+	return &fault{cause: Status, reason: reason, httpStatus: status}
 }
 
 // Error implements error.

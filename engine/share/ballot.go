@@ -23,8 +23,9 @@ type Vote struct {
 	Orphan  bool `json:"orphan,omitempty"`
 	Busy    bool `json:"busy,omitempty"`
 
-	// ServerError is as in [checks.Result]. Without it, a director believes the failure.
+	// ServerError and BadGateway are as in [checks.Result]. Without them, a director believes the failure.
 	ServerError bool `json:"server_error,omitempty"`
+	BadGateway  bool `json:"bad_gateway,omitempty"`
 
 	// RunID is as in [checks.Result].
 	RunID check.RunID `json:"run_id,omitempty"`

@@ -46,3 +46,8 @@ test("a frozen server is cut off when its backup takes over", function(t)
   fail(t, freezes, NAME, NAME .. 'policy = policy.standard { backups = { "192.168.0.2:80" } },')
   expect_cut_off(t)
 end)
+
+test("a web server whose application has stopped is cut off", function(t)
+  fail(t, function(server) server:answers { status = 502 } end)
+  expect_cut_off(t)
+end)
