@@ -86,6 +86,30 @@ func watchRoles(d *declaredService) {
 	}
 }
 
+// noticeStalls gives the checks of a virtual server the short default timeout if its policy selects one server. If they
+// outwaited a stall during which a replica was promoted, the former primary would keep the writes, and those would be lost.
+func noticeStalls(service *model.Service) {
+	if !service.DeciderTraits.SelectsOne {
+		return
+	}
+	for i, server := range service.Servers {
+		service.Servers[i] = withImpatientChecks(server)
+	}
+	join := service.Join
+	service.Join = func(m model.Member) (model.Server, error) {
+		server, err := join(m)
+		return withImpatientChecks(server), err
+	}
+}
+
+func withImpatientChecks(server model.Server) model.Server {
+	server.Checks = slices.Clone(server.Checks) // Other servers may share them.
+	for i, check := range server.Checks {
+		server.Checks[i] = check.Impatient()
+	}
+	return server
+}
+
 // A roleWatcher adds the findings of role checks to the decisions of a policy function. It sets
 // [model.Decision.Exclusive] while a server claims to be the primary, and reports a problem if several such servers get
 // clients (split brain). It never changes which servers are selected.

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"os"
 	"sync"
-	"time"
 
 	"luavs/checks/secret"
 	"luavs/engine/model"
@@ -22,7 +21,9 @@ func (m *Monitor) targetID() uint64 {
 	check := m.check
 	publicID := secret.WithoutMarks(check.ID)
 	interval, _ := check.Schedule.(model.Every)
-	identity := fmt.Sprintf("%v %s %d %d %d %d %v %v", check.Target(m.addr()), publicID, interval, timeoutInID(check),
+	// Every default timeout counts as the short one, so that directors vote together whichever default their release has.
+	timeout := check.Impatient().Timeout
+	identity := fmt.Sprintf("%v %s %d %d %d %d %v %v", check.Target(m.addr()), publicID, interval, timeout,
 		check.Limits.Rise, check.Limits.Fall, check.Limits.Causes, check.Degraded)
 
 	hasSecrets := publicID != check.ID
@@ -68,15 +69,3 @@ var networkNamespaceID = sync.OnceValue(func() string {
 	}
 	return string(bootID) + namespace
 })
-
-// timeoutInID returns the timeout that identifies a check. Every default timeout is written as the short one, so that
-// directors vote together whichever default their release has.
-func timeoutInID(check *model.Check) time.Duration {
-	if !check.IsPatient {
-		return check.Timeout
-	}
-	if interval, ok := check.Schedule.(model.Every); ok {
-		return min(time.Second, time.Duration(interval))
-	}
-	return time.Second
-}

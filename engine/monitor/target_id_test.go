@@ -21,16 +21,14 @@ func TestTheTargetIDDependsOnThePositionOnlyForAnUnsharedCheck(t *testing.T) {
 }
 
 func TestTheLongDefaultTimeoutHasTheTargetIDOfTheShortOne(t *testing.T) {
-	for _, tt := range []struct {
-		check model.Check
-		want  time.Duration
-	}{
-		{model.Check{Schedule: model.Every(2 * time.Second), Timeout: 3 * time.Second, IsPatient: true}, time.Second},
-		{model.Check{Schedule: model.Every(time.Second / 2), Timeout: 750 * time.Millisecond, IsPatient: true}, time.Second / 2},
-		{model.Check{Schedule: model.Every(2 * time.Second), Timeout: 3 * time.Second}, 3 * time.Second},
-	} {
-		if got := timeoutInID(&tt.check); got != tt.want {
-			t.Errorf("%+v: got %v, want %v", tt.check, got, tt.want)
-		}
+	idOf := func(every, timeout time.Duration, isPatient bool) uint64 {
+		check := tcpCheck()
+		check.Schedule, check.Timeout, check.IsPatient = model.Every(every), timeout, isPatient
+		return monitorAfter(check).targetID()
 	}
+	const usual, fast = 2 * time.Second, time.Second / 2
+
+	expect(t, "the ID of the long default", idOf(usual, 3*time.Second, true), idOf(usual, time.Second, false))
+	expect(t, "the same with a short interval", idOf(fast, fast*3/2, true), idOf(fast, fast, false))
+	expect(t, "a written timeout has that ID", idOf(usual, 3*time.Second, false) == idOf(usual, time.Second, false), false)
 }

@@ -87,19 +87,6 @@ func (t *Timing) WaitForBusyServer() {
 	}
 }
 
-// NoticeStalls restores the short default timeout. It is for a check that finds the primary. If that outwaited a stall
-// during which a replica was promoted, the former primary would keep the writes, and they would be lost.
-func (t *Timing) NoticeStalls() {
-	if !t.isPatient {
-		return
-	}
-	t.isPatient = false
-	t.timeout = min(t.timeout, time.Second)
-	if every, ok := t.schedule.(model.Every); ok {
-		t.timeout = min(t.timeout, time.Duration(every))
-	}
-}
-
 // defaultTimeout returns the timeout of a check that does not set one.
 func (r checkDefaults) defaultTimeout(every time.Duration) time.Duration {
 	switch {

@@ -1,9 +1,12 @@
 package checks_test
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
+	"luavs/engine/model"
+	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
 )
 
@@ -26,15 +29,30 @@ func TestOnlyAnHTTPCheckOnTheClientsPortIsAHealthPage(t *testing.T) {
 
 func TestACheckForThePrimaryWaitsOneSecond(t *testing.T) {
 	for check, want := range map[string]time.Duration{
-		`check.redis { role = "primary" }`:                       time.Second,
-		`check.postgresql { user = "health", role = "primary" }`: time.Second,
-		`check.redis { role = "primary", timeout = "2s" }`:       2 * time.Second,
-		`check.redis { role = "replica" }`:                       3 * time.Second,
+		`check.redis { role = "primary" }`:                             time.Second,
+		`check.postgresql { user = "health", role = "primary" }`:       time.Second,
+		`check.redis { role = "primary", timeout = "2s" }`:             2 * time.Second,
+		`check.redis { role = "primary", connect_timeout = "2s" }`:     3 * time.Second,
+		`check.http { path = "/primary" }, policy = policy.primary {}`: time.Second,
+		`check.http { timeout = "2s" }, policy = policy.primary {}`:    2 * time.Second,
+		`check.http {}, policy = policy.standard {}`:                   3 * time.Second,
+		`check.redis { role = "replica" }`:                             3 * time.Second,
 	} {
 		got := policytest.LoadCheck(t, "192.168.0.1:80", check).Timeout
 		if got != want {
 			t.Errorf("%s: the timeout is %v, want %v", check, got, want)
 		}
+	}
+}
+
+func TestAServerThatJoinsAPrimaryPolicyHasTheShortTimeout(t *testing.T) {
+	const src = `virtual_server "10.0.0.1:80" { check = check.tcp {}, policy = policy.primary {}, real_server "192.168.0.1:80" }`
+	service := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Services[0]
+
+	server, err := service.Joining(model.Member{Addr: netip.MustParseAddrPort("192.168.0.2:80"), Weight: 1})
+
+	if err != nil || server.Checks[0].Timeout != time.Second {
+		t.Errorf("got %+v and the error %v, want a timeout of 1s", server.Checks, err)
 	}
 }
 
