@@ -111,3 +111,17 @@ func TestAClockThatIsSetBackRestartsTheBackoff(t *testing.T) {
 		t:wait "20s"
 		t:expect_called("exec.run", {}, 2)`)
 }
+
+func TestAHigherMaxAddsOnlyTheDifferenceLongAfterGivingUp(t *testing.T) {
+	runStory(t, fmt.Sprintf(remedySite, `max = tonumber(data.load("max.json")[1]), within = "10m",`, ``), `
+		t:answer("exec.run", {}, { code = 0 })
+		t:file("max.json", "[2]")
+		t:load "p.lua"
+		t:wait "1m"
+		t:server("web1"):refuses()
+		t:wait "20m"
+		t:file("max.json", "[3]")
+		t:wait "20m"
+		t:expect_called("exec.run", {}, 3)
+		t:expect_problem("remedy-gave-up", "after 3 attempts")`)
+}
