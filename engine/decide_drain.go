@@ -9,7 +9,6 @@ import (
 	"luavs/engine/drain"
 	"luavs/engine/health"
 	"luavs/engine/internal/departed"
-	"luavs/engine/internal/roster"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -102,9 +101,7 @@ func (s *service) updateGraces(now time.Time) {
 	for _, addr := range s.drains.Graces() {
 		s.drains.SetGrace(addr, s.facts().Grace(addr), now)
 		srv := s.roster.Find(addr)
-		// A removed server is expected to fail its checks as it shuts down, so that does not shorten its time.
-		isFinishing := s.roster.PhaseOf(addr) == roster.Finishing
-		if s.leavesWhileDown(srv) && !isFinishing {
+		if s.leavesWhileDown(srv) {
 			s.drains.EndBy(addr, now.Add(s.facts().TimeToFinish(srv)))
 		}
 	}

@@ -3,6 +3,7 @@ package engine
 import (
 	"net/netip"
 
+	"luavs/engine/model"
 	"luavs/engine/server"
 )
 
@@ -10,9 +11,14 @@ import (
 // return by passing its checks, because whatever next responds at its address may be another application.
 //
 // It stays down instead of being removed, because the list may be wrong. Its alert then stays open, no handler of the
-// event removed destroys its machine, and an operator can force it up.
+// event removed destroys its machine, and an operator can force it up. A server that the last list had taken out stays
+// out as it is, so that no remedy restarts it while somebody works on it.
 func (s *service) mustAbandon(srv *server.Server) bool {
-	return s.listed.ListsNobody(srv.Origin()) && !srv.Removed() && !srv.IsAbandoned() && srv.IsGone()
+	if !s.listed.ListsNobody(srv.Origin()) {
+		return false
+	}
+	isOutAlready := srv.Removed() || srv.IsAbandoned() || srv.MarkOf(model.OwnerSource).Kind != ""
+	return !isOutAlready && srv.IsGone()
 }
 
 // abandonGoneServers notes those servers in the lists of their sources.

@@ -34,9 +34,6 @@ const (
 	// never does that, nor does IPVS with expire_quiescent_template=1. A server that is removed at weight 0 can become
 	// Sticky instead of Gone. The phase ends when the drain finishes, or the checks find the server dead.
 	Sticky
-	// Finishing servers are web servers that keep their connections at weight 0 without a drain time. Clients with
-	// keep-alive still send them requests, so the checks continue. The phase ends with that grace, or with a restart.
-	Finishing
 )
 
 // A Table has the facts on which phases depend.
@@ -49,8 +46,6 @@ type Table struct {
 	Settled bool
 	// ReturnsClients is true if persistence sends known clients to destinations with weight 0.
 	ReturnsClients bool
-	// IsFinishing reports whether a server has the grace of a web server.
-	IsFinishing func(*server.Server) bool
 }
 
 // PhaseOf returns the phase of the server with an address.
@@ -82,23 +77,9 @@ func (r *Roster) Remove(srv *server.Server, t Table) Phase {
 		r.keep(srv, Due)
 		return Due
 	}
-	if plan.DestinationAt(t.Actual, srv.Addr()) == nil {
-		return Gone
-	}
-	phase := t.phaseAtWeightZero(srv)
-	if phase != Gone {
-		r.keep(srv, phase)
-	}
-	return phase
-}
-
-// phaseAtWeightZero returns the phase of a removed server that is still in the kernel, but gets no new clients.
-func (t Table) phaseAtWeightZero(srv *server.Server) Phase {
-	switch {
-	case t.ReturnsClients:
+	if t.ReturnsClients && plan.DestinationAt(t.Actual, srv.Addr()) != nil {
+		r.keep(srv, Sticky)
 		return Sticky
-	case t.IsFinishing(srv):
-		return Finishing
 	}
 	return Gone
 }
@@ -158,15 +139,14 @@ func (e entry) next(t Table) Phase {
 		return TakenOut
 	case inKernel.Weight > 0:
 		return Held
-	case e.phase == Finishing:
-		// Its grace is cut if it has stopped serving, and it then leaves the kernel.
-		return Finishing
+	case t.ReturnsClients:
+		return Sticky
 	}
-	return t.phaseAtWeightZero(e.server)
+	return Gone
 }
 
-// isSaved is false for [Due] and [Finishing], so that an ordinary removal does not have to be saved twice.
-func (p Phase) isSaved() bool { return p != Gone && p != Due && p != Finishing }
+// isSaved is false for [Due], so that an ordinary removal does not have to be saved twice.
+func (p Phase) isSaved() bool { return p != Gone && p != Due }
 
 // ToSave returns the servers whose state must survive a restart.
 func (r *Roster) ToSave() server.List {

@@ -19,14 +19,7 @@ func serverWith(state health.State) *server.Server {
 
 func table(members, kernel string) Table {
 	actual := plan.NewEntry(ipvs.Service{}, tabletest.Members(kernel), nil)
-	never := func(*server.Server) bool { return false }
-	return Table{Members: tabletest.Members(members), Actual: actual, Settled: true, IsFinishing: never}
-}
-
-func webTable(kernel string) Table {
-	t := table("", kernel)
-	t.IsFinishing = func(*server.Server) bool { return true }
-	return t
+	return Table{Members: tabletest.Members(members), Actual: actual, Settled: true}
 }
 
 func stickyTable(kernel string) Table {
@@ -47,7 +40,6 @@ func TestThePhaseAfterARemoval(t *testing.T) {
 		"down at the start": {health: health.StateDown, table: Table{Members: tabletest.Members("1=1")}, want: Outgoing},
 		"already postponed": {health: health.StateUp, table: table("", "1=1"), want: Due},
 		"at weight 0":       {health: health.StateUp, table: table("", "1=0"), want: Gone},
-		"failed web server": {health: health.StateDown, table: webTable("1=0"), want: Finishing},
 		"sticky":            {health: health.StateUp, table: stickyTable("1=0"), want: Sticky},
 		"sticky, draining":  {health: health.StateUp, mark: drained, table: stickyTable("1=0"), want: Sticky},
 		"sticky, drained":   {health: health.StateUp, mark: drained, table: stickyTable(""), want: Gone},
@@ -73,17 +65,15 @@ func TestThePhaseAfterAnUpdateOfTheKernel(t *testing.T) {
 		want      Phase
 		mustSave  bool
 	}{
-		"no decision yet":       {table: table("1=1", "1=1"), want: Outgoing},
-		"deleted":               {isDecided: true, table: table("", ""), want: Gone},
-		"finishing":             {isDecided: true, table: table("", "1=0"), want: Gone},
-		"a web server":          {isDecided: true, table: webTable("1=0"), want: Finishing},
-		"a web server, deleted": {isDecided: true, table: webTable(""), want: Gone},
-		"now a sorry server":    {isDecided: true, table: table("1=1", "1=1"), want: Gone},
-		"sticky":                {isDecided: true, table: stickyTable("1=0"), want: Sticky, mustSave: true},
-		"sticky, deleted":       {isDecided: true, table: stickyTable(""), want: Gone},
-		"postponed":             {isDecided: true, table: table("", "1=1"), want: Held, mustSave: true},
-		"draining by command":   {mark: drained, table: table("", "1=0"), want: TakenOut},
-		"drained by command":    {mark: drained, table: table("", ""), want: Gone, mustSave: true},
+		"no decision yet":     {table: table("1=1", "1=1"), want: Outgoing},
+		"deleted":             {isDecided: true, table: table("", ""), want: Gone},
+		"finishing":           {isDecided: true, table: table("", "1=0"), want: Gone},
+		"now a sorry server":  {isDecided: true, table: table("1=1", "1=1"), want: Gone},
+		"sticky":              {isDecided: true, table: stickyTable("1=0"), want: Sticky, mustSave: true},
+		"sticky, deleted":     {isDecided: true, table: stickyTable(""), want: Gone},
+		"postponed":           {isDecided: true, table: table("", "1=1"), want: Held, mustSave: true},
+		"draining by command": {mark: drained, table: table("", "1=0"), want: TakenOut},
+		"drained by command":  {mark: drained, table: table("", ""), want: Gone, mustSave: true},
 	} {
 		var r Roster
 		srv := serverWith(health.StateUp)
@@ -98,7 +88,7 @@ func TestThePhaseAfterAnUpdateOfTheKernel(t *testing.T) {
 		if got := r.PhaseOf(srv.Addr()); got != tt.want || mustSave != tt.mustSave {
 			t.Errorf("%s: got phase %d and mustSave %v, want %d and %v", name, got, mustSave, tt.want, tt.mustSave)
 		}
-		if tt.want != Finishing && len(gone)+len(r.ToSave()) != 1 {
+		if len(gone)+len(r.ToSave()) != 1 {
 			t.Errorf("%s: %d gone and %d saved, want the server to be one of the two", name, len(gone), len(r.ToSave()))
 		}
 	}

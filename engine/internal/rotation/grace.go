@@ -9,7 +9,6 @@ import (
 	"luavs/engine/drain"
 	"luavs/engine/health"
 	"luavs/engine/hint"
-	"luavs/engine/internal/roster"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
@@ -24,7 +23,8 @@ const timeToShutDown = 15 * time.Second
 // removed. Only a web server does, because a graceful shutdown begins with a failing health page. Any other server may
 // be a database, which must not keep its writers beside a successor.
 func (s Service) FinishesRequests(srv *server.Server) bool {
-	if srv == nil || !srv.HasHealthPage() {
+	isHealthPage := func(c model.Check) bool { return c.IsHealthPage }
+	if srv == nil || !slices.ContainsFunc(srv.Declared().Checks, isHealthPage) {
 		return false
 	}
 	decl, spec := srv.Declared(), s.Decl.Spec
@@ -33,7 +33,7 @@ func (s Service) FinishesRequests(srv *server.Server) bool {
 	forbidsDrain := decl.NoDrain || inheritsNoDrain
 	mayBeSecondWriter := s.excludes(srv) || srv.WasStandby()
 	zeroMovesClients := model.Drains(spec) && !s.Sysctls.KeepsClients(spec)
-	return zeroMovesClients && !forbidsDrain && !mayBeSecondWriter && !srv.HasStoppedServing()
+	return zeroMovesClients && !forbidsDrain && !mayBeSecondWriter && !srv.IsSilent()
 }
 
 // TimeToFinish returns how long a server that is down keeps its connections, if it may keep them at all.
@@ -53,17 +53,13 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	spec := s.Decl.Spec
 	srv := s.Find(addr)
 	isServer := srv != nil
-	removed := s.Roster.FindRemoved(addr)
-	isFinishing := s.Roster.PhaseOf(addr) == roster.Finishing
 	noDrain := s.Decl.NoDrain
 	if isServer {
 		noDrain = srv.Declared().NoDrain
 	}
 
 	switch {
-	case isFinishing && removed.HasStoppedServing():
-		return drain.NoGrace
-	case isFinishing, s.FinishesRequests(removed):
+	case s.FinishesRequests(s.Roster.FindRemoved(addr)):
 		return drain.ShortGrace
 	case noDrain, s.excludes(srv):
 		// The policy has asked for immediate removal.
