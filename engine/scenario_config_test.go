@@ -210,6 +210,7 @@ func (s *scenario) parseCheck(settings map[string]string) model.Check {
 		Limits:     health.Limits{Rise: s.number(settings["rise"]), Fall: s.number(settings["fall"])},
 	}
 	check.IsHealthPage = settings["web"] == "yes"
+	check.OnDemand = check.IsHealthPage
 	if settings["degraded"] != "" {
 		check.Degraded = checks.Advice{Kind: checks.ScaleWeight, Value: s.number(settings["degraded"])}
 	}

@@ -23,8 +23,7 @@ const timeToShutDown = 15 * time.Second
 // removed. Only a web server does, because a graceful shutdown begins with a failing health page. Any other server may
 // be a database, which must not keep its writers beside a successor.
 func (s Service) FinishesRequests(srv *server.Server) bool {
-	isHealthPage := func(c model.Check) bool { return c.IsHealthPage }
-	if srv == nil || !slices.ContainsFunc(srv.Declared().Checks, isHealthPage) {
+	if srv == nil || !srv.HasHealthPage() {
 		return false
 	}
 	decl, spec := srv.Declared(), s.Decl.Spec
@@ -33,7 +32,7 @@ func (s Service) FinishesRequests(srv *server.Server) bool {
 	forbidsDrain := decl.NoDrain || inheritsNoDrain
 	mayBeSecondWriter := s.excludes(srv) || srv.WasStandby()
 	zeroMovesClients := model.Drains(spec) && !s.Sysctls.KeepsClients(spec)
-	return zeroMovesClients && !forbidsDrain && !mayBeSecondWriter && !srv.IsSilent()
+	return zeroMovesClients && !forbidsDrain && !mayBeSecondWriter && !srv.HasStoppedServing()
 }
 
 // TimeToFinish returns how long a server that is down keeps its connections, if it may keep them at all.
