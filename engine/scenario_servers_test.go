@@ -96,8 +96,8 @@ func simulateCheck(ctx context.Context, result string) checks.Result {
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: argument}
 	case "wrong":
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: argument}
-	case "bad-gateway":
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, ServerError: true, BadGateway: true, Reason: "status 502"}
+	case "broken":
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, ServerError: true, Broken: true, Reason: "status 502"}
 	case "late":
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted, Reason: "late"}
 	case "standby":

@@ -29,7 +29,7 @@ func Degraded(c check.Cause, reason string) check.Result {
 	return check.Result{Outcome: check.Degraded, Cause: c, Reason: reason}
 }
 
-// Expect fails the test if got is not want. It compares the contact, ServerError and BadGateway only if want has them.
+// Expect fails the test if got is not want. It compares the contact, ServerError and Broken only if want has them.
 func Expect(t testing.TB, got, want check.Result) {
 	t.Helper()
 	if want == Pass && got.Reason != "" {
@@ -39,7 +39,7 @@ func Expect(t testing.TB, got, want check.Result) {
 		want.Contact = got.Contact
 	}
 	want.ServerError = want.ServerError || got.ServerError
-	want.BadGateway = want.BadGateway || got.BadGateway
+	want.Broken = want.Broken || got.Broken
 	if got != want {
 		t.Errorf("got  %v %q %q\nwant %v %q %q",
 			got.Outcome, got.Cause, got.Reason, want.Outcome, want.Cause, want.Reason)

@@ -69,7 +69,7 @@ func (m *Monitor) voteFor(result checks.Result) *share.Vote {
 		Advice:   m.ownAdvice(),
 
 		ServerError:      result.ServerError,
-		BadGateway:       result.BadGateway,
+		Broken:           result.Broken,
 		WithdrawnContact: result.WithdrawnContact,
 	}
 	if equalExceptReason(next, *previous) {

@@ -23,9 +23,9 @@ type Vote struct {
 	Orphan  bool `json:"orphan,omitempty"`
 	Busy    bool `json:"busy,omitempty"`
 
-	// ServerError and BadGateway are as in [checks.Result]. Without them, a director believes the failure.
+	// ServerError and Broken are as in [checks.Result]. Without them, a director believes the failure.
 	ServerError bool `json:"server_error,omitempty"`
-	BadGateway  bool `json:"bad_gateway,omitempty"`
+	Broken      bool `json:"broken,omitempty"`
 
 	// RunID is as in [checks.Result].
 	RunID check.RunID `json:"run_id,omitempty"`

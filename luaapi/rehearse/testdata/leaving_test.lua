@@ -47,7 +47,9 @@ test("a frozen server is cut off when its backup takes over", function(t)
   expect_cut_off(t)
 end)
 
-test("a web server whose application has stopped is cut off", function(t)
-  fail(t, function(server) server:answers { status = 502 } end)
-  expect_cut_off(t)
-end)
+for _, status in ipairs { 500, 502, 504 } do
+  test("a web server that responds with " .. status .. " is cut off", function(t)
+    fail(t, function(server) server:answers { status = status } end)
+    expect_cut_off(t)
+  end)
+end
