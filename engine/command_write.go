@@ -23,10 +23,9 @@ func (l *loop) endCommand(s *service, k commands.Key, by commands.Author) {
 	l.follow(s, k)
 }
 
-// mark replaces the mark that m.Owner has on a server, which may be absent. Where m has no deadline or does not wait for
-// sessions, it inherits that from an existing mark of the same kind.
-func (l *loop) mark(s *service, addr netip.AddrPort, m model.Mark) {
-	all := s.allMarks(addr)
+// continuing returns a new mark as it applies to a server that has some already. Where m has no deadline or does not
+// wait for sessions, it inherits that from an existing mark of the same kind.
+func continuing(all marks.Set, m model.Mark) model.Mark {
 	own := all.Of(m.Owner)
 	m.Since = time.Now()
 	// Repeating a command does not restart the mark.
@@ -37,6 +36,13 @@ func (l *loop) mark(s *service, addr netip.AddrPort, m model.Mark) {
 		m.Until = cmp.Or(m.Until, old.Until)
 		m.Sessions = m.Sessions || old.Sessions
 	}
+	return m
+}
+
+// mark replaces the mark that m.Owner has on a server, which may be absent.
+func (l *loop) mark(s *service, addr netip.AddrPort, m model.Mark) {
+	all := s.allMarks(addr)
+	m = continuing(all, m)
 
 	counted := s.cache.supply
 	if m.Owner.IsDerived() {

@@ -11,8 +11,9 @@ import (
 
 // A Decider is a policy function: it selects the destinations of a service that get clients.
 type Decider interface {
-	// Decide is called after every change of the service, but never concurrently for one service. It may select
-	// servers that are down or not declared. Backups that are not needed are left out afterwards; see [Tags.Tier].
+	// Decide is called after every change of the service, but never concurrently for one service, unless it
+	// [DeciderTraits.IsPure]. It may select servers that are down or not declared. Backups that are not needed are left
+	// out afterwards; see [Tags.Tier].
 	Decide(ctx context.Context, v *ServiceView) (Decision, error)
 }
 

@@ -18,3 +18,33 @@ func (srv *Server) UseResults(ctx context.Context, checks []*monitor.Monitor) {
 	}
 	srv.Update(model.Mark{}, time.Now())
 }
+
+// Supposing returns a copy of the server as it would be with another mark and force, which may be zero and nil, if its
+// checks confirmed their present results. The copy shares the checks, so it may only be read, and only in the loop.
+func (srv *Server) Supposing(mark model.Mark, force *model.CommandRecord, now time.Time) *Server {
+	supposed := *srv
+	supposed.history = copyOf(srv.history)
+	supposed.recovery = copyOf(srv.recovery)
+	if srv.history != nil {
+		supposed.history.overload = copyOf(srv.history.overload)
+	}
+
+	supposed.resumedAt = nil
+	supposed.SetMark(mark)
+	supposed.SetForce(force)
+	supposed.updateForceEffect()
+	if supposed.IsForced() {
+		supposed.history.force.isDead = supposed.IsDead()
+	}
+	supposed.state = mark.State(supposed.Health())
+	supposed.updateResponse(srv.state, now)
+	supposed.updateWeight(now)
+	return &supposed
+}
+
+func copyOf[T any](original *T) *T {
+	if original == nil {
+		return nil
+	}
+	return new(*original)
+}
