@@ -19,18 +19,19 @@ type Details struct {
 
 // ServerDetails are the words and figures of one real server that its status does not have.
 type ServerDetails struct {
-	State    string   `json:"state"`            // see [status.ServerStatus.StateText]
-	Reason   string   `json:"reason"`           // see [status.ServerStatus.StateReason]
-	Checks   []string `json:"checks,omitempty"` // see [status.CheckStatus.Label]
-	Outages  int      `json:"outages"`          // in the last week
-	Downtime float64  `json:"downtime_seconds"` // of those
+	State     string    `json:"state"`               // see [status.ServerStatus.StateText]
+	Condition Condition `json:"condition,omitempty"` // as in its [ServerLine]
+	Reason    string    `json:"reason"`              // see [status.ServerStatus.StateReason]
+	Checks    []string  `json:"checks,omitempty"`    // see [status.CheckStatus.Label]
+	Outages   int       `json:"outages"`             // in the last week
+	Downtime  float64   `json:"downtime_seconds"`    // of those
 }
 
 func detailsOf(r Row, s *status.ServiceStatus, now time.Time) *Details {
 	d := &Details{Problems: r.Problems, Closure: r.Closure, Servers: make(map[string]ServerDetails, len(s.Servers)), Notes: map[string]string{}}
 	notes := newNoteWriter(s, now)
 	for _, srv := range s.Servers {
-		server := ServerDetails{State: srv.StateText(), Reason: srv.StateReason()}
+		server := ServerDetails{State: srv.StateText(), Condition: lineOfServer(&srv).Condition, Reason: srv.StateReason()}
 		for _, c := range srv.Checks {
 			server.Checks = append(server.Checks, c.Label())
 		}

@@ -180,6 +180,23 @@ func TestRowsOfAQuery(t *testing.T) {
 	}
 }
 
+func TestAViewFindsWhatARowShows(t *testing.T) {
+	pools := []status.ServiceStatus{service("a", ".x"), service("b", ".d"), service("c", ".v"), service("e", ".w")}
+	s := status.Status{Now: now, Policies: []status.PolicyStatus{{Services: pools}}}
+	for find, want := range map[string]string{
+		"down": "a", "drained": "b", "Maria": "c", " maria ": "c", " b2 ": "b", "weight 0": "e", "nobody": "",
+	} {
+		v, err := Look(status.StreamOf(s), nil, Query{Find: find, Limit: len(pools)})
+		got := ""
+		for _, r := range v.Rows {
+			got += r.Name
+		}
+		if err != nil || got != want {
+			t.Errorf("%q: got %q and %v, want %q", find, got, err, want)
+		}
+	}
+}
+
 func TestAQueryFindsAnIPv6AddressInEverySpelling(t *testing.T) {
 	s := service("shop", ".")
 	s.Service, s.Servers[0].Addr = "tcp [2001:db8::1]:80", "[2001:db8::a]:80"

@@ -61,7 +61,7 @@ func (o *WeightOverride) text() string {
 		text = "set by " + journal.ByPolicy
 	}
 	if !o.Expires.IsZero() {
-		text += " until " + o.Expires.Format(time.DateTime+" MST")
+		text += " until " + o.Expires.Local().Format(time.DateTime+" MST")
 	}
 	if o.Why != "" {
 		text += ": " + o.Why

@@ -41,7 +41,7 @@ func (s *span) add(later span) {
 }
 
 func (s span) String() string {
-	first := s.first.Format(time.DateTime)
+	first := s.first.Local().Format(time.DateTime)
 	switch {
 	case s.hasMore:
 		return fmt.Sprintf("more than %d runs since %s", s.count, first)
