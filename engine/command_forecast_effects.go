@@ -110,7 +110,9 @@ func (p *supposition) openConnections(decided []rotation.Departure) (all []Effec
 	departures := p.departures(decided)
 	names, active := map[time.Duration][]string{}, map[time.Duration]uint32{}
 	for _, d := range entry.Destinations {
-		if departure, leaves := departures[d.Addr]; leaves {
+		departure, leaves := departures[d.Addr]
+		hasFinished := d.Weight == 0 && d.Active == 0
+		if leaves && !hasFinished {
 			limit := p.timeToFinish(departure)
 			names[limit] = append(names[limit], p.nameOf(d.Addr))
 			active[limit] += d.Active

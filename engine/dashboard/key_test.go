@@ -51,3 +51,17 @@ func TestOnlyAnOperatorsKeyClosesAndOnlyItsOwn(t *testing.T) {
 		t.Errorf("obeyed %+v", b.orders)
 	}
 }
+
+func TestAnyKeyGetsAForecastButOnlyOfItsOwnVirtualServers(t *testing.T) {
+	b := newTestbed()
+	key := admin.Key{Name: "wall", Role: admin.RoleRead, Services: &[]string{"s"}, Until: time.Now().Add(time.Hour)}
+	reply, _ := b.Keys.Change(t.Context(), admin.KeyRequest{New: &key})
+	for secret, want := range map[string]int{"": 401, reply.Secret: 200} {
+		if w := b.send("POST", "/v1/forecast", `{"do": "close", "service": "s"}`, "Authorization: Bearer "+secret); w.Code != want {
+			t.Errorf("got %d %s, want %d", w.Code, w.Body, want)
+		}
+	}
+	if len(b.orders) != 0 || len(b.forecasts) != 1 || b.forecasts[0].Within == nil {
+		t.Errorf("obeyed %+v, and forecast %+v", b.orders, b.forecasts)
+	}
+}

@@ -18,9 +18,9 @@ import (
 
 type testbed struct {
 	*Server
-	http   http.Handler
-	orders []engine.Order
-	views  int
+	http              http.Handler
+	orders, forecasts []engine.Order
+	views             int
 }
 
 func newTestbed() *testbed {
@@ -30,6 +30,10 @@ func newTestbed() *testbed {
 		View: func(context.Context, outlook.Query) (outlook.View, error) {
 			b.views++
 			return outlook.View{Seen: "now"}, nil
+		},
+		Forecast: func(_ context.Context, o engine.Order) (engine.Forecast, error) {
+			b.forecasts = append(b.forecasts, o)
+			return engine.Forecast{Fingerprint: "now"}, nil
 		},
 		Order: func(_ context.Context, o engine.Order) ([]engine.Ordered, error) {
 			b.orders = append(b.orders, o)
@@ -62,7 +66,7 @@ func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
 	b := newTestbed()
 	key, revoked := b.key("maria", false), b.key("gone", false)
 	b.Keys.Change(t.Context(), admin.KeyRequest{Revoke: "gone"})
-	const good = `{"do": "drain", "server": "web1", "service": "s", "why": "disk", "seen": "now", "by": "root"}`
+	const good = `{"do": "drain", "server": "web1", "service": "s", "why": "disk", "forecast": "now", "by": "root"}`
 	for _, tt := range []struct {
 		header, old, new string
 		want             int
@@ -77,6 +81,7 @@ func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
 		{key, "disk", " ", 400},
 		{key, `"s"`, `""`, 400},
 		{key, "drain", "add", 400},
+		{key, "now", "", 400},
 		{key, "now", "before", 409},
 		{"Host: lb.example.org", "", "", 200},
 	} {
@@ -94,18 +99,18 @@ func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
 	}
 }
 
-func TestAForceReturnsItsWarning(t *testing.T) {
-	const warning = "lb2 ignores this force"
+func TestACommandReturnsEachWarningOnce(t *testing.T) {
 	b := newTestbed()
 	b.Order = func(context.Context, engine.Order) ([]engine.Ordered, error) {
-		return []engine.Ordered{{Warning: warning}}, nil
+		return []engine.Ordered{{Warning: "no quorum"}, {Warning: "no quorum\nit replaces a drain", Hint: "lb2 has not got it"}}, nil
 	}
-	const force = `{"do": "force", "for": "1h", "server": "web1", "service": "s", "why": "health page", "seen": "now"}`
+	const drain = `{"do": "drain", "servers": ["web1", "web2"], "why": "rack 4", "forecast": "now"}`
+	const want = "no quorum\nit replaces a drain\nlb2 has not got it"
 
-	w := b.send("POST", "/v1/order", force, b.key("maria", false))
+	w := b.send("POST", "/v1/order", drain, b.key("maria", false))
 
-	if w.Code != http.StatusOK || w.Body.String() != warning {
-		t.Errorf("got %d %q, want 200 %q", w.Code, w.Body, warning)
+	if w.Code != http.StatusOK || w.Body.String() != want {
+		t.Errorf("got %d %q, want 200 %q", w.Code, w.Body, want)
 	}
 }
 

@@ -23,9 +23,3 @@ function portsOf(view, service, addr) {
   const isPort = (s) => ipOf(s) === ipOf(server) && s.name === server.name;
   return distinct(poolsOf(view).flatMap((pool) => pool.servers).filter(isPort).map((s) => s.addr));
 }
-
-// poolsWith returns the pools that have any of some addresses. A command that names no virtual server applies to all of them.
-function poolsWith(view, addrs) {
-  const wanted = new Set(addrs);
-  return poolsOf(view).filter((pool) => pool.servers.some((s) => wanted.has(s.addr)));
-}

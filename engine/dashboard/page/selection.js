@@ -9,16 +9,18 @@ const ownMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => !isOfClos
 const isUnmarked = (s) => !ownMark(s);
 const canResume = (s) => !isUnmarked(s) || Boolean(s.force);
 
-// selected returns the addresses of the selected servers that meet a condition.
-const selected = (v, meets) => v.servers.filter((s) => selection.has(s.addr) && meets(s)).map((s) => s.addr);
+// selectedFor returns the addresses of the selected servers that a command is for.
+const selectedFor = (v, command) => v.servers.filter((s) => selection.has(s.addr) && COMMANDS[command].isFor(s)).map((s) => s.addr);
 
 const checkbox = (label, action, addr) => el("input", { type: "checkbox", "aria-label": label, "data-action": action, "data-select": addr });
 
 function selectionButtons(v) {
-  const action = (name, text, n) => el("button", { class: "act", type: "button", "data-action": name, disabled: !n }, n ? `${text} ${n}…` : `${text}…`);
+  const count = (command) => selectedFor(v, command).length;
+  const action = (command, n = count(command)) => el("button",
+    { class: "act", type: "button", "data-action": "askSelected", "data-command": command, disabled: !n, title: !n && "First select servers that this applies to" },
+    `${COMMANDS[command].label}${n ? ` ${n}` : ""}…`);
   return el("div", { id: "selection", "data-key": "selection" },
-    action("takeOutSelected", "Take out", selected(v, isUnmarked).length), action("resumeSelected", "Resume", selected(v, canResume).length),
-    action("forceSelected", "Force up", selected(v, isUnmarked).length), closureButton("act", v));
+    action(count("change") && !count("takeOut") ? "change" : "takeOut"), action("resume"), action("force"), closureButton("act", v));
 }
 
 // drawSelection ticks the boxes. An attribute cannot do that once the user has clicked one.

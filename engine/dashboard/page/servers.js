@@ -3,8 +3,8 @@
 
 // The states from the worst to the best, each with its shape.
 const STATE_SHAPES = {
-  down: "down", suspect: "warn", unchecked: "warn", degraded: "warn", maintenance: "maintenance", closed: "maintenance",
-  draining: "draining", drained: "draining", unknown: "unknown", "no checks": "unknown", standby: "standby", up: "up",
+  down: "down", suspect: "warn", unchecked: "warn", degraded: "warn", failing: "warn", forced: "warn", maintenance: "maintenance", closed: "maintenance",
+  draining: "draining", drained: "draining", "weight 0": "draining", unknown: "unknown", "no checks": "unknown", standby: "standby", up: "up",
 };
 
 const MAX_GUESTS = 5; // how many destinations that are no listed servers are named
@@ -54,10 +54,23 @@ const classOf = (column) => column.isNumber ? `number ${column.class}` : column.
 const sorting = { column: "", reversed: false }; // without a column, the worst come first, and then the order is the policy's
 const collator = new Intl.Collator("en", { numeric: true });
 
+let serverPlaces = new Map(); // the position of each address, as it was last drawn
+
+// sortBy sorts by a column, reverses that order, and at the third click restores the default.
 function sortBy(column) {
-  sorting.reversed = column === sorting.column && !sorting.reversed;
-  sorting.column = column;
+  const isAgain = column === sorting.column;
+  sorting.column = isAgain && sorting.reversed ? "" : column;
+  sorting.reversed = isAgain && !sorting.reversed;
+  serverPlaces.clear();
   show();
+}
+
+// placed sorts the servers, but leaves them where they are while somebody may be about to choose one.
+function placed(servers) {
+  const placeOf = (s) => serverPlaces.get(s.addr) ?? serverPlaces.size, list = sorted(servers);
+  if (isPointedAt("#servers tbody")) list.sort((a, b) => placeOf(a) - placeOf(b));
+  serverPlaces = new Map(list.map((s, i) => [s.addr, i]));
+  return list;
 }
 
 const isDescending = () => Boolean(COLUMNS[sorting.column].isNumber) !== sorting.reversed;
@@ -69,36 +82,39 @@ function sorted(servers) {
   return servers.toSorted((a, b) => direction * compare(value(a), value(b)) || collator.compare(a.name, b.name));
 }
 
-// shownState returns the word for a state, which is more exact for two of them.
-function shownState(s, state) {
+// shownState returns the word for a state, which is more exact for some of them.
+function shownState(s, state, condition) {
+  if (state === "up" && condition === "warn") return s.force ? "forced" : "failing";
+  if (state === "up" && condition === "hand") return "weight 0";
   if (state === "up" && s.no_checks) return "no checks";
   return state === "maintenance" && isOfClosure(s.mark) ? "closed" : state;
 }
 
 function serverTable({ service, details, now, outlook }, shown) {
   const servers = service.servers.map((s) => {
-    const { state, reason, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
+    const { state, condition, reason, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
     const clients = service.monitor ? "–" : s.serving ? "yes" : "no";
     const brief = details.notes?.[s.addr] ?? reason;
-    return { ...s, reason, brief, clients, shortName: withoutDomain(s.name, outlook), shown: shownState(s, state), labels, outages, downtime_seconds };
+    return { ...s, reason, brief, clients, shortName: withoutDomain(s.name, outlook), shown: shownState(s, state, condition), labels, outages, downtime_seconds };
   });
+  const hintOf = (name, column) => name === sorting.column && sorting.reversed ? "Restore the default order" : column.title;
   const heading = ([name, column]) => el("th",
     { scope: "col", class: classOf(column), "aria-sort": name === sorting.column && (isDescending() ? "descending" : "ascending") },
-    el("button", { type: "button", "data-action": "sort", "data-column": name, title: column.title }, name));
+    el("button", { type: "button", "data-action": "sort", "data-column": name, title: hintOf(name, column) }, name));
   const headings = el("tr", "", el("td", "", checkbox("Select all servers", "selectAll")), Object.entries(COLUMNS).map(heading), el("td", "tablet"));
   const guests = service.members.filter((m) => m.guest && m.weight > 0).map((m) => m.sorry_page ? "the sorry page" : m.addr);
   return el("div", { "data-key": service.service },
     el("p", { id: "guests", hidden: !guests.length }, `New clients go to ${shortList(guests.slice(0, MAX_GUESTS), guests.length)}, outside this table.`),
-    el("table", { id: "servers" }, el("thead", "", headings), sorted(servers).slice(0, shown).map((s) => serverRows(s, now))),
+    el("table", { id: "servers" }, el("thead", "", headings), placed(servers).slice(0, shown).map((s) => serverRows(s, service.service, now))),
     servers.length > shown && button("plain", "servers", `Show more (${figure(servers.length - shown)} hidden)`));
 }
 
 // serverRows returns the line of a server, and below it the details if the user has opened them.
-function serverRows(s, now) {
+function serverRows(s, service, now) {
   const columns = Object.values(COLUMNS);
   return el("tbody", { "data-key": s.addr, "data-shape": STATE_SHAPES[s.shown] },
     el("tr", "", el("td", "", checkbox(`Select ${s.name}`, "select", s.addr)), columns.map((c) => el("td", classOf(c), c.cell(s, now))),
-      el("td", "number tablet", button("plain", "ask", canResume(s) ? "Resume…" : "Take out…", s.addr))),
+      el("td", "number tablet", commandButtons(s, "ask", service, s.name))),
     expanded.has(s.addr) && el("tr", "", el("td", ""), el("td", { class: "details", colspan: columns.length + 1 }, serverDetails(s, now))));
 }
 
@@ -107,7 +123,8 @@ function serverDetails(s, now) {
   const outcomes = { ".": "pass", x: "fail", "~": "degraded" }, m = s.mark;
   return [
     el("p", "", s.name !== s.addr && `${s.name} at `, `${s.addr} · ${s.shown} for ${age(stateSince(s), now)} · ${stateReason(s, s.reason)}`,
-      m?.until && `; remaining connections are closed at ${clock(m.until)}`),
+      m?.until && `; remaining connections are cut at ${moment(m.until)}`,
+      m?.expires && `; the ${isOfClosure(m) ? "closure" : m.kind} ends at ${moment(m.expires)}, in ${age(now, m.expires)}`),
     s.why?.map((r) => el("p", "soft", `Rule ${r.rule} applies until ${r.until}.`)),
     el("p", "soft", `Weight ${weightInRotation(s)} · ${plural(s.active_connections, "active connection")} · ${plural(s.outages, "outage")} in the last 7 days`,
       s.outages && `, down for ${age(0, s.downtime_seconds * 1000)} in total`),

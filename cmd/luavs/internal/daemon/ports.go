@@ -91,7 +91,9 @@ func (p *process) portTasks(server *admin.Server, collector metricsSource) (all 
 	serveGroup := func(part admin.Part) func(context.Context, net.Listener) error {
 		return func(ctx context.Context, l net.Listener) error { return server.ServeGroup(ctx, l, part) }
 	}
-	pages := &dashboard.Server{View: server.View, Order: server.Order, Keys: server.Keys, Names: p.config.Dashboard.Names}
+	pages := &dashboard.Server{
+		View: server.View, Forecast: p.engine.Forecast, Order: server.Order, Keys: server.Keys, Names: p.config.Dashboard.Names,
+	}
 
 	add(p.ports.admin, server.Serve)
 	add(p.ports.statusGroup, serveGroup(admin.StatusPart))

@@ -20,6 +20,7 @@ type browser struct {
 	from    *os.File
 	replies *bufio.Reader
 	calls   int
+	tab     string
 	session string
 	console []string
 }
@@ -55,12 +56,26 @@ func newBrowser(t *testing.T) *browser {
 		os.RemoveAll(profile)
 	})
 	b := &browser{t: t, to: to, from: from, replies: bufio.NewReader(from)}
-	target := b.call("Target.createTarget", object{"url": "about:blank"})["targetId"]
-	b.session = b.call("Target.attachToTarget", object{"targetId": target, "flatten": true})["sessionId"].(string)
+	b.openTab()
+	return b
+}
+
+// openTab opens an empty tab, to which all further calls go.
+func (b *browser) openTab() {
+	b.session = ""
+	b.tab = b.call("Target.createTarget", object{"url": "about:blank"})["targetId"].(string)
+	b.session = b.call("Target.attachToTarget", object{"targetId": b.tab, "flatten": true})["sessionId"].(string)
 	b.call("Runtime.enable", object{})
 	b.call("Log.enable", object{})
 	b.resize(1440)
-	return b
+}
+
+// closeTab closes a tab other than the present one, and waits until it is gone.
+func (b *browser) closeTab(tab string) {
+	b.call("Target.closeTarget", object{"targetId": tab})
+	servertest.Await(b.t, func() error {
+		return servertest.Want(b.call("Target.getTargetInfo", object{"targetId": tab}) == nil, "the tab is still open")
+	})
 }
 
 // call sends a command, and keeps the errors that the page reports meanwhile, but for failed requests.
@@ -116,13 +131,22 @@ func (b *browser) shows(id, text string) {
 	b.until(fmt.Sprintf("document.getElementById(%q).textContent.includes(%q)", id, text))
 }
 
-// enter presses Enter on an element, after typing a text.
+// fill replaces the text of an input.
+func (b *browser) fill(selector, text string) {
+	b.t.Helper()
+	b.focus(selector)
+	b.eval("document.activeElement.select()")
+	b.call("Input.insertText", object{"text": text})
+}
+
+// enter presses Enter on an element, after typing a text. In an input, it first waits for a forecast, as a user would.
 func (b *browser) enter(selector, text string) {
 	b.t.Helper()
 	b.focus(selector)
 	if text != "" {
 		b.call("Input.insertText", object{"text": text})
 	}
+	b.until(`!document.activeElement.matches("input") || !document.querySelector("[aria-busy=true]")`)
 	b.call("Input.dispatchKeyEvent", object{"type": "keyDown", "key": "Enter", "windowsVirtualKeyCode": 13, "text": "\r"})
 }
 
@@ -140,6 +164,17 @@ func (b *browser) focus(selector string) {
 	b.until(fmt.Sprintf("(document.querySelector(%q).focus(), document.activeElement.matches(%[1]q))", selector))
 }
 
-func (b *browser) resize(width int) {
-	b.call("Emulation.setDeviceMetricsOverride", object{"width": width, "height": 700, "deviceScaleFactor": 1, "mobile": false})
+// pointAt moves the mouse to the middle of an element.
+func (b *browser) pointAt(selector string) {
+	b.t.Helper()
+	box := b.eval(fmt.Sprintf("document.querySelector(%q).getBoundingClientRect().toJSON()", selector)).(object)
+	middle := func(from, to string) float64 { return (box[from].(float64) + box[to].(float64)) / 2 }
+	b.call("Input.dispatchMouseEvent", object{"type": "mouseMoved", "x": middle("left", "right"), "y": middle("top", "bottom")})
+	b.until(fmt.Sprintf(`document.querySelector(%q).matches(":hover")`, selector))
+}
+
+func (b *browser) resize(width int) { b.resizeTo(width, 700) }
+
+func (b *browser) resizeTo(width, height int) {
+	b.call("Emulation.setDeviceMetricsOverride", object{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false})
 }

@@ -55,7 +55,7 @@ func TestDashboardResumesAServerBeneathAClosure(t *testing.T) {
 	b.enter("[name=why]", "migration")
 	b.enter("[name=lasts]", "1h")
 	b.enter("[name=sure]", "http")
-	b.showsTexts(httpCard+".plain", "Reopen… Resume…")
+	b.showsTexts(httpCard+".plain", "Reopen… Resume… Change…")
 
 	b.enter(web3, "")
 	b.shows("order", ": new kernel.It returns to rotation once its checks pass and its virtual server is reopened.")
@@ -72,15 +72,13 @@ func TestDashboardWarnsOfAClosureAndKeepsToItsKey(t *testing.T) {
 
 	b.enter("[data-action=askClosure]", "")
 	b.enter("[name=why]", "upgrade")
-	b.until(`document.querySelector(".override").hidden`)
-	b.enter("[name=sure]", "db")
-	b.until(`/keep/.test(document.querySelector("[role=alert]").textContent)`)
+	b.shows("order", "LuaVS would refuse this")
 	b.toggle("[name=override]")
 	b.shows("order", "--keep 0")
-	b.enter("[name=why]", "")
-	b.shows("order", "The command was applied, but clients of db will be refused")
+	b.enter("[name=sure]", "db")
+	b.shows("order", "The command was appliedWarning: clients of db will be refused")
 	b.shows("order", "this closure has no end")
-	b.until(`document.querySelector(".go").hidden && document.activeElement.textContent === "OK"`)
+	b.until(`!document.querySelector(".go") && document.activeElement.textContent === "OK"`)
 	b.shows("services", "upgrade; clients are refused")
 
 	b.openDashboard(daemon, admin.Key{Name: "wall", SeeOnly: true})

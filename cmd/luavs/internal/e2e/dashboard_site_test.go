@@ -57,11 +57,34 @@ func (b *browser) showsOnce(text string) {
 	b.until(fmt.Sprintf(`document.body.innerText.split(%q).length === 2`, text))
 }
 
-// fitsAPhone wants a narrow page without horizontal scrolling and without markup from users, and no errors until now.
+// overlaps lists the texts and inputs that cover each other, in the open dialog or else in the page.
+const overlaps = `(() => {
+	const root = document.querySelector("dialog[open]") ?? document.body, boxes = [];
+	const walker = document.createTreeWalker(root), range = new Range();
+	scrollTo(0, 0);
+	while (walker.nextNode()) {
+		const node = walker.currentNode, parent = node.parentElement;
+		if (!(node instanceof Text || node.matches?.("input")) || parent.closest(".small .head")) continue;
+		range.selectNode(node);
+		const limit = getComputedStyle(parent).overflowX === "hidden" ? parent.getBoundingClientRect().right : Infinity;
+		for (const { left, right, top, bottom } of range.getClientRects()) boxes.push({ node, left, right: Math.min(right, limit), top, bottom });
+	}
+	const tolerance = 2;
+	const covers = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > tolerance && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > tolerance;
+	const label = ({ node }) => node.data ?? node.outerHTML;
+	return boxes.flatMap((a, i) => boxes.slice(i + 1).filter((b) => a.node !== b.node && covers(a, b)).map((b) => label(a) + " / " + label(b))).join("; ");
+})()`
+
+// fitsAPhone wants a narrow page without horizontal scrolling, overlaps or markup from users, and no errors until now.
 func (b *browser) fitsAPhone() {
 	b.t.Helper()
-	b.resize(360)
-	b.until(`innerWidth === 360 && document.documentElement.scrollWidth <= 360 && !document.querySelector("img")`)
+	for _, width := range []int{390, 360} {
+		b.resizeTo(width, 640)
+		b.until(fmt.Sprintf(`innerWidth === %d && document.documentElement.scrollWidth <= innerWidth && !document.querySelector("img")`, width))
+		if found := b.eval(overlaps); found != "" {
+			b.t.Errorf("at %d pixels, these overlap: %v", width, found)
+		}
+	}
 	if len(b.console) > 0 {
 		b.t.Error(b.console)
 	}
@@ -109,13 +132,13 @@ func TestDashboardTakesOutAllPortsOfAMachine(t *testing.T) {
 
 	b.enter(`[data-server="127.77.1.3:80"]`, "")
 	b.showsTexts("#order h2", "Take web3 out of http, https")
-	b.shows("order", "New connections of https will go to 2 of 3 servers")
+	b.shows("order", "New clients of https will go to 2 of 3 servers: web1, web2.")
 	b.screenshot("machine-dialog")
 	reportHealth(t, daemon, "fail", "status 503", "web2")
 	b.shows("verdict", "web2 is down")
 	b.enter("[name=why]", "new kernel")
-	b.shows("order", "the servers changed in the meantime")
-	b.shows("order", "New connections of https will go to 1 of 3 servers")
+	b.shows("order", "the forecast has changed in the meantime")
+	b.shows("order", "New clients of https will go to 1 of 3 servers: web1.")
 	b.showsTexts("#order pre", "luavs drain 127.77.1.3:80 127.77.1.3:443 --why 'new kernel'")
 	b.enter("[name=why]", "")
 	b.showsTexts(`.line[data-key^="127.77.1.3:"] .note`, "by maria: new kernel by maria: new kernel")
@@ -136,7 +159,7 @@ func TestDashboardTakesOutAllPortsOfAMachine(t *testing.T) {
 	b.enter(`[data-server="127.77.1.1:443"]`, "")
 	b.enter("[name=why]", "too")
 	b.shows("order", "To confirm, type http")
-	b.shows("order", "New connections of http will go to what the policy has in reserve, such as a sorry server")
+	b.shows("order", "New clients of http will go to the sorry server 127.77.1.9:80.")
 	b.until(`document.querySelector(".go").disabled`)
 	b.fitsAPhone()
 }

@@ -57,7 +57,8 @@ func TestDashboardFitsALargeSite(t *testing.T) {
 		b.until(`box("tbody .state").width > 0 && box("tbody b").right <= box("tbody .discloser").right + 1`)
 		b.until(`isWhole(".bar .name")`)
 		b.eval(`scrollTo(0, 2000)`)
-		b.until(`scrollY === 2000 && box(".bar").top === 0 && Math.abs(box("thead").top - box(".bar").bottom) < 1`)
+		b.until(`scrollY === 2000 && box(".bar").top === 0`)
+		b.until(`innerWidth === 390 || Math.abs(box("thead").top - box(".bar").bottom) < 1`) // A phone has no room for both.
 		b.screenshot(fmt.Sprint("large-servers-", width))
 	}
 	if len(b.console) > 0 {

@@ -36,9 +36,7 @@ window { name = "leap", cron = "0 0 29 2 *", duration = "1s" }`)
 	}
 	b.shows("verdict", "job "+markup+" is paused for another")
 	b.shows("jobs", markup+" · paused")
-	b.resize(360)
-	b.until(`document.documentElement.scrollWidth <= 360 && !document.querySelector("img")`)
-	if len(b.console) > 0 {
-		t.Error(b.console)
-	}
+	b.showsNoGreen("#jobs")
+	b.fitsAPhone()
+	b.screenshot("jobs-phone")
 }
