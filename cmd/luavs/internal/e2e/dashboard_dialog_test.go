@@ -110,7 +110,8 @@ func TestADialogIsRefusedOnlyIfItsForecastChanges(t *testing.T) {
 	b.forecast()
 	mustOrder(t, daemon, engine.Order{Do: engine.DoDrain, Server: "web2", Why: "bad disk"})
 	b.shows("services", "bad disk")
-	b.enter("[name=why]", "new kernel")
+	b.fill("[name=why]", "new kernel")
+	b.enter(".go", "") // This scrolls to the end of the dialog.
 	b.shows("order", "Not applied: the forecast has changed")
 	b.shows("order", "Warning: this replaces the drain by")
 	b.until(`[document.querySelector("[role=alert] .bad").getBoundingClientRect()].every((box) => box.top >= $("order").offsetTop && box.bottom <= innerHeight)`)

@@ -40,7 +40,7 @@ func TestGreenIsOnlyForWhatIsWell(t *testing.T) {
 	b.shows("side", "does not reach quorum = 3")
 	b.screenshot("history")
 	b.showsNoGreen(".pool")
-	b.until(`[...document.querySelectorAll(".event:has(.up)")].every((event) => event.textContent.includes("came up"))`)
+	b.until(`[...document.querySelectorAll(".event:has(.up)")].every((event) => !event.textContent.includes("quorum = 3"))`)
 
 	reportHealth(t, daemon, "pass", "", "web2")
 	mustOrder(t, daemon, engine.Order{Do: engine.DoWeight, Server: "web2", Weight: new(0)})
@@ -63,6 +63,7 @@ func TestGreenIsOnlyForWhatIsWell(t *testing.T) {
 
 func TestAllTimesAreInTheZoneOfTheDirector(t *testing.T) {
 	const offset = 5*time.Hour + 30*time.Minute
+	time.Now().Zone() // This process must read its own zone first.
 	t.Setenv("TZ", writeFixedZone(t, offset))
 	daemon := startSmallSite(t)
 	b := newBrowser(t)

@@ -18,6 +18,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/drain"
+	"luavs/engine/outlook"
 )
 
 // A forecastCase is a policy, and who gets its new clients in each situation. Besides its servers, it has one named
@@ -110,7 +111,7 @@ func TestDashboardForecastsWhatClientsGet(t *testing.T) {
 				site.openFor("resume", addrs["web1"])
 				site.compare(engine.Order{Do: engine.DoResume, Server: "web1"}, c.normal)
 			}
-			b.until(`frame.view.service.draining.length === 0`) // The end of a drain would change the forecast.
+			site.awaitEndOfDrains()
 			b.enter(`[aria-label="Close `+c.name+`"]`, "")
 			site.compare(engine.Order{Do: engine.DoClose}, c.closed)
 			b.enter(`[aria-label="Reopen `+c.name+`"]`, "")
@@ -144,6 +145,18 @@ type forecastSite struct {
 func (s *forecastSite) openFor(command, addr string) {
 	s.t.Helper()
 	s.enter(fmt.Sprintf(`[data-command=%s][data-server=%q]`, command, addr), "")
+}
+
+// awaitEndOfDrains is for a command whose forecast would change when a drain ends.
+func (s *forecastSite) awaitEndOfDrains() {
+	s.t.Helper()
+	servertest.Await(s.t, func() error {
+		v, err := s.daemon.View(s.t.Context(), outlook.Query{Service: "tcp " + s.vip})
+		if err != nil {
+			return err
+		}
+		return servertest.Want(len(v.Service.Draining) == 0, "these are draining: %+v", v.Service.Draining)
+	})
 }
 
 // compare reads the forecast in the open dialog of an order, confirms it, and compares it with what clients then get.
