@@ -55,7 +55,8 @@ func TestOnlyFailedFunctionsCountAsFailures(t *testing.T) {
 
 func TestExpiryIsReportedTwoWeeksOrAFifthOfTheLifetimeAhead(t *testing.T) {
 	const day = 24 * time.Hour
-	expires := []string{"key expires 2030-03-01 12:00 UTC"}
+	date := noon.Local().Format("2006-01-02 15:04 MST")
+	expires := []string{"key expires " + date}
 	for name, tt := range map[string]struct {
 		lifetime, left time.Duration
 		want           []string
@@ -64,7 +65,7 @@ func TestExpiryIsReportedTwoWeeksOrAFifthOfTheLifetimeAhead(t *testing.T) {
 		"long-lived, two weeks":  {365 * day, 14 * day, expires},
 		"short-lived, too early": {5 * day, day + time.Second, nil},
 		"short-lived, a fifth":   {5 * day, day, expires},
-		"expired":                {5 * day, 0, []string{"key expired 2030-03-01 12:00 UTC"}},
+		"expired":                {5 * day, 0, []string{"key expired " + date}},
 	} {
 		problems := ExpiryProblems(ProblemKeyExpiring, "key", noon.Add(-tt.lifetime), noon, noon.Add(-tt.left))
 		expect(t, name, EvidenceOf(problems, ProblemKeyExpiring), tt.want)
