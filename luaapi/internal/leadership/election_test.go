@@ -24,6 +24,8 @@ func TestWhichElectionDecides(t *testing.T) {
 		{[]vrrp.Status{a, b}, "10.0.0.4", none},
 		{[]vrrp.Status{a, floating}, "10.0.0.4", "floating"},
 		{[]vrrp.Status{announced, a, b}, "fwmark", "a"},
+		{[]vrrp.Status{announced, a, b}, "0.0.0.0", "a"},
+		{[]vrrp.Status{a, b}, "::", "a"},
 		{[]vrrp.Status{announced, floating}, "10.0.0.3", none},
 	}
 	for _, test := range tests {
