@@ -29,7 +29,8 @@ func (rt *runtime) elections(L *lua.LState, job string) leadership.Results {
 }
 
 // electionName returns the name under which a cluster elects the leader for a job. The format must not change, because
-// directors that run different versions of LuaVS have to take part in the same election.
+// directors that run different versions of LuaVS have to take part in the same election. Files of one name have
+// their elections in common, which only gives them the same leader.
 func (rt *runtime) electionName(job string) string {
 	return checks.OneLine(job + " of " + filepath.Base(rt.Name))
 }

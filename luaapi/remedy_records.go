@@ -3,7 +3,7 @@ package luaapi
 import "regexp"
 
 const (
-	// remedyKeyPattern matches the result of [remedyCall.prefix].
+	// remedyKeyPattern matches the result of [remedyIdentity.prefix].
 	remedyKeyPattern = `remedy(?: once)?/(?:\d+(?:\+\w+)*|named .+?)/`
 
 	// remedySubjectPattern matches the name of a remedy's case, which is an IPv4 or IPv6 address or one of a few phrases.

@@ -87,6 +87,9 @@ func (h *Host) Bind(L *lua.LState) { hostKey.Set(L, h) }
 // Of returns the host of a VM, or nil if it runs no policy. It is for readers of fields.
 func Of(L *lua.LState) *Host { return hostKey.Get(L) }
 
+// PolicyName returns the name by which other directors know the policy. It is settled only when the policy is active.
+func (h *Host) PolicyName() string { return h.Store.Values(h.Name).PolicyName() }
+
 // RequireActive raises a Lua error if the policy is still loading, or no longer active.
 // Every function that waits or changes something outside the policy calls it first.
 func (h *Host) RequireActive(L *lua.LState, what string) {

@@ -20,6 +20,9 @@ type changePlan struct {
 	// invalid has the paths with errors, and blocked the files that must wait until those are fixed.
 	invalid map[string]error
 	blocked map[string]error
+
+	// unedited has the files in next that have the code of their last good version.
+	unedited map[string]bool
 }
 
 func newChangePlan() *changePlan {
@@ -28,6 +31,8 @@ func newChangePlan() *changePlan {
 		next:    map[string]model.Config{},
 		invalid: map[string]error{},
 		blocked: map[string]error{},
+
+		unedited: map[string]bool{},
 	}
 }
 
@@ -36,6 +41,8 @@ var planRules = []func(*changePlan){
 	(*changePlan).rejectServiceConflicts,
 	(*changePlan).rejectVIPConflict,
 	(*changePlan).rejectSecondShare,
+	(*changePlan).rejectJobWithoutOnce,
+	(*changePlan).rejectFirstPeers,
 	(*changePlan).blockDroppedServices,
 	(*changePlan).blockDroppedVIP,
 }

@@ -101,6 +101,7 @@ func (s *Set) checkUpdate(d *draft, p *Policy) error {
 	plan.active = s.planChanges(d).result()
 	maps.Copy(plan.invalid, d.failed)
 	plan.next[file] = p.Config()
+	plan.unedited[file] = true
 	plan.resolve()
 	if len(plan.next) > 0 {
 		return nil

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/state"
 	"luavs/luaapi/internal/credentials"
 	"luavs/luaapi/internal/follow"
@@ -50,7 +51,8 @@ func (s *Set) loadLastGood(ctx context.Context, d *draft) {
 	if len(inactive) == 0 {
 		return
 	}
-	hasErrors := len(d.failed) > 0 || engine.Conflicts(configsOf(d.loaded)...) != nil
+	loaded := configsOf(d.loaded)
+	hasErrors := len(d.failed) > 0 || engine.Conflicts(loaded...) != nil || model.RequireOnce(loaded...) != nil
 	if !hasErrors {
 		return
 	}

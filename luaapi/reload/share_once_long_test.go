@@ -43,7 +43,7 @@ func TestShareSendsAMessageOnce(t *testing.T) {
 func TestShareRunsARemedyOnceAndCountsItsRunsForAll(t *testing.T) {
 	servertest.Slow(t)
 	const remedies = `on("down", remedy { once = true, max = 3, function(ev, token) did(token > 0) end })
-		on("down", remedy { max = 1, function() sleep(1); did("each") end })`
+		on("down", remedy { once = false, max = 1, function() sleep(1); did("each") end })`
 	onSite(t, 3, firstCheckedWeb+remedies, func(s *site) {
 		s.respond("*:1", "refused")
 		first := s.expectActions(10*time.Second, ". true(, . each){3}")
@@ -88,9 +88,21 @@ func TestShareCountsTheRunsOfARemedyByAnotherClock(t *testing.T) {
 	})
 }
 
+func TestARemedyWithoutOnceRunsOnTheLeaderOrElseOnEachDirector(t *testing.T) {
+	servertest.Slow(t)
+	policy := firstCheckedWeb + `on("down", remedy { max = 2, backoff = "2m", function(ev) did(ev.attempt) end })`
+	onSite(t, 2, policy, func(s *site) {
+		s.respond("*:1", "refused")
+		s.expectActions(time.Minute, ". 1")
+
+		s.etcd.Stop(false)
+		s.expectActions(3*time.Minute, ". 2, . 2")
+	})
+}
+
 func TestShareTellsARemedyOfTheGraceOfAnotherDirectorsDrain(t *testing.T) {
 	servertest.Slow(t)
-	onSite(t, 2, firstCheckedWeb+`on("down", remedy { max = 1, function() did "ran" end })`, func(s *site) {
+	onSite(t, 2, firstCheckedWeb+`on("down", remedy { once = false, max = 1, function() did "ran" end })`, func(s *site) {
 		s.expectTables(5*time.Second, allSix)
 
 		s.lb[0].command(engine.Order{Do: engine.DoDrain, Server: address(1), Grace: "5m"})

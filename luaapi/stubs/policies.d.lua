@@ -103,7 +103,7 @@ function policy.canary(fields) end
 ---@field backoff? luavs.duration the pause after a run, doubled after each further one; "1m" by default
 ---@field at_once? integer for how many servers it may run at the same time; 1 by default
 ---@field settle? luavs.duration after this time healthy, the server's runs are forgotten; without it, ev.attempt starts again after a minute, but max counts all runs
----@field once? boolean only on the director in charge: the leader of the cluster, or else the VRRP master
+---@field once? boolean true: only on the director in charge; false: on each; by default, it holds back while another is in charge
 ---@field only_if? fun(ev: luavs.Event): boolean is asked again while the failure lasts
 ---@field during? luavs.Window it is suspended outside this window
 ---@field except? luavs.Window it is suspended inside this window

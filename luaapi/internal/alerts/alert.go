@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -103,7 +102,7 @@ func (a *alert) tick(ctx context.Context) {
 func (a *alert) apply(p *progress, found result, now time.Time) {
 	switch found.condition {
 	case holds:
-		id := filepath.Base(a.env.Name) + "/" + a.name
+		id := a.env.PolicyName() + "/" + a.name
 		// Ticks are a little late by varying amounts, which must not make the wait a whole interval longer.
 		p.confirm(id, found.text, a.wait, now.Truncate(tickInterval))
 	case doesNotHold:

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -21,6 +22,9 @@ type options struct {
 	zone                     *time.Location // nil: not set
 	jitter, timeout, catchUp time.Duration
 	isOnce                   bool
+
+	// lacksOnce is true for a cron job that leaves open whether every director runs it.
+	lacksOnce bool
 }
 
 // validName matches printable names without "#", which numbers unnamed jobs. It has no bound on the length,
@@ -44,7 +48,10 @@ func (s *Scheduler) readOptions(L *lua.LState, what string, interval time.Durati
 	o.timeout = f.Duration("timeout", 0, time.Millisecond)
 	o.catchUp = f.Duration("catch_up", 0, time.Second)
 	o.isOnce = f.Bool("once", false)
-	if o.isOnce && strings.Contains(L.Get(1).String(), "~") {
+	isRandom := strings.Contains(L.Get(1).String(), "~")
+	isCron := interval == 0
+	o.lacksOnce = isCron && !f.Has("once") && !isRandom && !slices.Contains(s.rolls, o.function)
+	if o.isOnce && isRandom {
 		f.Mistake("once", `cannot be combined with "~", which gives each director another time; use jitter instead`)
 	}
 	if s.env.Loading.Load() {

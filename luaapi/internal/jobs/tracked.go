@@ -80,6 +80,9 @@ func (s *Scheduler) startTracked(L *lua.LState, what, when string, schedule mode
 		ID: cmp.Or(o.name, when), Name: cmp.Or(o.name, filepath.Base(at.String())), When: when, Jitter: o.jitter, CatchUp: o.catchUp,
 		Run: func(ctx context.Context) error { return s.run(ctx, j, f) },
 	}
+	if o.lacksOnce {
+		j.tracking.LacksOnceAt = at.String()
+	}
 	// The ID of a named job is its name, with a number if the policy creates several such jobs.
 	j.tracking.Pause = pause.Switch{Values: s.env.Store.Values(s.env.Name), Kind: model.PauseJob, Identity: func() string { return j.tracking.ID }}
 	s.add(L, what, j, f, s.runner(j, f))

@@ -1,7 +1,7 @@
 // Package leadership determines which director is in charge of a virtual server: the leader of the cluster, or else the
 // VRRP master of its VIP, or else this director. Notifiers, remedies, rolls and policies all use it.
 //
-// If no director is known to be in charge, problems are reported and no server is changed.
+// If no director is known to be in charge, problems are reported, and only remedies without once change a server.
 package leadership
 
 import (
@@ -21,7 +21,7 @@ var ErrNoLeader = errors.New("share { peers } elects no leader, because that nee
 // A Location says where the director in charge is.
 type Location uint8
 
-// The locations. If it is Unknown, a director reports problems but changes no server: a duplicate message is better than
+// The locations. If it is Unknown, a director reports problems but runs nothing with once: a duplicate message is better than
 // none, whereas a duplicate restart does harm.
 const (
 	Here Location = iota

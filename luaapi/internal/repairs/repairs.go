@@ -1,4 +1,4 @@
-// Package repairs lets the directors of a pair see each other's runs of a remedy with once = true. A run continues on
+// Package repairs lets the directors of a pair see each other's runs of a remedy for shared cases. A run continues on
 // its director after a failover, so the new master has to wait for it.
 //
 // A cluster needs none of this, because a run there ends with the leadership.
@@ -138,8 +138,7 @@ func (r *Runs) add(name, director string, stored share.Record) {
 
 // topic names the policy as its store does, which has the attempts of the remedy and tells files of one name apart.
 func (r *Runs) topic() string {
-	policy := r.host.Store.Values(r.host.Name).Topic()
-	return topicPrefix + policy + "/" + r.remedy()
+	return topicPrefix + r.host.PolicyName() + "/" + r.remedy()
 }
 
 func (r *Runs) isShared() bool {

@@ -18,6 +18,13 @@ function Saved.new(identity, within)
   return setmetatable({ identity = identity, within = within }, Saved)
 end
 
+---Returns how the key of a case begins. The store replicates only the keys of shared cases.
+---@param case luavs.remedy.Case
+---@return string
+function Saved:prefix(case)
+  return case.is_shared and loader.shared_prefix(self.identity) or loader.prefix(self.identity)
+end
+
 ---Reports whether an unchanged case must be saved again, so that it does not expire from the store while it is open.
 ---@param case luavs.remedy.Case
 ---@return boolean
@@ -41,7 +48,7 @@ function Saved:write(case, searches)
 
   local ttl = math.max(MIN_TTL, self.within, case.rest_until - os.time())
   case.expires = os.time() + ttl
-  local key = loader.prefix(self.identity) .. case.name
+  local key = self:prefix(case) .. case.name
   local saved = {
     runs = case.runs,
     all_runs = case.all_runs,
@@ -66,8 +73,10 @@ end
 ---Reads the limits of a case from the store, unless the store has only what the case has already written or read.
 ---@param case luavs.remedy.Case
 function Saved:restore(case)
+  local key = self:prefix(case) .. case.name
+  -- Up to 0.18.0, a remedy without once has saved all cases as this director's own.
   local prefix = loader.prefix(self.identity)
-  local key = prefix .. case.name
+  if case.is_shared and not store.get(key) then key = prefix .. case.name end
   if case.former_name and not store.get(key) then key = prefix .. case.former_name end
   local saved = store.get(key)
   if not saved or saved.expires == case.expires then return end
@@ -93,10 +102,24 @@ function Saved:restore(case)
   case.saved_at = os.time()
 end
 
+---Returns the key of each saved case. One that is saved as shared has outdated its namesake among this director's own.
+---@return string[]
+function Saved:keys()
+  local prefix, shared_prefix = loader.prefix(self.identity), loader.shared_prefix(self.identity)
+  if prefix == shared_prefix then return store.keys(prefix) end
+
+  local keys = store.keys(shared_prefix)
+  for _, key in ipairs(store.keys(prefix)) do
+    local name = key:sub(#prefix + 1)
+    if not store.get(shared_prefix .. name) then table.insert(keys, key) end
+  end
+  return keys
+end
+
 ---Calls a function for each event of the cases that a reload or a restart has interrupted.
 ---@param f fun(ev: luavs.Event)
 function Saved:each_event(f)
-  for _, key in ipairs(store.keys(loader.prefix(self.identity))) do
+  for _, key in ipairs(self:keys()) do
     local saved = store.get(key, {})
     -- Versions before 0.4.0 save a single event, and keep it after they have handled it. Such an event is taken up
     -- again only if it was still being handled (busy), or if it is a down event, whose server may still be down.

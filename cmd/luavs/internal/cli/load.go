@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks/regularfile"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
 	"luavs/luaapi/syntax"
@@ -43,10 +44,11 @@ func loadCopy(file, path string, o luaapi.Options) ([]*reload.Policy, error) {
 	return []*reload.Policy{{Policy: p}}, nil
 }
 
-// reviewLoad adds the conflicts between policies to the error of their load, and prints the mistakes.
+// reviewLoad adds the errors that only all policies together reveal to the error of their load, and prints the mistakes.
 func reviewLoad(policies []*reload.Policy, err error, env Env) error {
-	conflicts := engine.Conflicts(configsOf(policies)...)
-	return printMistakes(errors.Join(err, conflicts), env.Err)
+	configs := configsOf(policies)
+	err = errors.Join(err, engine.Conflicts(configs...), model.RequireOnce(configs...))
+	return printMistakes(err, env.Err)
 }
 
 func closePolicies(policies []*reload.Policy) {

@@ -144,7 +144,7 @@ type preview struct {
 func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) error {
 	configs := configsOf(policies)
 	for _, policy := range policies {
-		printPolicyHints(env.Err, policy, hasVRRP(policies))
+		printPolicyHints(env.Err, policy)
 	}
 	all := checkpath.PreviewPaths(p.have, p.marks, configs...)
 	var failed []error

@@ -39,8 +39,8 @@ virtual_server "10.0.0.2:80" {
 }
 vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1" } }
 vrrp "bare" { interface = "eth0", id = 52 }
-cron("0 0 29 2 *", { name = "good" }, function() end)
-cron("0 0 29 2 *", { name = "bad" }, function() error "no luck" end)
+cron("0 0 29 2 *", { name = "good", once = false }, function() end)
+cron("0 0 29 2 *", { name = "bad", once = false }, function() error "no luck" end)
 window { cron = "* * * * *", duration = "1h" }
 `
 

@@ -136,7 +136,7 @@ func TestANewMasterRepeatsOnlyTheFinishedDrainOfTheSameJob(t *testing.T) {
 		},
 		"another job is at work since": {`job("a", "4,6") job("b", "5", long)`, "90s yield:1", "lb1 lb1"},
 		"a job without once is at work since": {
-			`job("a", "4,6") cron("5 0 * * *", { timezone = "UTC" }, function() drain() long() end)`,
+			`job("a", "4,6") cron("5 0 * * *", { timezone = "UTC", once = false }, function() drain() long() end)`,
 			"90s yield:1", "lb1 lb1",
 		},
 		"the new master is at work": {

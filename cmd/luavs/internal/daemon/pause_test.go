@@ -23,7 +23,7 @@ import (
 
 const pausablePolicy = `
 virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80" }
-cron("* * * * *", { name = "recycle", catch_up = "1h" }, function() end)
+cron("* * * * *", { name = "recycle", catch_up = "1h", once = false }, function() end)
 window { name = "backup", cron = "* * * * *", duration = "1h", maintenance = { "web1" } }
 `
 

@@ -30,7 +30,7 @@ virtual_server "10.0.0.1:80" { check = alive,
   real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" { name = "b" }, real_server "192.168.0.3:80" }
 virtual_server "10.0.0.9:80" { check = alive, real_server "192.168.0.4:80" { name = "c" }, real_server "192.168.0.5:80" }
 notify.webhook { url = "http://pager/", batch = 1, pause = 0 }
-on("down", remedy { name = "restart", once = true, grace = "10s", %s, function(ev)
+on("down", remedy { name = "restart", grace = "10s", %s, function(ev)
   log.info(("repairs_%%s%%d_%%d"):format(ev.server.name, ev.attempt, now()))
   sleep "2m"
 end })

@@ -28,7 +28,7 @@ local web = virtual_server "10.0.0.1:80" {
   real_server "192.168.0.2:80" { name = "web2" },
 }
 local vip = vrrp "pair" { interface = "eth0", id = 51, addresses = { "10.0.0.1" } }
-cron("2 * * * *", function()
+cron("2 * * * *", { once = false }, function()
   if vip.state ~= "master" then return end
   local rs = assert(web:find "web1")
   rs:drain { wait = true }

@@ -126,7 +126,7 @@ const (
 )
 
 const policyPrelude = `
-local function job(name, f) cron("0 0 1 7 *", { name = name }, f) end
+local function job(name, f) cron("0 0 1 7 *", { name = name, once = false }, f) end
 local function work(what, rs) return http.post("http://tools.test/" .. what .. "?ip=" .. rs.ip, { timeout = "2m" }) end
 local function input() return http.get "http://input.test/" ~= nil end
 local a, b, c, sorry = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80", "192.168.0.9:80"

@@ -1,7 +1,9 @@
 package library_test
 
 import (
+	"fmt"
 	"net/netip"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,13 +16,16 @@ import (
 
 // Both directors (load balancers) of a VRRP pair run the same policy. A director is in charge of a virtual server
 // unless it is a VRRP backup for that server's virtual IP (VIP). A remedy, which is a function that repairs a failed
-// server, runs only on the director in charge if it has once = true. In these tests, remedyPolicy declares
+// server, holds back while another director is in charge. In these tests, remedyPolicy declares
 // the virtual server 10.0.0.1:80 with a remedy that records its runs.
 
 // A fakeVRRP reports two VRRP instances, for the VIPs 10.0.0.1 and 10.0.0.2.
 type fakeVRRP struct {
 	// masterOf holds the VIP, as a string, for which this director is the master. It is a backup for any other.
 	masterOf atomic.Value
+
+	// hearsNoMaster is true if no other director holds the VIPs for which this one is a backup.
+	hearsNoMaster atomic.Bool
 }
 
 // joinFakeVRRP makes the director a backup for both VIPs.
@@ -47,6 +52,8 @@ func (f *fakeVRRP) statuses() []vrrp.Status {
 		}
 		if f.masterOf.Load() != vip {
 			instance.State = vrrp.Backup
+		}
+		if instance.State == vrrp.Backup && !f.hearsNoMaster.Load() {
 			instance.Master = netip.MustParseAddr("10.0.0.9")
 		}
 		instances = append(instances, instance)
@@ -73,7 +80,7 @@ c = virtual_server "10.0.0.3:80" {}`
 // The failed server belongs to two virtual servers whose VIPs can have different masters. Only the first VIP counts,
 // or both directors would repair the server.
 func TestARemedyRunsOnlyOnTheMasterOfTheServersFirstVIP(t *testing.T) {
-	policy := remedyPolicy(`once = true, max = 1,`, "") + `
+	policy := remedyPolicy(`max = 1,`, "") + `
 virtual_server "10.0.0.2:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
 	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
 		instances := joinFakeVRRP(l)
@@ -88,6 +95,100 @@ virtual_server "10.0.0.2:80" { check = asked, real_server "192.168.0.1:80", real
 		instances.becomeMasterOf("10.0.0.1")
 		l.Advance(time.Minute)
 		expectRepairs(l, "as the master of the first VIP", "server 1 at 0s")
+	})
+}
+
+func TestWhereARemedyRuns(t *testing.T) {
+	const (
+		policy = `
+repairs = {}
+on("down", remedy { max = 1, %s function(ev, ...) repairs[#repairs + 1] = select("#", ...) end })
+virtual_server "10.0.0.1:80" { check = asked, real_server "%s" }`
+		withToken, withoutToken, never = "1", "0", ""
+	)
+	for name, tt := range map[string]struct{ once, server, onMaster, onBackup, withoutMaster string }{
+		"by default":       {"", "192.168.0.1:80", withoutToken, never, withoutToken},
+		"on loopback":      {"", "127.0.0.2:80", withoutToken, withoutToken, withoutToken},
+		"once":             {"once = true,", "192.168.0.1:80", withToken, never, never},
+		"once on loopback": {"once = true,", "127.0.0.2:80", withToken, never, never},
+		"on each":          {"once = false,", "192.168.0.1:80", withoutToken, withoutToken, withoutToken},
+	} {
+		expect := func(role, want string, assume func(*fakeVRRP)) {
+			policytest.WithActivePolicy(t, fmt.Sprintf(policy, tt.once, tt.server), func(l *policytest.Live) {
+				assume(joinFakeVRRP(l))
+				l.FailChecks(tt.server)
+				l.Advance(time.Minute)
+				expectRepairs(l, name+", "+role, want)
+			})
+		}
+		expect("as the master", tt.onMaster, func(f *fakeVRRP) { f.becomeMasterOf("10.0.0.1") })
+		expect("as a backup", tt.onBackup, func(*fakeVRRP) {})
+		expect("without a master", tt.withoutMaster, func(f *fakeVRRP) { f.hearsNoMaster.Store(true) })
+	}
+}
+
+// The event quorum_lost does not recur, so the director must not give it away while it listens.
+func TestARemedyListensForAMasterBeforeItDoesWithout(t *testing.T) {
+	const policy = `
+repairs = {}
+on("quorum_lost", remedy { function() repairs[#repairs + 1] = "ran" end })
+virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", policy = policy.standard {} }`
+	for findsMaster, want := range map[bool]string{true: "", false: "ran"} {
+		policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+			instances := joinFakeVRRP(l)
+			instances.hearsNoMaster.Store(true)
+			l.Advance(3 * time.Second)
+			l.FailChecks("192.168.0.1:80")
+			l.Advance(9 * time.Second)
+			expectRepairs(l, "while it listens", "")
+
+			instances.hearsNoMaster.Store(!findsMaster)
+			l.Advance(time.Minute)
+
+			expectRepairs(l, "afterwards", want)
+		})
+	}
+}
+
+func TestABackupRepairsItself(t *testing.T) {
+	for _, kind := range []model.EventKind{vrrp.Unfit, vrrp.Backup} {
+		policy := fmt.Sprintf(`repairs = {} on(%q, remedy { function(ev) repairs[#repairs + 1] = ev.vip.name end })`, kind)
+		policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+			joinFakeVRRP(l)
+
+			l.Policy.Config().Observer.Observe(model.Event{Kind: kind, At: time.Now(), VIP: "web"})
+			l.Advance(time.Minute)
+
+			expectRepairs(l, "for "+string(kind), "web")
+			l.Expect("shared records", strings.Join(l.Env().Store.Values(l.Env().Name).Names("remedy once/"), " "), "")
+		})
+	}
+}
+
+// A remedy with once = false saves what one without the field has saved in 0.18.0. The edit gives it a key that its
+// place in the file does not reveal.
+func TestARemedyKeepsTheAttemptsAndThePauseOfItsDirector(t *testing.T) {
+	const other = `on("up", remedy { once = false, function() end })`
+	policy := func(fields string) string {
+		return remedyPolicy(fields+` max = 3, backoff = "2m",`, `repairs[#repairs] = ev.attempt`)
+	}
+	policytest.WithActivePolicy(t, policy("once = false,"), func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+		l.FailChecks("192.168.0.1:80")
+		l.Advance(time.Minute)
+		expectRepairs(l, "before the upgrade", "1")
+		pause := &model.Pause{Until: time.Now().Add(10 * time.Minute)}
+		if err := l.Policy.Config().Remedies[0].Pause.Set(pause); err != nil {
+			t.Fatal(err)
+		}
+
+		l.Load(other + policy(""))
+		l.FailChecks("192.168.0.1:80")
+		l.Advance(9 * time.Minute)
+		expectRepairs(l, "during the pause", "")
+
+		l.Advance(2 * time.Minute)
+		expectRepairs(l, "after the pause", "2")
 	})
 }
 

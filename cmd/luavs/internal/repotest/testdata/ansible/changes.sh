@@ -63,7 +63,7 @@ done
 mv good policies/new.lua
 
 : a restart waits for a running job, but not for ever
-echo 'cron("0 0 29 2 *", { name = "long" }, function() sleep "1d" end)' >>policies/new.lua
+echo 'cron("0 0 29 2 *", { name = "long", once = false }, function() sleep "1d" end)' >>policies/new.lua
 play site.yml
 for director in lb1 lb2; do
 	on $director luavs jobs --run long &
@@ -111,7 +111,7 @@ not grep '^web2 ' said
 
 : a valid policy that takes all servers down reaches only one director
 sed -i 's|check.http {.*}|check.http { path = "/missing", every = "1s" }|' policies/web.lua.j2
-echo 'cron("0 0 29 2 *", { name = "endless" }, function() sleep "1d" end)' >>policies/web.lua.j2
+echo 'cron("0 0 29 2 *", { name = "endless", once = false }, function() sleep "1d" end)' >>policies/web.lua.j2
 settle=10
 not play site.yml
 grep 'lb1 is not healthy' said
