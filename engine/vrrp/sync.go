@@ -164,6 +164,9 @@ func (s *syncer) reconcile() {
 	}
 	s.bound = s.wish.binding
 	s.owns = s.wish != syncWish{}
+	if s.owns {
+		s.failure = enableRefresh(kernel)
+	}
 }
 
 // ensure starts, restarts or stops the daemons with some roles, as the wish requires.
@@ -197,7 +200,7 @@ func (s *syncer) stopUnbound(kernel ipvs.SyncDaemons) error {
 
 // isBackupOnly reports whether the sysctl backup_only is set. If it cannot be read, its default applies.
 func isBackupOnly(kernel ipvs.SyncDaemons) bool {
-	sysctls, ok := kernel.(interface{ Sysctl(string) (string, error) })
+	sysctls, ok := kernel.(syncSysctls)
 	if !ok {
 		return false
 	}

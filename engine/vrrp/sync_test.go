@@ -1,6 +1,8 @@
 package vrrp
 
 import (
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -63,6 +65,46 @@ func TestSyncDaemonsFollowTheSpecAndBackupOnly(t *testing.T) {
 		l.settle()
 		l.expectDaemons()
 	})
+}
+
+func TestSyncTurnsOnTheRefreshOnlyAtTheKernelsDefaults(t *testing.T) {
+	for name, tt := range map[string]struct{ sync, sysctl, value, want string }{
+		"the defaults":      {"eth1", "sync_threshold", "3 50", "0 0, 10"},
+		"another threshold": {"eth1", "sync_threshold", "3 49", "3 49, 0"},
+		"another period":    {"eth1", "sync_refresh_period", "60", "3 50, 60"},
+		"without sync":      {"", "sync_threshold", "3 50", "3 50, 0"},
+	} {
+		withLoneDirector(t, func(t *testing.T, l *lone) {
+			spec := l.spec("web", 7)
+			spec.Sync = tt.sync
+			must(t, l.kernel.SetSysctl(tt.sysctl, tt.value))
+
+			l.Declare([]Spec{spec})
+			l.settle("web backup", "web master")
+
+			threshold, _ := l.kernel.Sysctl("sync_threshold")
+			period, _ := l.kernel.Sysctl("sync_refresh_period")
+			expect(t, name, threshold+", "+period, tt.want)
+		})
+	}
+}
+
+// A readOnlyKernel is that of a container, whose /proc/sys cannot be written.
+type readOnlyKernel struct{ *ipvs.Memory }
+
+func (readOnlyKernel) SetSysctl(string, string) error { return syscall.EROFS }
+
+func TestSyncDaemonsRunAlthoughTheRefreshCannotBeTurnedOn(t *testing.T) {
+	kernel := readOnlyKernel{ipvs.NewMemory()}
+	s := newSyncer(simulated{kernel: kernel})
+	s.wish = syncWish{daemon: ipvs.Daemon{Interface: "eth1", SyncID: 7}}
+
+	s.reconcile()
+
+	daemons, err := kernel.Daemons()
+	must(t, err)
+	expect(t, "sync daemons", len(daemons), 2)
+	expect(t, "advice in "+s.problem(), strings.Contains(s.problem(), "set net.ipv4.vs.sync_refresh_period"), true)
 }
 
 func TestWithBackupOnlyTheBackupDaemonRunsWhileNoHolderHasVIPs(t *testing.T) {

@@ -9,9 +9,6 @@ luavs_flags:
 luavs_secret: "{{ lookup('ansible.builtin.file', 'pair.secret') }}"
 luavs_sysctls:
   net.ipv4.ip_forward: 1
-  # Without these two, a failover resets quiet connections.
-  net.ipv4.vs.sync_threshold: 0 0
-  net.ipv4.vs.sync_refresh_period: 10
 luavs_verify_start: true
 
 # The policy sends its alerts here.

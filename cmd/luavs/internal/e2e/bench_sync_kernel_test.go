@@ -15,7 +15,8 @@ const syncedPolicy = `virtual_server "10.0.0.1:80" {
 }
 vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1" }, peers = { "10.0.0.2", "10.0.0.3" }, sync = "eth1" }`
 
-const periodicRefresh = "net.ipv4.vs.sync_threshold='0 0' net.ipv4.vs.sync_refresh_period=10"
+// noRefresh is next to the kernel's defaults, at which LuaVS would turn on the periodic refresh.
+const noRefresh = "net.ipv4.vs.sync_threshold='3 49'"
 
 // A syncTrial opens connections through a pair, and then cuts off the master.
 type syncTrial struct {
@@ -35,9 +36,9 @@ func TestKernelSizingFailover(t *testing.T) {
 		{name: "starved backup", rate: 200_000, packets: 2, starved: true},
 		{name: "starved backup with buffers", rate: 200_000, packets: 2, starved: true, sysctls: "net.ipv4.vs.sync_sock_size=16777216"},
 		{name: "handshake only", rate: 2000, packets: 1},
-		{name: "handshake only with refresh", rate: 2000, packets: 1, sysctls: periodicRefresh},
+		{name: "handshake only without refresh", rate: 2000, packets: 1, sysctls: noRefresh},
 		{name: "quiet", rate: 2000, packets: 2, quiet: true},
-		{name: "quiet with refresh", rate: 2000, packets: 2, quiet: true, sysctls: periodicRefresh},
+		{name: "quiet without refresh", rate: 2000, packets: 2, quiet: true, sysctls: noRefresh},
 	} {
 		t.Run(trial.name, trial.run)
 	}

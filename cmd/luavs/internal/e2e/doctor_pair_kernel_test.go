@@ -62,14 +62,7 @@ func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
 		followAdvice(diagnosis.FirewallDropsShare)
 	}
 	eventually(t, "the peer is reachable", func() bool { return !strings.Contains(backup.command("status"), "peer-unreachable") })
-	fixes := regexp.MustCompile(`sysctl -w .*sync_.*`).FindAllString(doctor(), -1)
-	if len(fixes) != 2 {
-		t.Errorf("want two commands for periodic refresh, got %q", fixes)
-	}
-	for _, fix := range fixes {
-		p.sh("ip netns exec %s %s", backup.name, fix)
-	}
-	if out := doctor(); regexp.MustCompile(`firewall-drops-(vrrp|sync|share)|sync-refresh-off`).MatchString(out) {
+	if out := doctor(); regexp.MustCompile(`firewall-drops-(vrrp|sync|share)`).MatchString(out) {
 		t.Errorf("after the advice:\n%s", out)
 	}
 }
