@@ -4,6 +4,8 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+
+	"golang.org/x/sys/unix"
 )
 
 // Disconnect resets the connections, and ends the flows, that clients have with an IP. Call it when the machine has
@@ -42,6 +44,8 @@ func (w *worker) resetLost() {
 	for c := range w.connections {
 		// A listener on all addresses has clients at other IPs too, so only the socket knows.
 		if slices.Contains(lost, nameOf(c.client.fd).Addr()) {
+			// Over IPv4, only a transparent socket may send its reset from an address that the machine no longer has.
+			setOption(c.client.fd, unix.IPPROTO_IP, unix.IP_TRANSPARENT, 1)
 			w.reset(c, endVIPLost)
 		}
 	}
