@@ -123,9 +123,13 @@ func TestHeadlines(t *testing.T) {
 
 		"warn: a has 30 of 31 servers up. 1 server down for 4m: refused (web1)": machines("x" + strings.Repeat(".", 30)),
 	} {
-		h := viewOfAll(t, s).Outlook.Headline
+		o := viewOfAll(t, s).Outlook
+		h := o.Headline
 		if got := fmt.Sprintf("%s: %s. %s", h.Condition, h.Title, h.Text); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
+		}
+		if o.Condition != h.Condition || o.Condition != Well && o.Title == "All is well" {
+			t.Errorf("%s: monitoring gets %s: %v", want, o.Condition, o)
 		}
 	}
 }
