@@ -28,7 +28,7 @@ vrrp "web" {
   peers     = { "10.0.0.2", "10.0.0.3" }, -- the directors' own addresses
   addresses = {
     "10.0.0.1", -- the VIP
-    { "192.168.0.254/24", interface = "eth1" }, -- NAT: the servers' default gateway
+    { "192.168.0.254", interface = "eth1" }, -- NAT: the servers' default gateway
   },
   sync      = "eth1", -- IPVS: open connections survive a failover
 }
