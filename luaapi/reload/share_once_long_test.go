@@ -95,7 +95,7 @@ func TestARemedyWithoutOnceRunsOnTheLeaderOrElseOnEachDirector(t *testing.T) {
 		s.respond("*:1", "refused")
 		s.expectActions(time.Minute, ". 1")
 
-		s.etcd.Stop(false)
+		s.etcd.Stop(true)
 		s.expectActions(3*time.Minute, ". 2, . 2")
 	})
 }
