@@ -74,10 +74,12 @@ func TestAlertsInFilesOfOneNameHaveTheirOwnKeys(t *testing.T) {
 func TestNotifiersInFilesOfOneNameSendTheirOwnNotes(t *testing.T) {
 	servertest.Slow(t)
 	withPagingSite(t, sharingPair, func(s *pagingSite) {
+		// The same note comes from the shop before a failover, and from the blog after it.
 		s.addNamesakes(`local chat = notify.call { services = {}, function() log.info("SITE") end }
-			cron("4 0 * * *", { timezone = "UTC", once = false }, function() chat "the backup is done" end)`)
+			local second = "SITE" == "shop" and 0 or 30
+			cron(second .. " 4 0 * * *", { timezone = "UTC", once = true }, function() chat "the backup is done" end)`)
 
-		s.play("3m")
+		s.play("10s yield:1 3m")
 
 		for _, site := range []string{"shop", "blog"} {
 			if got := s.whoLogged(site); len(strings.Fields(got)) != 1 {
