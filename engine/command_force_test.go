@@ -159,7 +159,7 @@ func TestAForceHidesNoTroubleFromVRRP(t *testing.T) {
 		isShown func(vrrp.Health) bool
 	}{
 		"no check can run":                 {farm(always(checks.Result{Outcome: checks.Unknown})), func(h vrrp.Health) bool { return h.NoneUp }},
-		"a peer with the force does worse": {farm(passes), func(h vrrp.Health) bool { return h.SomePass }},
+		"a peer with the force does worse": {farm(passes), func(h vrrp.Health) bool { return h.Lacks == "" }},
 		"the others are failing":           {falling, func(h vrrp.Health) bool { return h.Failing }},
 	} {
 		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {

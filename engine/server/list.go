@@ -139,18 +139,6 @@ func (l List) AreFalling() bool {
 	return anyUp
 }
 
-// HasChecked reports whether the director's own checks give any server the given state. Servers without checks and the
-// results of registries do not count, because they say nothing about what the director can reach.
-func (l List) HasChecked(state health.State) bool {
-	return slices.ContainsFunc(l, func(srv *Server) bool {
-		checked := srv.health
-		if srv.FailsOnlyInRegistry() {
-			checked = health.StateUp
-		}
-		return len(srv.checks) > 0 && checked == state
-	})
-}
-
 // SlowFailure describes the first server that has failed a check, but will stay up for a long time because the check
 // is not repeated soon. It returns "" if there is none.
 func (l List) SlowFailure() string {

@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/ipvs"
 )
 
@@ -74,24 +73,6 @@ func TestAListIsFallingIfEveryServerThatIsUpHasBegunToFail(t *testing.T) {
 		expect(t, "none is up", listOf(t, dead).AreFalling(), false)
 		expect(t, "the last one falls", listOf(t, dead, falling).AreFalling(), true)
 		expect(t, "one is healthy", listOf(t, falling, healthy).AreFalling(), false)
-	})
-}
-
-func TestOnlyTheDirectorsOwnChecksShowWhatItCanReach(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		for name, tt := range map[string]struct {
-			server   *fixture
-			up, down bool
-		}{
-			"up":                   {after(t, healthy), true, false},
-			"down":                 {after(t, dead), false, true},
-			"without checks":       {after(t, nil, withChecks(0)), false, false},
-			"down in its registry": {after(t, healthy, failingInRegistry), true, false},
-		} {
-			list := List{tt.server.Server}
-			expect(t, name+": checked up", list.HasChecked(health.StateUp), tt.up)
-			expect(t, name+": checked down", list.HasChecked(health.StateDown), tt.down)
-		}
 	})
 }
 

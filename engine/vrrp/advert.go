@@ -18,6 +18,10 @@ type advert struct {
 
 	// hasFailed is true for a resignation with the [failedMark].
 	hasFailed bool
+
+	// standing is what the sender could serve, if hasStanding is true.
+	standing    Standing
+	hasStanding bool
 }
 
 var (
@@ -90,7 +94,9 @@ func (s Spec) decode(p packet) (advert, error) {
 	if err := s.checkContent(p); err != nil {
 		return advert{}, err
 	}
-	return advert{from: p.from, priority: p.body[priorityAt], every: p.interval(), hasFailed: p.hasMark(failedMark)}, nil
+	a := advert{from: p.from, priority: p.body[priorityAt], every: p.interval(), hasFailed: p.hasMark(failedMark)}
+	a.standing, a.hasStanding = p.standing()
+	return a, nil
 }
 
 // checkHeader returns an error unless a packet is an undamaged advertisement for this ID from an allowed sender.

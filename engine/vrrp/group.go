@@ -1,6 +1,9 @@
 package vrrp
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // A group has the instances that fail over together, sorted by name. Most groups have one member.
 type group struct {
@@ -34,9 +37,13 @@ func groupsOf(all []*instance) []*group {
 
 // step does all that is due. No member acts before all have decided.
 func (g *group) step(now time.Time) {
+	outdone := g.whyOutdone(now)
 	var electing []*machine
 	for _, in := range g.members {
-		in.decide(now, g.fitnessOf(in))
+		f := g.fitnessOf(in)
+		in.isCandidate = f.isEligible()
+		f.Unfit = cmp.Or(f.Unfit, outdone)
+		in.decide(now, f)
 		if in.isElecting {
 			electing = append(electing, &in.machine)
 		}
@@ -48,6 +55,16 @@ func (g *group) step(now time.Time) {
 		in.act(now)
 		g.due = earlier(g.due, in.next(now))
 	}
+}
+
+// whyOutdone returns why another director should have the VIPs of a member, and so of all, or "".
+func (g *group) whyOutdone(now time.Time) string {
+	reason := ""
+	for _, in := range g.members {
+		in.standings.forgetSilent(now, in.machine.rules)
+		reason = cmp.Or(reason, in.standings.whyOutdone(in.Fitness))
+	}
+	return reason
 }
 
 // fitnessOf returns the fitness of a member, for which that of all others counts too.

@@ -12,6 +12,9 @@ const idleStepEvery = time.Second
 // awaitsResults is the reason for the state of a director whose fitness is not known yet.
 const awaitsResults = "waiting for the first results"
 
+// deletesServices is the reason why a director gives up the VIPs that would otherwise outlast its daemon.
+const deletesServices = "the daemon is stopping and deleting its virtual servers"
+
 // An ending says whether and why an instance is stopping.
 type ending int
 
@@ -41,13 +44,17 @@ type instance struct {
 	// groupFitness combines the instance's own fitness with that of the other members of its group.
 	groupFitness fitness
 
+	// isCandidate is true if the director is eligible, or would be if no other did better.
+	isCandidate bool
+
 	// isElecting is true while the machine takes part in the election. Otherwise, the instance sets its state.
 	isElecting bool
 	machine    machine
 
 	rivalWatch   rivalWatch
 	vacancyWatch vacancyWatch
-	pathWatch    pathWatch
+	holderSearch holderSearch
+	standings    standingWatch
 	roster       roster
 
 	holding
@@ -55,11 +62,10 @@ type instance struct {
 }
 
 func newInstance(l *loop, a assignment) *instance {
-	in := &instance{assignment: a, loop: l}
+	in := &instance{assignment: a, loop: l, standings: standingWatch{}}
 	in.since = cmp.Or(a.Inherited.Since, time.Now())
 	in.moves = a.Inherited.Moves
 	in.reportedFit = true
-	in.pathWatch.follow(a.Fitness)
 	in.machine.mastership.open = a.Claimed
 	return in
 }
@@ -70,7 +76,6 @@ func (in *instance) follow(a assignment) {
 		in.repair()
 	}
 	in.assignment = a
-	in.pathWatch.follow(a.Fitness)
 }
 
 // repair has the next step restore what the kernel and the neighbours may have lost.
@@ -87,7 +92,7 @@ func (in *instance) wakeUp() { in.group.due = time.Time{} }
 // ownFitness adds a yield and the worker's own findings to the fitness that the daemon has sent.
 func (in *instance) ownFitness() fitness {
 	f := in.Fitness
-	f.Unfit = cmp.Or(in.Yield.text(), in.obstacle(), in.outcome.rejection, f.Unfit, in.pathWatch.fault)
+	f.Unfit = cmp.Or(in.Yield.text(), in.obstacle(), in.outcome.rejection, f.Unfit)
 	return f
 }
 
@@ -127,6 +132,7 @@ func (in *instance) decide(now time.Time, f fitness) {
 	}
 	in.joinOrLeaveElection(now)
 	if !in.isElecting {
+		in.holderSearch = holderSearch{}
 		return
 	}
 
@@ -139,6 +145,7 @@ func (in *instance) decide(now time.Time, f fitness) {
 	if in.end != continues && !isLeaving {
 		m.leave(now)
 	}
+	in.searchForHolder(now)
 }
 
 // joinOrLeaveElection gives the machine its settings and its fitness, and starts or stops it accordingly.
@@ -181,7 +188,7 @@ func (in *instance) holdWhileFit() {
 	m := &in.machine
 	switch {
 	case in.loop.withdraws:
-		m.stop("the daemon is stopping and deleting its virtual servers")
+		m.stop(deletesServices)
 	case in.groupFitness.Unfit != "":
 		m.stop(in.groupFitness.Unfit)
 	case in.groupFitness.Known:
@@ -224,6 +231,10 @@ func (in *instance) finish(now time.Time) {
 	if in.end == removed {
 		in.machine.holds = false
 		in.machine.reason = "it is no longer declared"
+	}
+	if in.machine.holds && in.wouldBlockBackup(now) {
+		in.machine.holds = false
+		in.machine.reason = deletesServices
 	}
 	in.updateHolder(now)
 	in.stopHolder()
@@ -274,6 +285,9 @@ func (in *instance) next(now time.Time) time.Time {
 	next := in.machine.next(now)
 	if in.rivalWatch.isActive() {
 		return earlier(in.rivalWatch.nextProbe, next)
+	}
+	if in.holderSearch.nextProbe.After(now) {
+		return earlier(in.holderSearch.nextProbe, next)
 	}
 	return next
 }

@@ -31,7 +31,13 @@ func (in *instance) receive(now time.Time, p packet) bool {
 	isFarewell := p.isFarewell()
 	in.roster.hear(now, a.from, isFarewell)
 	in.vacancyWatch.hear(now, a)
-	in.pathWatch.hear(now, p)
+	if !isFarewell {
+		// The kernel of a master that has stopped goes on serving, so its last standing stays in force.
+		in.standings.hear(now, a, in.Fitness.Standing)
+	}
+	if a.priority != noPriority {
+		in.holderSearch = holderSearch{}
+	}
 	if !isFarewell && !p.isBarred() {
 		in.inbox = append(in.inbox, a)
 	}

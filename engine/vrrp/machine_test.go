@@ -194,7 +194,7 @@ func TestAnIncompleteBackupPreemptsOnlyByWeights(t *testing.T) {
 func TestABackupThatLacksAVirtualServerRelievesOnlyAnUnfitMaster(t *testing.T) {
 	x := newBackup(t, 100)
 	x.preferred = true
-	x.setFitness(x.now, fitness{Known: true, SomeRejected: true})
+	x.setFitness(x.now, fitness{Known: true, Incomplete: true})
 	x.hear(lowerHost, 99, time.Second)
 	x.expect(backup, down100)
 

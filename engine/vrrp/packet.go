@@ -59,8 +59,8 @@ const (
 // no such message. Only directors that greet send it.
 const farewellMark = "bye!"
 
-// passingMark is appended in the same way to the greetings of a backup with [Health.SomePass].
-const passingMark = "pass"
+// standingMark precedes a [Standing], which directors that greet append to their advertisements.
+const standingMark = "able"
 
 // failedMark is appended to the resignation that a worker sends for a dead or frozen proxy, which cannot report its own
 // failure. keepalived rejects a packet with a mark, so a plain resignation follows.
@@ -145,13 +145,24 @@ func (p packet) addresses() []netip.Addr {
 
 func (p packet) isFarewell() bool { return p.hasMark(farewellMark) }
 
-// hasMark reports whether the packet has a mark after its addresses and its password.
-func (p packet) hasMark(mark string) bool {
+func (p packet) hasMark(mark string) bool { return string(p.trailer()) == mark }
+
+// standing returns the standing in a packet, if it has a valid one.
+func (p packet) standing() (s Standing, isValid bool) {
+	data, hasMark := bytes.CutPrefix(p.trailer(), []byte(standingMark))
+	if !hasMark {
+		return "", false
+	}
+	return parseStanding(data)
+}
+
+// trailer returns what the packet has after its addresses and its password.
+func (p packet) trailer() []byte {
 	end := p.addressesEnd()
 	if p.version() == version2 {
 		end += passwordSize
 	}
-	return end < len(p.body) && string(p.body[end:]) == mark
+	return p.body[min(end, len(p.body)):]
 }
 
 func (p packet) hasChecksum(kind Checksum) bool { return p.checksum(kind) == 0 }

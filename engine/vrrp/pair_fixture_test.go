@@ -4,21 +4,27 @@ import (
 	"fmt"
 	"net/netip"
 	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
 	"time"
 )
 
 // A segment connects workers in virtual time, and records their events.
 type segment struct {
+	forwarder Forwarder
+
 	mu      sync.Mutex
 	workers []*wiredWorker
 	history []string
 	running sync.WaitGroup
 }
 
-// A wiredWorker is the guard and the loop of a proxy. The test takes the part of the daemon.
+// A wiredWorker is the guard and the loop of a director. The test takes the part of the daemon.
 type wiredWorker struct {
 	*fakeHost
 	segment  *segment
+	number   byte
 	received chan instructions
 	failed   chan error
 
@@ -28,14 +34,43 @@ type wiredWorker struct {
 	// isEligible is how the director has started.
 	isEligible bool
 
+	hasVIP, isUnplugged atomic.Bool
+
+	// lostProbes is how many of its next probes get no answer.
+	lostProbes atomic.Int32
+
 	// The lock of the segment guards these.
 	status Status
 	events []event
 }
 
+// withKernelPair runs a test in virtual time, a minute after a second director has joined a master.
+func withKernelPair(t *testing.T, spec Spec, ofFirst, ofSecond fitness, test func(t *testing.T, w *segment, first, second *wiredWorker)) {
+	synctest.Test(t, func(t *testing.T) {
+		spec.Lifetime = 10 * time.Second
+		w := &segment{forwarder: KernelForwards}
+		first := w.start(2, assignment{Spec: spec, Fitness: ofFirst})
+		w.pass(10 * time.Second)
+		second := w.start(3, assignment{Spec: spec, Fitness: ofSecond})
+		w.pass(time.Minute)
+
+		test(t, w, first, second)
+
+		for _, d := range w.workers {
+			if !d.isSilent {
+				d.exit(instructions{Kind: leaveVIPs})
+			}
+		}
+		w.stop()
+		if t.Failed() {
+			t.Log(w.history)
+		}
+	})
+}
+
 // start runs a worker on the director 10.0.0.n.
 func (w *segment) start(n byte, a assignment) *wiredWorker {
-	d := &wiredWorker{fakeHost: newFakeHost(), segment: w, received: make(chan instructions), failed: make(chan error, 1)}
+	d := &wiredWorker{fakeHost: newFakeHost(), segment: w, number: n, received: make(chan instructions), failed: make(chan error, 1)}
 	d.inbox, d.arrived = make(chan packet, 1000), make(chan struct{}, 1)
 	d.isEligible = a.Fitness.Unfit == ""
 	w.mu.Lock()
@@ -54,7 +89,7 @@ func (w *segment) start(n byte, a assignment) *wiredWorker {
 		}
 	})
 	d.readings <- linksOf(upLink("eth0", 2, host(n).String()+"/24"))
-	d.received <- instructions{All: []assignment{a}, Forwarder: DaemonForwards}
+	d.received <- instructions{All: []assignment{a}, Forwarder: w.forwarder}
 	return d
 }
 
@@ -75,6 +110,58 @@ func (w *segment) stop() {
 		close(d.failed)
 	}
 	w.running.Wait()
+}
+
+// holders says for each worker whether its host has the VIP.
+func (w *segment) holders() (all []bool) {
+	for _, d := range w.workers {
+		all = append(all, d.hasVIP.Load())
+	}
+	return all
+}
+
+// exit stops the daemon, and leaves its host running.
+func (d *wiredWorker) exit(last instructions) {
+	d.isSilent = true
+	d.received <- last
+}
+
+// unplug makes the host send nothing any more, without a change of its link.
+func (d *wiredWorker) unplug() { d.isUnplugged.Store(true) }
+
+func (d *wiredWorker) lastStatus() Status {
+	d.segment.mu.Lock()
+	defer d.segment.mu.Unlock()
+	return d.status
+}
+
+func (d *wiredWorker) add(s setting, lifetime time.Duration) error {
+	d.hasVIP.Store(true)
+	return d.fakeHost.add(s, lifetime)
+}
+
+func (d *wiredWorker) remove(s setting) error {
+	d.hasVIP.Store(false)
+	return d.fakeHost.remove(s)
+}
+
+func (d *wiredWorker) probe(all []target) probeAnswers {
+	time.Sleep(probeTimeout)
+	if d.lostProbes.Add(-1) >= 0 {
+		return nil
+	}
+	d.segment.mu.Lock()
+	defer d.segment.mu.Unlock()
+	answers := probeAnswers{}
+	for _, other := range d.segment.workers {
+		if other == d || !other.hasVIP.Load() || other.isUnplugged.Load() {
+			continue
+		}
+		for _, t := range all {
+			answers[t] = append(answers[t], macOf(other.number))
+		}
+	}
+	return answers
 }
 
 func (d *wiredWorker) note(self netip.Addr, r report) {
@@ -106,6 +193,9 @@ func (d *wiredWorker) open(socketKey) (conn, error) { return wiredConn{d}, nil }
 type wiredConn struct{ *wiredWorker }
 
 func (c wiredConn) send(p packet) error {
+	if c.isUnplugged.Load() {
+		return nil
+	}
 	c.segment.mu.Lock()
 	defer c.segment.mu.Unlock()
 	for _, d := range c.segment.workers {

@@ -18,7 +18,7 @@ func withEachPair(t *testing.T, test func(t *testing.T, w *segment, first, secon
 				play := func(t *testing.T) {
 					spec := testSpec(3)
 					spec.Priority = priority
-					w := &segment{}
+					w := &segment{forwarder: DaemonForwards}
 					for i, n := range hosts {
 						w.start(n, assignment{Spec: spec, Fitness: fitness{Known: true, Unfit: reasons[i]}})
 						w.pass(10 * time.Second)

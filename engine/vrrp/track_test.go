@@ -105,6 +105,6 @@ func TestOnlyATrackedCheckThatCanHaveAWeightLetsAnIncompleteDirectorPreempt(t *t
 	for tracked, want := range map[Tracked]bool{{}: false, {Weight: -20}: true, {WeightAdvised: true}: true} {
 		got := fitness{Incomplete: true}.withTracked([]Tracked{tracked}, false)
 
-		expect(t, fmt.Sprintf("preempts with %+v", tracked), got.allowsPreemption(), want)
+		expect(t, fmt.Sprintf("preempts with %+v", tracked), got.allowsPreemption(advert{}, Steady), want)
 	}
 }

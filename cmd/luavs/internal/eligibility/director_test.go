@@ -78,7 +78,6 @@ func (d *director) install(policies []string) {
 	write := func(name, text string) { must(d.t, os.WriteFile(filepath.Join(d.dir, name), []byte(text), 0o600)) }
 	write("secret", strings.Repeat("0123456789abcdef", 4))
 	for i, policy := range policies {
-		policy = strings.Replace(policy, recipeFunction, readRecipeFunction(d.t), 1)
 		write(strconv.Itoa(i)+".lua", strings.ReplaceAll(policy, "DIR", d.dir))
 	}
 }

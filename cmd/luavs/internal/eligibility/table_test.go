@@ -44,6 +44,7 @@ func allCells() []cell {
 		combine(commandsForA, simpleLayouts),
 		combine(commandsBesideB, simpleLayouts, hasB),
 		combine(commonFaults, recipeLayouts),
+		combine(commonFaults, named(open, "web and db", "web and db, prefer", "slow web and db")),
 
 		combine(closures(both), unsharedLayouts),
 		combine(closures(lb1), sharedLayouts),
@@ -53,6 +54,10 @@ func allCells() []cell {
 		combine(faultsOfFlag, flagLayouts),
 		singleClosures,
 	)
+}
+
+func named(all []layout, names ...string) []layout {
+	return slices.DeleteFunc(slices.Clone(all), func(l layout) bool { return !slices.Contains(names, l.name) })
 }
 
 // combine returns a cell for each fault and each layout that meets all requirements.

@@ -1,0 +1,85 @@
+package vrrp
+
+import (
+	"testing"
+	"time"
+)
+
+var withDeadService = fitness{Known: true, Unfit: "the tracked check is down"}
+
+func TestAStoppedMasterKeepsTheVIPsFromAnIneligibleBackupUntilItsHostIsGone(t *testing.T) {
+	withPriority := testSpec(3)
+	withPriority.Priority = usualPriority
+	for name, tt := range map[string]struct {
+		spec   Spec
+		backup fitness
+	}{
+		"its service is dead":     {testSpec(3), withDeadService},
+		"the same, with priority": {withPriority, withDeadService},
+		"it lacks a farm":         {testSpec(3), serving("SL")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withKernelPair(t, tt.spec, serving("SS"), tt.backup, func(t *testing.T, w *segment, first, second *wiredWorker) {
+				first.exit(instructions{Kind: leaveVIPs})
+				w.pass(time.Minute)
+
+				expect(t, "who has the VIP", w.holders(), []bool{true, false})
+				expect(t, "its lifetime", first.lastLifetime(), 0)
+				expect(t, "moves of the backup", second.lastStatus().Moves, 0)
+				expect(t, "its master", second.lastStatus().Master.IsValid(), false)
+				expectText(t, "its reason", second.lastStatus().Reason, "02:00:00:00:00:02 still answers for 10.0.0.1")
+
+				first.unplug()
+				w.pass(4500 * time.Millisecond)
+				expect(t, "state once the host is gone", second.lastStatus().State, Master)
+			})
+		})
+	}
+}
+
+func TestTwoLostProbesDoNotEndTheWaitOfAnIneligibleBackup(t *testing.T) {
+	withKernelPair(t, testSpec(3), serving("S"), withDeadService, func(t *testing.T, w *segment, first, second *wiredWorker) {
+		second.lostProbes.Store(unansweredUntilVacant - 1)
+
+		first.exit(instructions{Kind: leaveVIPs})
+		w.pass(time.Minute)
+
+		expect(t, "who has the VIP", w.holders(), []bool{true, false})
+	})
+}
+
+func TestAnEligibleBackupRelievesAStoppingMasterImmediately(t *testing.T) {
+	withKernelPair(t, testSpec(3), serving("S"), serving("S"), func(t *testing.T, w *segment, first, second *wiredWorker) {
+		first.exit(instructions{Kind: leaveVIPs})
+		w.pass(heartbeatEvery)
+
+		expect(t, "who has the VIP", w.holders(), []bool{false, true})
+	})
+}
+
+// A takeover after the master has given up waiting would leave the VIP on both, as in a routed network.
+func TestProbesThatCannotReachTheMasterDoNotMakeAHandOverLate(t *testing.T) {
+	for _, every := range []time.Duration{100 * time.Millisecond, time.Second, 2 * time.Second} {
+		spec := testSpec(3)
+		spec.Every = every
+		withKernelPair(t, spec, serving("S"), withDeadService, func(t *testing.T, w *segment, first, second *wiredWorker) {
+			second.lostProbes.Store(1000)
+
+			first.exit(instructions{Kind: leaveVIPs})
+			w.pass(10 * time.Second)
+
+			expect(t, "who has the VIP with every = "+every.String(), w.holders(), []bool{false, true})
+		})
+	}
+}
+
+func TestAMasterThatDeletesItsVirtualServersLeavesTheVIPsToAnyBackup(t *testing.T) {
+	for _, backup := range []fitness{withDeadService, serving("SL")} {
+		withKernelPair(t, testSpec(3), serving("SS"), backup, func(t *testing.T, w *segment, first, second *wiredWorker) {
+			first.exit(instructions{Kind: leaveVIPs, Withdraw: true})
+			w.pass(8 * time.Second)
+
+			expect(t, "who has the VIP", w.holders(), []bool{false, true})
+		})
+	}
+}

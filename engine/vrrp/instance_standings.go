@@ -1,0 +1,93 @@
+package vrrp
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Alone, a director cannot tell a farm that is down from one that only it has lost. So each appends its standing to its
+// adverts, and one rule decides: a director is ineligible while another serves all that it serves, and more.
+
+// evidenceTime is how long a director must do better. If a farm fails for all, they differ for a shorter time.
+const evidenceTime = 20 * time.Second
+
+// A standingWatch has the standings of the other directors.
+type standingWatch map[netip.Addr]otherStanding
+
+type otherStanding struct {
+	Standing
+	heard time.Time
+
+	// betterSince is zero unless it outdoes this director's own.
+	betterSince time.Time
+}
+
+// hear takes a valid advert of another director.
+func (w standingWatch) hear(now time.Time, a advert, own Standing) {
+	if !a.hasStanding {
+		delete(w, a.from)
+		return
+	}
+	other, isKnown := w[a.from]
+	if !isKnown && len(w) >= maxOthers {
+		return
+	}
+	other.Standing = a.standing
+	other.heard = now
+	if !other.outdoes(own) {
+		other.betterSince = time.Time{}
+	} else if other.betterSince.IsZero() {
+		other.betterSince = now
+	}
+	w[a.from] = other
+}
+
+// renew keeps the standings in force without an advert, for a master whose daemon has stopped while its kernel serves.
+func (w standingWatch) renew(now time.Time) {
+	for addr, other := range w {
+		other.heard = now
+		w[addr] = other
+	}
+}
+
+func (w standingWatch) forgetSilent(now time.Time, r rules) {
+	maps.DeleteFunc(w, func(_ netip.Addr, other otherStanding) bool { return r.hasFallenSilent(now, other.heard) })
+}
+
+// whyOutdone returns why another director should have the VIPs, or "".
+func (w standingWatch) whyOutdone(f fitness) string {
+	for _, addr := range slices.SortedFunc(maps.Keys(w), netip.Addr.Compare) {
+		other := w[addr]
+		hasLasted := !other.betterSince.IsZero() && other.heard.Sub(other.betterSince) >= evidenceTime
+		if hasLasted && other.outdoes(f.Standing) {
+			return fmt.Sprintf("%v can serve more; failing here: %s", addr, f.Lacks)
+		}
+	}
+	return ""
+}
+
+// encode returns an advert of the instance. keepalived rejects a packet with a standing, so a master sends one only
+// after it has received one.
+func (in *instance) encode(to netip.Addr, priority uint8) packet {
+	m := &in.machine
+	isGreeting := m.role == backup && priority == noPriority
+	isUnderstood := isGreeting || len(in.standings) > 0
+	if !m.greets || !isUnderstood {
+		return in.Spec.encode(in.site.self, to, priority)
+	}
+	return in.Spec.encodeWith(in.site.self, to, priority, standingMark+string(in.offer()))
+}
+
+// offer returns the standing that the director claims. It is empty unless the director could serve the VIPs.
+func (in *instance) offer() Standing {
+	if !in.isCandidate || in.abandonsVIPs() {
+		return ""
+	}
+	return in.Fitness.Standing
+}
+
+// abandonsVIPs reports whether the instance is stopping, and its host will serve no client afterwards.
+func (in *instance) abandonsVIPs() bool { return in.end == removed || in.loop.withdraws }
