@@ -60,10 +60,10 @@ var exceptions = []exception{
 		"A off, lb1 loses the watched":     {"idle monitor; web; db"},
 		"watched off, lb1 loses the farms": {"uplink monitor; web"},
 	}},
-	{needlessMove, "The backup recovers first, and the master's servers take clients from their first pass, before they are up.", layoutsByFault{
+	{needlessMove, "The backup recovers first, while the master's servers take clients before they are up.", layoutsByFault{
 		"watched off, lb1 loses the farms": unweightedTracks,
 	}},
-	{needlessMove, "The policy's own tracked check counts servers that are down, although they keep their clients by default.", layoutsByFault{
+	{needlessMove, "The recipe tracks servers that are down, although they keep their clients by default.", layoutsByFault{
 		"A's page fails for lb1 first":   {"recipe, slow web"},
 		"A's page returns for lb2 first": {"recipe, slow web"},
 	}},
