@@ -37,9 +37,9 @@ func (p *supposition) effects(ctx context.Context) (all []Effect, err error) {
 		var r rotation.Rotation
 		switch {
 		case d == nil:
-			all = append(all, p.effect("", "Only the policy function of %s knows who gets new clients afterwards, and which other connections end."))
+			all = append(all, p.unknown("Only the policy function of %s knows who gets new clients afterwards, and which other connections end."))
 		case p.awaitsChecks:
-			all = append(all, p.effect("", "Further health checks decide who gets new clients of %s afterwards."))
+			all = append(all, p.unknown("Further health checks decide who gets new clients of %s afterwards."))
 		default:
 			r, _ = rotation.ApplyAll(p.facts, *d)
 			all = append(all, p.newClients(r))
@@ -53,6 +53,18 @@ func (p *supposition) effects(ctx context.Context) (all []Effect, err error) {
 func (p *supposition) effect(condition outlook.Condition, format string, more ...any) Effect {
 	text := fmt.Sprintf(format, append([]any{p.facts.Decl.Name}, more...)...)
 	return Effect{Condition: condition, Text: text, gist: text}
+}
+
+// unknown returns a sentence which says that the clients cannot be forecast. The operator then judges by the states of the
+// servers, so a change of any of them counts as a change of the forecast.
+func (p *supposition) unknown(format string) Effect {
+	e := p.effect("", format)
+	var states strings.Builder
+	for _, srv := range p.view.Servers {
+		fmt.Fprintln(&states, srv.Destination.Addr, srv.State)
+	}
+	e.gist += states.String()
+	return e
 }
 
 // newClients names the destinations that have a weight in the table. It is well only if they all pass their checks,

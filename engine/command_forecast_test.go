@@ -98,3 +98,26 @@ func TestTheFingerprintOfAForecastIgnoresTheTimeThatRemains(t *testing.T) {
 		}
 	})
 }
+
+func TestWithoutAForecastOfTheClientsAnyOtherServerChangesTheFingerprint(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		config := farm(passes)
+		web := &config.Services[0]
+		web.Servers = append(web.Servers, model.Server{Name: "c", Destination: tabletest.Dest("3=1")})
+		web.Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) { return selectUp(v).Members, nil })
+		mustLoad(t, e, config)
+		advance(time.Second)
+		drain := Order{Do: DoDrain, Server: "a"}
+		before, err := e.Forecast(t.Context(), drain)
+		must(t, err)
+
+		_, err = e.Order(t.Context(), Order{Do: DoMaintenance, Server: "b"})
+		must(t, err)
+		after, err := e.Forecast(t.Context(), drain)
+		must(t, err)
+
+		if after.Fingerprint == before.Fingerprint {
+			t.Errorf("the fingerprint has stayed, although only one server would be left: %+v", after)
+		}
+	})
+}

@@ -78,7 +78,7 @@ function openDialog({ choices, reason, fields, describe }) {
     if (question !== mine || !isOpen()) return;
     mine.isAnswered = true;
     forecast = status === 200 ? JSON.parse(text) : { failure: text };
-    if (forecast.failure) setTimeout(() => question === mine && isOpen() && askForecast(), SECOND);
+    if (forecast.failure || forecast.refusal) setTimeout(() => question === mine && isOpen() && askForecast(), SECOND);
     draw();
   }
 

@@ -10,14 +10,17 @@ const request = (path, more) => fetch(path, { headers: { Authorization: `Bearer 
 // Only pages of this origin, which includes the port, can hear the channel.
 const otherTabs = new BroadcastChannel("key");
 
+// A screen on a wall keeps its own key while that works, so that it never acts in the name of an operator.
+const needsKey = () => locked && !sessionStorage.getItem("key");
+
 function borrowKey() {
-  if (!sessionStorage.getItem("key")) otherTabs.postMessage({ isWanted: true });
+  if (needsKey()) otherTabs.postMessage({ isWanted: true });
 }
 
 otherTabs.onmessage = ({ data: { isWanted, key } }) => {
   const own = sessionStorage.getItem("key");
   if (isWanted && own && !locked) otherTabs.postMessage({ key: own });
-  if (!key || own) return;
+  if (!key || !needsKey()) return;
   sessionStorage.setItem("key", key);
   reconnect();
 };

@@ -6,6 +6,8 @@ const selection = new Set(); // addresses
 // The mark of a closure belongs to the virtual server. A resume does not end it, and a server can be taken out beneath it.
 const isOfClosure = (mark) => Boolean(mark?.owner?.startsWith("closure"));
 const ownMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => !isOfClosure(mark));
+// Only this one can be changed. A command would add to the mark of a job, a source or a named owner, and outlast it.
+const operatorMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => mark?.owner === "operator");
 const isUnmarked = (s) => !ownMark(s);
 const canResume = (s) => !isUnmarked(s) || Boolean(s.force);
 

@@ -2,8 +2,10 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"luavs/checks/servertest"
 	"luavs/engine"
@@ -175,4 +177,35 @@ func TestALinkWorksInANewTab(t *testing.T) {
 	b.call("Page.navigate", object{"url": link})
 	b.shows("verdict", "needs an access key")
 	b.until(`localStorage.length === 0`)
+}
+
+func TestAScreenOnAWallKeepsItsOwnKey(t *testing.T) {
+	daemon := startSmallSite(t)
+	wall, err := daemon.Keys(t.Context(), admin.KeyRequest{New: &admin.Key{Name: "wall", SeeOnly: true, Until: time.Now().AddDate(0, 3, 0)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := newBrowser(t)
+	b.openDashboard(daemon, admin.Key{Name: "maria"})
+	link := b.eval(`location.href`)
+	_, secret, _ := strings.Cut(wall.URL, "#key=")
+	b.eval(fmt.Sprintf(`localStorage.setItem("key", %q)`, secret))
+
+	b.openTab()
+	b.call("Page.navigate", object{"url": link})
+	b.until(`Boolean(frame)`)
+	b.eval(`otherTabs.onmessage({ data: { key: "lent to a third tab" } })`)
+
+	b.until(`frame.key.name === "wall" && sessionStorage.length === 0`)
+}
+
+func TestOnlyAnOperatorsOwnDrainCanBeChanged(t *testing.T) {
+	daemon := startSmallSite(t)
+	mustOrder(t, daemon, engine.Order{Do: engine.DoDrain, Server: "web1", Owner: "ansible"})
+	mustOrder(t, daemon, engine.Order{Do: engine.DoDrain, Server: "web2", Keep: "0"})
+	b := newBrowser(t)
+	b.openDashboard(daemon, admin.Key{Name: "maria"})
+
+	b.showsTexts("button"+web2Port80, "Resume… Change…")
+	b.showsTexts("button"+web1Port80, "Resume…")
 }

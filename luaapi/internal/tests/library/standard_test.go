@@ -2,6 +2,8 @@ package library_test
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"luavs/engine/model"
 )
@@ -197,5 +199,21 @@ func TestMinimumUpTreatsAMemberWithoutWeightLikeAnAbsentServer(t *testing.T) {
 	expectDecisions(t, `policy.standard { minimum_up = 1 }`, []decisionCase{
 		{"the absent server went down last", "a1-9 b1-2", "a0", "b1"},
 		{"the member went down last", "a1-9 b1-2", "b0", "b1"},
+	})
+}
+
+func TestStandardPolicyChoosesTheSameFailedServerAtAnyMoment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		service := loadLetterService(t, "policy = policy.standard { minimum_up = 1 }")
+		view := letterView(t, service, "a1- b1-", "")
+		view.Servers[0].Since = time.Now().Add(-time.Second / 2)
+		view.Servers[1].Since = time.Now()
+
+		for tenths := range 10 {
+			if got := formatLetterMembers(mustDecide(t, service, view).Members); got != "a1" {
+				t.Errorf("after %d tenths of a second: got %q, want a1", tenths, got)
+			}
+			time.Sleep(time.Second / 10)
+		}
 	})
 }
