@@ -26,7 +26,8 @@ type Forecast struct {
 	// AtRisk names a virtual server that would be closed, or lose its last healthy server or its quorum.
 	AtRisk string `json:"at_risk,omitempty"`
 
-	// Fingerprint changes with the forecast, except with the numbers of connections and the times that remain.
+	// Fingerprint changes with the forecast, except with the numbers of connections and the times that remain. For a
+	// resume or a reopen, only the refusal and the warnings count.
 	Fingerprint string `json:"fingerprint"`
 }
 
@@ -35,7 +36,8 @@ type Effect struct {
 	Condition outlook.Condition `json:"condition,omitempty"`
 	Text      string            `json:"text"`
 
-	// gist is the part of the effect that does not change by itself, with complete lists.
+	// gist is the part of the effect that does not change by itself, with complete lists. It is empty if no change of
+	// the effect is a reason to refuse the order.
 	gist string
 }
 
@@ -77,7 +79,9 @@ func (f Forecast) fingerprint() string {
 	h := fnv.New64a()
 	fmt.Fprintln(h, f.Refusal, f.AtRisk)
 	for _, effect := range f.Effects {
-		fmt.Fprintln(h, effect.Condition, effect.gist)
+		if effect.gist != "" {
+			fmt.Fprintln(h, effect.Condition, effect.gist)
+		}
 	}
 	return fmt.Sprintf("%x", h.Sum64())
 }

@@ -44,7 +44,14 @@ func (p *supposition) effects(ctx context.Context) (all []Effect, err error) {
 			r, _ = rotation.ApplyAll(p.facts, *d)
 			all = append(all, p.newClients(r))
 		}
-		all = slices.Concat(all, p.openConnections(r.Departures), p.warnings)
+		all = append(all, p.openConnections(r.Departures)...)
+		if p.returnsServers {
+			// Whichever servers pass their checks meanwhile, the operator wants them back.
+			for i := range all {
+				all[i].gist = ""
+			}
+		}
+		all = append(all, p.warnings...)
 	})
 	return all, err
 }

@@ -121,3 +121,24 @@ func TestWithoutAForecastOfTheClientsAnyOtherServerChangesTheFingerprint(t *test
 		}
 	})
 }
+
+func TestOtherServersDoNotChangeTheFingerprintOfAReopen(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, farm(passes))
+		advance(time.Second)
+		_, err := e.Order(t.Context(), Order{Do: DoClose, Service: "web"})
+		must(t, err)
+		reopen := Order{Do: DoReopen, Service: "web"}
+		before, err := e.Forecast(t.Context(), reopen)
+		must(t, err)
+
+		_, err = e.Order(t.Context(), Order{Do: DoMaintenance, Server: "b"})
+		must(t, err)
+		after, err := e.Forecast(t.Context(), reopen)
+		must(t, err)
+
+		if reflect.DeepEqual(before.Effects, after.Effects) || after.Fingerprint != before.Fingerprint {
+			t.Errorf("got %+v and then %+v, want other effects with the same fingerprint", before, after)
+		}
+	})
+}

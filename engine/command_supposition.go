@@ -35,6 +35,9 @@ type supposition struct {
 	warnings []Effect
 	isAtRisk bool
 
+	// returnsServers is true for a resume and a reopen.
+	returnsServers bool
+
 	// awaitsChecks is true if results of checks that are still to come decide who gets the clients.
 	awaitsChecks bool
 }
@@ -46,6 +49,7 @@ func newSupposition(o Order, targets []commandTarget, left capacity) *suppositio
 	p := &supposition{
 		loop: first.loop, service: s, now: time.Now(),
 		servers: map[netip.AddrPort]*server.Server{}, takenOut: map[netip.AddrPort]bool{},
+		returnsServers: o.Do == DoResume || o.Do == DoReopen,
 	}
 	tooFew := left.warning(first.serviceLabel())
 	p.isAtRisk = tooFew != "" || o.Do == DoClose
