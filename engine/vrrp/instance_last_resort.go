@@ -7,7 +7,8 @@ import (
 )
 
 // An ineligible backup is the last resort. A master that finds no successor keeps its VIPs when its daemon stops, and
-// its kernel goes on serving. Such a backup therefore takes over only if no host answers ARP or neighbour discovery.
+// its kernel goes on serving. After a resignation, such a backup therefore takes over only if no host answers ARP or
+// neighbour discovery. After mere silence it does not ask, because a router or a cloud may answer for any address.
 
 // unansweredUntilVacant is how many probes in a row must get no answer, because a single one can be lost.
 const unansweredUntilVacant = 3
@@ -25,20 +26,19 @@ func (s holderSearch) hasFoundNone() bool { return s.unanswered >= unansweredUnt
 func (in *instance) isLastResort() bool {
 	m := &in.machine
 	isIneligibleBackup := m.role == backup && !m.holds && m.isUnfit()
-	return in.isElecting && isIneligibleBackup && !in.isDeaf() && in.loop.forwarder == KernelForwards
+	masterMayServe := in.vacancyWatch.hasResigned && in.loop.forwarder == KernelForwards
+	return in.isElecting && isIneligibleBackup && masterMayServe && !in.isDeaf()
 }
 
-// searchForHolder requests the probes that are due, and postpones a takeover until they are complete. After a
-// resignation they begin immediately, because a stopping master waits only briefly for its successor.
+// searchForHolder requests the probes that are due, and postpones a takeover until they are complete. They begin
+// immediately after the resignation, because a stopping master waits only briefly for its successor.
 func (in *instance) searchForHolder(now time.Time) {
 	m, search := &in.machine, &in.holderSearch
 	if !in.isLastResort() {
 		*search = holderSearch{}
 		return
 	}
-	isDue := !m.isWaiting(now)
-	followsMaster := in.vacancyWatch.master.IsValid() && m.current.IsValid() && !isDue
-	if followsMaster || search.hasFoundNone() {
+	if search.hasFoundNone() {
 		return
 	}
 	targets := in.targets()
@@ -46,7 +46,7 @@ func (in *instance) searchForHolder(now time.Time) {
 		return
 	}
 
-	if isDue {
+	if !m.isWaiting(now) {
 		m.deadline = now.Add(probeTimeout)
 	}
 	if !search.isProbing && !now.Before(search.nextProbe) {

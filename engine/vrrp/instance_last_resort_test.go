@@ -2,6 +2,7 @@ package vrrp
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -82,4 +83,39 @@ func TestAMasterThatDeletesItsVirtualServersLeavesTheVIPsToAnyBackup(t *testing.
 			expect(t, "who has the VIP", w.holders(), []bool{false, true})
 		})
 	}
+}
+
+func TestAnIneligibleBackupReplacesASilentMasterAlthoughARouterAnswers(t *testing.T) {
+	for name, before := range map[string]func(w *segment){
+		"in a pair": func(*segment) {},
+		"just after another backup has stopped": func(w *segment) {
+			third := w.start(4, assignment{Spec: testSpec(3), Fitness: withDeadService})
+			w.pass(10 * time.Second)
+			third.exit(instructions{Kind: leaveVIPs})
+		},
+	} {
+		withKernelPair(t, testSpec(3), serving("S"), withDeadService, func(t *testing.T, w *segment, first, second *wiredWorker) {
+			w.hasProxyARP.Store(true)
+			before(w)
+
+			first.unplug()
+			w.pass(4500 * time.Millisecond)
+
+			expect(t, "state "+name, second.lastStatus().State, Master)
+		})
+	}
+}
+
+func TestAnIneligibleDirectorTakesTheVIPsAtAColdStartAlthoughARouterAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &segment{forwarder: KernelForwards}
+		w.hasProxyARP.Store(true)
+
+		only := w.start(2, assignment{Spec: testSpec(3), Fitness: withDeadService})
+		w.pass(4500 * time.Millisecond)
+
+		expect(t, "who has the VIP", w.holders(), []bool{true})
+		only.exit(instructions{Kind: leaveVIPs})
+		w.stop()
+	})
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A vacancyWatch notices that no director holds the VIPs, which happens if none is able or allowed to take them. It
-// only reports, and has no part in the election.
+// A vacancyWatch notices that no director holds the VIPs, which happens if none is able or allowed to take them. Only
+// hasResigned has a part in the election; see [instance.isLastResort].
 type vacancyWatch struct {
 	// heldAt is the last time at which some host held the VIPs, or may have done so unnoticed.
 	heldAt time.Time
@@ -17,6 +17,9 @@ type vacancyWatch struct {
 	// master is the last director that has advertised, until it resigns or this one takes over.
 	master netip.Addr
 
+	// hasResigned is true from that director's resignation or farewell until there is a master again.
+	hasResigned bool
+
 	probedAt time.Time
 }
 
@@ -25,8 +28,10 @@ func (w *vacancyWatch) hear(now time.Time, a advert) {
 		w.heldAt = now
 		w.masterEvery = a.every
 		w.master = a.from
+		w.hasResigned = false
 	} else if a.from == w.master {
 		w.master = netip.Addr{}
+		w.hasResigned = true
 	}
 }
 
@@ -36,6 +41,7 @@ func (in *instance) watchForVacancy(now time.Time) {
 	watch := &in.vacancyWatch
 	if in.outcome.holds {
 		watch.master = netip.Addr{}
+		watch.hasResigned = false
 	}
 	awaitsTakeOver := in.isElecting && in.machine.role == backup
 	isFirstStep := watch.heldAt.IsZero()

@@ -14,6 +14,9 @@ import (
 type segment struct {
 	forwarder Forwarder
 
+	// hasProxyARP is true if a router answers every probe, whether or not a director has the VIP.
+	hasProxyARP atomic.Bool
+
 	mu      sync.Mutex
 	workers []*wiredWorker
 	history []string
@@ -153,6 +156,11 @@ func (d *wiredWorker) probe(all []target) probeAnswers {
 	d.segment.mu.Lock()
 	defer d.segment.mu.Unlock()
 	answers := probeAnswers{}
+	if d.segment.hasProxyARP.Load() {
+		for _, t := range all {
+			answers[t] = append(answers[t], macOf(254))
+		}
+	}
 	for _, other := range d.segment.workers {
 		if other == d || !other.hasVIP.Load() || other.isUnplugged.Load() {
 			continue
