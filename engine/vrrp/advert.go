@@ -22,6 +22,9 @@ type advert struct {
 	// standing is what the sender could serve, if hasStanding is true.
 	standing    Standing
 	hasStanding bool
+
+	// isImpaired is true if the standing has the [impairedMark].
+	isImpaired bool
 }
 
 var (
@@ -96,6 +99,7 @@ func (s Spec) decode(p packet) (advert, error) {
 	}
 	a := advert{from: p.from, priority: p.body[priorityAt], every: p.interval(), hasFailed: p.hasMark(failedMark)}
 	a.standing, a.hasStanding = p.standing()
+	a.isImpaired = a.hasStanding && p.isImpaired()
 	return a, nil
 }
 

@@ -62,7 +62,7 @@ func (g *group) whyOutdone(now time.Time) string {
 	reason := ""
 	for _, in := range g.members {
 		in.standings.forgetSilent(now, in.machine.rules)
-		reason = cmp.Or(reason, in.standings.whyOutdone(in.Fitness))
+		reason = cmp.Or(reason, in.standings.whyOutdone(g.fitnessOf(in)))
 	}
 	return reason
 }

@@ -19,14 +19,19 @@ type standingWatch map[netip.Addr]otherStanding
 
 type otherStanding struct {
 	Standing
-	heard time.Time
+	isImpaired bool
+	heard      time.Time
 
 	// betterSince is zero unless it outdoes this director's own.
 	betterSince time.Time
 }
 
+func (o otherStanding) isBetterThan(own fitness) bool {
+	return !own.overrules(o.isImpaired) && o.outdoes(own.Standing)
+}
+
 // hear takes a valid advert of another director.
-func (w standingWatch) hear(now time.Time, a advert, own Standing) {
+func (w standingWatch) hear(now time.Time, a advert, own fitness) {
 	if !a.hasStanding {
 		delete(w, a.from)
 		return
@@ -36,8 +41,9 @@ func (w standingWatch) hear(now time.Time, a advert, own Standing) {
 		return
 	}
 	other.Standing = a.standing
+	other.isImpaired = a.isImpaired
 	other.heard = now
-	if !other.outdoes(own) {
+	if !other.isBetterThan(own) {
 		other.betterSince = time.Time{}
 	} else if other.betterSince.IsZero() {
 		other.betterSince = now
@@ -62,7 +68,7 @@ func (w standingWatch) whyOutdone(f fitness) string {
 	for _, addr := range slices.SortedFunc(maps.Keys(w), netip.Addr.Compare) {
 		other := w[addr]
 		hasLasted := !other.betterSince.IsZero() && other.heard.Sub(other.betterSince) >= evidenceTime
-		if hasLasted && other.outdoes(f.Standing) {
+		if hasLasted && other.isBetterThan(f) {
 			return fmt.Sprintf("%v can serve more; failing here: %s", addr, f.Lacks)
 		}
 	}
@@ -78,7 +84,8 @@ func (in *instance) encode(to netip.Addr, priority uint8) packet {
 	if !m.greets || !isUnderstood {
 		return in.Spec.encode(in.site.self, to, priority)
 	}
-	return in.Spec.encodeWith(in.site.self, to, priority, standingMark+string(in.offer()))
+	trailer := markOfStanding(in.groupFitness.Impaired) + string(in.offer())
+	return in.Spec.encodeWith(in.site.self, to, priority, trailer)
 }
 
 // offer returns the standing that the director claims. It is empty unless the director could serve the VIPs.

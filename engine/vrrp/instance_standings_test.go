@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/engine/health"
 )
 
 // serving returns the fitness of an eligible director with the levels of [standingOf].
@@ -37,7 +39,7 @@ func TestAMasterIsOutdoneOnlyByABackupThatKeepsDoingBetter(t *testing.T) {
 
 		for second := range tt.seconds {
 			own = serving(tt.master(second))
-			watch.hear(now, advert{from: host(3), standing: standingOf(tt.backup(second)), hasStanding: true}, own.Standing)
+			watch.hear(now, advert{from: host(3), standing: standingOf(tt.backup(second)), hasStanding: true}, own)
 			now = now.Add(time.Second)
 		}
 
@@ -105,5 +107,26 @@ func TestNoDirectorPreemptsAMasterThatMayDoBetter(t *testing.T) {
 		a := advert{standing: standingOf(tt.master), hasStanding: true}
 
 		expect(t, tt.backup+" preempts "+tt.master, serving(tt.backup).allowsPreemption(a, Steady), tt.want)
+	}
+}
+
+func TestAFailedWeightedCheckCountsForMoreThanAFarm(t *testing.T) {
+	tracking := func(letters string, state health.State) fitness {
+		return serving(letters).withTracked([]Tracked{{State: state, Weight: -60}}, false)
+	}
+	const up, down = health.StateUp, health.StateDown
+	for name, tt := range map[string]struct {
+		first, second fitness
+		wantMoves     int
+	}{
+		"it fails on the master, and the backup lacks a farm": {tracking("SS", down), tracking("SL", up), 1},
+		"it fails on the backup, and the master lacks a farm": {tracking("SL", up), tracking("SS", down), 0},
+		"it fails on both, and the master lacks a farm":       {tracking("SL", down), tracking("SS", down), 1},
+	} {
+		withKernelPair(t, testSpec(3), tt.first, tt.second, func(t *testing.T, w *segment, first, second *wiredWorker) {
+			w.pass(time.Minute)
+
+			expect(t, "moves if "+name, int(second.lastStatus().Moves), tt.wantMoves)
+		})
 	}
 }

@@ -62,6 +62,10 @@ const farewellMark = "bye!"
 // standingMark precedes a [Standing], which directors that greet append to their advertisements.
 const standingMark = "able"
 
+// impairedMark replaces the standingMark while a tracked check with a weight is down. A greeting has no priority that
+// could show this.
+const impairedMark = "weak"
+
 // failedMark is appended to the resignation that a worker sends for a dead or frozen proxy, which cannot report its own
 // failure. keepalived rejects a packet with a mark, so a plain resignation follows.
 const failedMark = "dead"
@@ -147,9 +151,18 @@ func (p packet) isFarewell() bool { return p.hasMark(farewellMark) }
 
 func (p packet) hasMark(mark string) bool { return string(p.trailer()) == mark }
 
+func (p packet) isImpaired() bool { return bytes.HasPrefix(p.trailer(), []byte(impairedMark)) }
+
+func markOfStanding(isImpaired bool) string {
+	if isImpaired {
+		return impairedMark
+	}
+	return standingMark
+}
+
 // standing returns the standing in a packet, if it has a valid one.
 func (p packet) standing() (s Standing, isValid bool) {
-	data, hasMark := bytes.CutPrefix(p.trailer(), []byte(standingMark))
+	data, hasMark := bytes.CutPrefix(p.trailer(), []byte(markOfStanding(p.isImpaired())))
 	if !hasMark {
 		return "", false
 	}
