@@ -19,6 +19,11 @@ type standingTally struct {
 	isVIP     map[netip.Addr]bool
 	obstacles map[string]string
 
+	// sites leaves out the monitors.
+	all, sites ratingList
+}
+
+type ratingList struct {
 	ratings []vrrp.Rating
 
 	// lacking has the names of the services that another director may serve better.
@@ -35,9 +40,10 @@ func (t *standingTally) add(s *service, a ability) {
 	if t.isObstructed(s) {
 		level = vrrp.Lost
 	}
-	t.ratings = append(t.ratings, vrrp.Rating{ID: s.standingID, Level: level, IsOnVIP: t.isVIP[s.key().Addr.Addr()]})
-	if level <= vrrp.Makeshift {
-		t.lacking = append(t.lacking, cmp.Or(s.decl.Name, s.key().String()))
+	rating := vrrp.Rating{ID: s.standingID, Level: level, IsOnVIP: t.isVIP[s.key().Addr.Addr()]}
+	t.all.add(s, rating)
+	if !s.key().IsMonitor() {
+		t.sites.add(s, rating)
 	}
 }
 
@@ -48,10 +54,17 @@ func (t *standingTally) isObstructed(s *service) bool {
 	return t.obstacles[s.decl.Name] != "" || t.obstacles[s.key().String()] != ""
 }
 
+func (l *ratingList) add(s *service, rating vrrp.Rating) {
+	l.ratings = append(l.ratings, rating)
+	if rating.Level <= vrrp.Makeshift {
+		l.lacking = append(l.lacking, cmp.Or(s.decl.Name, s.key().String()))
+	}
+}
+
 // result returns [vrrp.Health.Standing] and [vrrp.Health.Lacks].
-func (t *standingTally) result() (standing vrrp.Standing, lacks string) {
-	slices.Sort(t.lacking)
-	return vrrp.NewStanding(t.ratings), journal.List(t.lacking, len(t.lacking))
+func (l *ratingList) result() (standing vrrp.Standing, lacks string) {
+	slices.Sort(l.lacking)
+	return vrrp.NewStanding(l.ratings), journal.List(l.lacking, len(l.lacking))
 }
 
 // levelOf goes by the latest results, and not by rise and fall, in which directors differ for a while.

@@ -38,6 +38,10 @@ func TestTheStandingRatesEachServiceThatCounts(t *testing.T) {
 			if got.Standing != want || got.Lacks != tt.wantLacks {
 				t.Errorf("%s: got %q, which lacks %q; want %q and %q", name, got.Standing, got.Lacks, want, tt.wantLacks)
 			}
+			want = vrrp.NewStanding([]vrrp.Rating{rating(shop, tt.wantShop), rating(db, vrrp.Lost), rating(unchecked, vrrp.Unsure)})
+			if got.SiteStanding != want || got.SiteLacks != tt.wantLacks {
+				t.Errorf("%s, without monitors: got %q, which lacks %q; want %q", name, got.SiteStanding, got.SiteLacks, want)
+			}
 		})
 	}
 }

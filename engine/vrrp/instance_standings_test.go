@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -129,4 +130,13 @@ func TestAFailedWeightedCheckCountsForMoreThanAFarm(t *testing.T) {
 			expect(t, "moves if "+name, int(second.lastStatus().Moves), tt.wantMoves)
 		})
 	}
+}
+
+func TestAFitFunctionReplacesTheMonitorsInTheStanding(t *testing.T) {
+	h := Health{Standing: standingOf("SL"), Lacks: "uplink", SiteStanding: standingOf("S")}
+	withFit := testSpec(3)
+	withFit.Fit = func(context.Context) (bool, string, error) { return true, "", nil }
+
+	expect(t, "with fit", fitnessOf("", h.concerning(withFit)), serving("S"))
+	expect(t, "without", h.concerning(testSpec(3)).Standing, standingOf("SL"))
 }
