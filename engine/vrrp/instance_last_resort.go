@@ -18,6 +18,9 @@ type holderSearch struct {
 	isProbing  bool
 	nextProbe  time.Time
 	unanswered int
+
+	// hasSeenHolder is true once a host has answered, which has replaced the deadline that the resignation had set.
+	hasSeenHolder bool
 }
 
 func (s holderSearch) hasFoundNone() bool { return s.unanswered >= unansweredUntilVacant }
@@ -60,13 +63,17 @@ func (in *instance) noteSearchResult(now time.Time, t target, holder net.Hardwar
 	search := &in.holderSearch
 	search.isProbing = false
 	in.wakeUp()
-	if holder == nil {
-		search.unanswered++
+	if holder != nil {
+		*search = holderSearch{nextProbe: now.Add(in.Spec.Every), hasSeenHolder: true}
+		in.standings.renew(now)
+		in.machine.leaveToHolder(now, fmt.Sprintf("%v still answers for %v", holder, t.ip))
 		return
 	}
-	*search = holderSearch{nextProbe: now.Add(in.Spec.Every)}
-	in.standings.renew(now)
-	in.machine.leaveToHolder(now, fmt.Sprintf("%v still answers for %v", holder, t.ip))
+	search.unanswered++
+	if search.hasSeenHolder && search.hasFoundNone() {
+		// Better backups have had their turn, and nobody serves the clients.
+		in.machine.awaitLoss(now, "no other host answers for the VIPs")
+	}
 }
 
 // wouldBlockBackup reports whether a stopping master must release the VIPs although it has no successor. An ineligible

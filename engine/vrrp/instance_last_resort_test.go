@@ -119,3 +119,21 @@ func TestAnIneligibleDirectorTakesTheVIPsAtAColdStartAlthoughARouterAnswers(t *t
 		w.stop()
 	})
 }
+
+// The VIPs vanish after a flush, or expire if the interval is too long for the master to await a successor.
+func TestAnIneligibleBackupTakesOverWithinAnIntervalOnceTheHolderLetsGo(t *testing.T) {
+	for _, every := range []time.Duration{time.Second, 3 * time.Second} {
+		spec := testSpec(3)
+		spec.Every = every
+		withKernelPair(t, spec, serving("S"), withDeadService, func(t *testing.T, w *segment, first, second *wiredWorker) {
+			first.exit(instructions{Kind: leaveVIPs})
+			w.pass(10 * time.Second)
+			expect(t, "who has the VIP after the stop", w.holders(), []bool{true, false})
+
+			first.hasVIP.Store(false)
+			w.pass(every + 500*time.Millisecond)
+
+			expect(t, "who has the VIP with every = "+every.String(), w.holders(), []bool{false, true})
+		})
+	}
+}
