@@ -14,6 +14,9 @@ import (
 // evidenceTime is how long a director must do better. If a farm fails for all, they differ for a shorter time.
 const evidenceTime = 20 * time.Second
 
+// maxUnfragmented is the longest message that fits into an Ethernet frame behind the header of IPv6, or of IPv4.
+const maxUnfragmented = 1500 - 40
+
 // A standingWatch has the standings of the other directors.
 type standingWatch map[netip.Addr]otherStanding
 
@@ -85,7 +88,12 @@ func (in *instance) encode(to netip.Addr, priority uint8) packet {
 		return in.Spec.encode(in.site.self, to, priority)
 	}
 	trailer := markOfStanding(in.groupFitness.Impaired) + string(in.offer())
-	return in.Spec.encodeWith(in.site.self, to, priority, trailer)
+	p := in.Spec.encodeWith(in.site.self, to, priority, trailer)
+	if len(p.body) > maxUnfragmented {
+		// The election must not depend on fragments, so the directors do without the comparison.
+		return in.Spec.encode(in.site.self, to, priority)
+	}
+	return p
 }
 
 // offer returns the standing that the director claims. It is empty unless the director could serve the VIPs.

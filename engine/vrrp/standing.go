@@ -47,7 +47,7 @@ const (
 	ratingSize = idSize + 1
 	onVIPFlag  = 0x80
 
-	// maxRatings lets a standing fit into one Ethernet frame. Beyond it, all directors leave out the same services.
+	// maxRatings lets a standing fit into one Ethernet frame. The services with the highest IDs are left out.
 	maxRatings = 200
 )
 
@@ -108,13 +108,19 @@ func (s Standing) levelOf(id ServiceID) (level Level, isDeclared bool) {
 	return s.at(i).Level, true
 }
 
+// mayOmit reports whether a service lies beyond the end of a full standing, which then says nothing about it.
+func (s Standing) mayOmit(id ServiceID) bool {
+	return s.count() == maxRatings && id > s.at(maxRatings-1).ID
+}
+
 // compare reports whether s is as good as other for each service of other, or at least has a level that is good enough.
 // It also reports whether s is then clearly better for one.
 func (s Standing) compare(other Standing, enough Level) (covers, exceeds bool) {
 	for i := range other.count() {
 		theirs := other.at(i)
 		ours, isDeclared := s.levelOf(theirs.ID)
-		if !isDeclared && !theirs.IsOnVIP {
+		isOwnAffair := !isDeclared && !theirs.IsOnVIP
+		if isOwnAffair || s.mayOmit(theirs.ID) {
 			continue
 		}
 		if ours < min(theirs.Level, enough) {

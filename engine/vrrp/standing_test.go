@@ -1,7 +1,10 @@
 package vrrp
 
 import (
+	"fmt"
+	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -74,6 +77,33 @@ func TestDirectorsWithManyServicesLeaveOutTheSame(t *testing.T) {
 
 	expect(t, "in another order", NewStanding(ratings), forwards)
 	expect(t, "count", forwards.count(), maxRatings)
+}
+
+func TestAServiceBeyondTheCutOffDoesNotCountAsLost(t *testing.T) {
+	withExtra := standingOf(strings.Repeat("S", 300))
+	lacksOne := standingOf("-L" + strings.Repeat("S", 298))
+
+	expect(t, "outdoes", withExtra.outdoes(lacksOne), true)
+}
+
+func TestAStandingNeverMakesAnAdvertExceedAFrame(t *testing.T) {
+	const ipv4HeaderSize = 20
+	for vips, wantStanding := range map[int]bool{100: true, 200: false} {
+		spec := testSpec(3)
+		spec.Addresses = nil
+		for i := range vips {
+			spec.Addresses = append(spec.Addresses, Address{Prefix: netip.PrefixFrom(host(byte(10+i)), 32), Interface: "eth0"})
+		}
+		in := newTestInstance(spec, host(2))
+		in.isCandidate = true
+		in.Fitness = serving(strings.Repeat("S", maxRatings))
+
+		greeting := in.encode(host(3), noPriority)
+
+		_, hasStanding := greeting.standing()
+		expect(t, fmt.Sprint("has a standing beside ", vips), hasStanding, wantStanding)
+		expect(t, fmt.Sprint("fits with ", vips), ipv4HeaderSize+len(greeting.body) <= 1500, true)
+	}
 }
 
 func TestAnAdvertWithAMalformedStandingCountsAsOneWithout(t *testing.T) {
