@@ -73,8 +73,8 @@ var exceptions = []exception{
 		"A off, lb1 loses B": vrrpsOfOneFile,
 		"B off, lb1 loses A": vrrpsOfOneFile,
 	}},
-	{needlessMove, "A tracked check without a weight counts for more than a farm.", layoutsByFault{
-		"lb2 loses A, lb1 loses the watched": unweightedTracks,
+	{needlessMove, "A tracked check counts for more than a farm.", layoutsByFault{
+		"lb2 loses A, lb1 loses the watched": and(unweightedTracks, "web and db, weights"),
 	}},
 	{needlessMove, "The VIP of a closed site goes to a director on which some server passes.", layoutsByFault{
 		"lb1's server off in a closure": {"shared local web"},
