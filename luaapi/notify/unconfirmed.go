@@ -68,7 +68,7 @@ func (t *tracker) fork() *tracker {
 
 // applyTo updates a tracker with what the directors have delivered, and with what they have only tried to deliver.
 func (ps *peers) applyTo(t *tracker, reportsFor func(election string) bool) {
-	ps.log.applyTo(t, reportsFor)
+	ps.log.applyTo(t, ps.file, reportsFor)
 
 	// The log does not know of a failed delivery, so its entry counts only if it is the answer to a relay request.
 	for id, p := range t.saved {
