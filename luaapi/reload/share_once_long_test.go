@@ -114,3 +114,22 @@ func TestShareTellsARemedyOfTheGraceOfAnotherDirectorsDrain(t *testing.T) {
 		s.expectActions(2*time.Minute, ". ran, . ran")
 	})
 }
+
+// The director that sees the failure first would win an election that only the remedy holds.
+func TestARemedyWithoutOnceRunsWhereItsVirtualServerIsInCharge(t *testing.T) {
+	servertest.Slow(t)
+	policy := firstCheckedWeb + `on("down", remedy { max = 1, function() did(web.in_charge) end })
+		on("drained", function() did(web.in_charge) end)`
+	onSite(t, 2, firstCheckedWeb, func(s *site) {
+		s.lb[0].load(policy)
+		s.lb[0].drain(6)
+		s.expectActions(10*time.Second, "0 true")
+		s.lb[1].load(policy)
+
+		s.respond("1:1", "refused")
+		s.expectActions(10*time.Second, "")
+
+		s.respond("*:1", "refused")
+		s.expectActions(time.Minute, "0 true")
+	})
+}
