@@ -133,3 +133,15 @@ func TestARemedyWithoutOnceRunsWhereItsVirtualServerIsInCharge(t *testing.T) {
 		s.expectActions(time.Minute, "0 true")
 	})
 }
+
+func TestARemedyWithoutOnceFinishesWithoutEtcd(t *testing.T) {
+	servertest.Slow(t)
+	const remedy = `on("down", remedy { max = 1, function() did "stop"; sleep "2m"; did "start" end })`
+	onSite(t, 1, firstCheckedWeb+remedy, func(s *site) {
+		s.respond("*:1", "refused")
+		s.expectActions(10*time.Second, "0 stop")
+
+		s.etcd.Stop(true)
+		s.expectActions(3*time.Minute, "0 start")
+	})
+}

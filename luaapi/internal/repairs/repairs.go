@@ -1,7 +1,8 @@
 // Package repairs lets the directors of a pair see each other's runs of a remedy for shared cases. A run continues on
 // its director after a failover, so the new master has to wait for it.
 //
-// A cluster needs none of this, because a run there ends with the leadership.
+// A cluster has none of this. A run with once = true ends there with the leadership, and any other run accepts a second
+// repair, because the director that has lost etcd could tell nobody.
 package repairs
 
 import (

@@ -55,18 +55,17 @@ function Charge:allows(case)
   return has_listened, why_not
 end
 
----Calls a function if this director may still repair a shared case. In a cluster, losing the lead cancels the call.
+---Calls a function if this director may still repair a shared case. In a cluster, losing the lead cancels the call
+---only with once = true. Otherwise half a repair, such as a stop without its start, is worse than a second one.
 ---@param case luavs.remedy.Case
 ---@param f fun(token: integer?) gets a fencing token only with once = true, because it may otherwise run without a leader
 ---@return boolean ok false if f has not run, or not to its end
 ---@return string? why_not
 function Charge:call(case, f)
   if self.once then return loader.lead(self.identity, case.service, f) end
-  if case.leaderless_since then
-    f()
-    return true
-  end
-  return loader.lead(self.identity, case.service, function() f() end)
+  local may_repair, why_not = self:allows(case)
+  if may_repair then f() end
+  return may_repair, why_not
 end
 
 return Charge
