@@ -5,7 +5,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/processes"
@@ -38,7 +37,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"tag_text":       tagText,
 		"omit_absent":    ld.checks.omitAbsent,
 		"forbidden":      ld.hints.forbidden,
-		"is_local":       isLocalTo(checks.NewMachine()),
+		"is_local":       ld.rt.isLocal,
 		"replaced":       ld.rt.isReplaced,
 		"declare_remedy": ld.declareRemedy,
 		"problem":        ld.rt.setProblem,
@@ -122,14 +121,12 @@ func suggestWord(L *lua.LState) int {
 	return 1
 }
 
-// isLocalTo returns the implementation of is_local(IP), which reports whether IP is an address of this director.
-func isLocalTo(machine *checks.Machine) lua.LGFunction {
-	return func(L *lua.LState) int {
-		// An invalid address parses as the zero value, which no machine has.
-		ip, _ := netip.ParseAddr(L.CheckString(1))
-		L.Push(lua.LBool(machine.Addrs()[ip]))
-		return 1
-	}
+// isLocal implements is_local(IP), which reports whether IP is an address of this director.
+func (rt *runtime) isLocal(L *lua.LState) int {
+	// An invalid address parses as the zero value, which no machine has.
+	ip, _ := netip.ParseAddr(L.CheckString(1))
+	L.Push(lua.LBool(rt.Addrs()[ip]))
+	return 1
 }
 
 // isReplaced implements replaced(), which reports whether a reload has replaced or removed this version of the policy.

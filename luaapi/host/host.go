@@ -3,6 +3,7 @@ package host
 import (
 	"iter"
 	"log/slog"
+	"net/netip"
 	"sync/atomic"
 
 	lua "github.com/yuin/gopher-lua"
@@ -63,6 +64,8 @@ type Host struct {
 	Candidate share.Candidate // for jobs that one director runs for all
 
 	VIPs func() []vrrp.Status // of all policies; may be nil
+
+	Addrs func() map[netip.Addr]bool // of the machine, including the VIPs that it holds
 
 	Diagnosis func() status.Diagnosis // further findings for notifiers; may be nil
 

@@ -21,12 +21,13 @@ function Charge.new(identity, once)
   return setmetatable({ identity = identity, once = once }, Charge)
 end
 
----Reports whether an event concerns this director itself, which no other can repair: its role, or a server on loopback.
+---Reports whether an event concerns this director itself, which no other can repair: a server of its own, its IPVS
+---table, or anything apart from a virtual server, such as its role or its network.
 ---@param ev luavs.Event
 ---@return boolean
 local function is_about_director(ev)
-  if ev.server then return ev.server.ip == "::1" or ev.server.ip:sub(1, #"127.") == "127." end
-  return ev.vip ~= nil
+  if ev.server then return loader.is_own_address(ev.server.ip) end
+  return ev.service == nil or ev.kind == "drift"
 end
 
 ---Reports whether all directors have the case of an event in common, so that one of them repairs it.

@@ -11,6 +11,7 @@ import (
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
+	"luavs/ipvs"
 	"luavs/luaapi/internal/policytest"
 )
 
@@ -106,9 +107,12 @@ on("down", remedy { max = 1, %s function(ev, ...) repairs[#repairs + 1] = select
 virtual_server "10.0.0.1:80" { check = asked, real_server "%s" }`
 		withToken, withoutToken, never = "1", "0", ""
 	)
+	machine := map[netip.Addr]bool{netip.MustParseAddr("10.0.0.7"): true, netip.MustParseAddr("10.0.0.2"): true}
 	for name, tt := range map[string]struct{ once, server, onMaster, onBackup, withoutMaster string }{
 		"by default":       {"", "192.168.0.1:80", withoutToken, never, withoutToken},
 		"on loopback":      {"", "127.0.0.2:80", withoutToken, withoutToken, withoutToken},
+		"on its address":   {"", "10.0.0.7:80", withoutToken, withoutToken, withoutToken},
+		"on a VIP":         {"", "10.0.0.2:80", withoutToken, never, withoutToken},
 		"once":             {"once = true,", "192.168.0.1:80", withToken, never, never},
 		"once on loopback": {"once = true,", "127.0.0.2:80", withToken, never, never},
 		"on each":          {"once = false,", "192.168.0.1:80", withoutToken, withoutToken, withoutToken},
@@ -116,6 +120,7 @@ virtual_server "10.0.0.1:80" { check = asked, real_server "%s" }`
 		expect := func(role, want string, assume func(*fakeVRRP)) {
 			policytest.WithActivePolicy(t, fmt.Sprintf(policy, tt.once, tt.server), func(l *policytest.Live) {
 				assume(joinFakeVRRP(l))
+				l.Env().Addrs = func() map[netip.Addr]bool { return machine }
 				l.FailChecks(tt.server)
 				l.Advance(time.Minute)
 				expectRepairs(l, name+", "+role, want)
@@ -161,6 +166,37 @@ func TestABackupRepairsItself(t *testing.T) {
 
 			expectRepairs(l, "for "+string(kind), "web")
 			l.Expect("shared records", strings.Join(l.Env().Store.Values(l.Env().Name).Names("remedy once/"), " "), "")
+		})
+	}
+}
+
+func TestABackupRepairsItsOwnNetworkTableAndProblems(t *testing.T) {
+	const policy = `
+repairs = {}
+on(%q, remedy { function(ev) repairs[#repairs + 1] = ev.kind end })
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
+	web := &model.ServiceView{}
+	web.Spec.Protocol = ipvs.TCP
+	web.Spec.Addr = netip.MustParseAddrPort("10.0.0.1:80")
+	problem := &model.Problem{Name: model.ProblemJobFailed}
+	for _, tt := range []struct {
+		event model.Event
+		want  string
+	}{
+		{model.Event{Kind: model.EventIsolated}, "isolated"},
+		{model.Event{Kind: model.EventConnected}, "connected"},
+		{model.Event{Kind: model.EventProblem, Problem: problem}, "problem"},
+		{model.Event{Kind: model.EventDrift, Service: web}, "drift"},
+		{model.Event{Kind: model.EventProblem, Problem: problem, Service: web}, ""},
+	} {
+		policytest.WithActivePolicy(t, fmt.Sprintf(policy, tt.event.Kind), func(l *policytest.Live) {
+			joinFakeVRRP(l)
+
+			tt.event.At = time.Now()
+			l.Policy.Config().Observer.Observe(tt.event)
+			l.Advance(time.Minute)
+
+			expectRepairs(l, "for "+string(tt.event.Kind), tt.want)
 		})
 	}
 }
