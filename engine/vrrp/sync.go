@@ -165,7 +165,7 @@ func (s *syncer) reconcile() {
 	s.bound = s.wish.binding
 	s.owns = s.wish != syncWish{}
 	if s.owns {
-		s.failure = enableRefresh(kernel)
+		enableRefresh(kernel)
 	}
 }
 

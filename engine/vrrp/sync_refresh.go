@@ -1,10 +1,6 @@
 package vrrp
 
-import (
-	"fmt"
-
-	"luavs/ipvs"
-)
+import "luavs/ipvs"
 
 // syncSysctls is the part of a kernel that has the settings of its sync daemons.
 type syncSysctls interface {
@@ -20,30 +16,22 @@ var refreshSysctls = []struct{ name, kernelDefault, value string }{
 	{"sync_threshold", "3 50", "0 0"},
 }
 
-// enableRefresh turns on the periodic refresh, unless the operator has changed one of its sysctls.
-func enableRefresh(kernel ipvs.SyncDaemons) error {
+// enableRefresh turns on the periodic refresh, unless the operator has changed one of its sysctls. The daemons work
+// without it, and a container may be unable to write them, so an error is left to the doctor's finding sync-refresh-off.
+func enableRefresh(kernel ipvs.SyncDaemons) {
 	sysctls, ok := kernel.(syncSysctls)
 	if !ok {
-		return nil
+		return
 	}
 	for _, s := range refreshSysctls {
 		value, err := sysctls.Sysctl(s.name)
-		if err != nil {
-			return refreshError(err)
-		}
-		if value != s.kernelDefault {
-			return nil
+		if err != nil || value != s.kernelDefault {
+			return
 		}
 	}
 	for _, s := range refreshSysctls {
 		if err := sysctls.SetSysctl(s.name, s.value); err != nil {
-			return refreshError(err)
+			return
 		}
 	}
-	return nil
-}
-
-func refreshError(cause error) error {
-	return fmt.Errorf("cannot turn on the periodic refresh, so a failover resets quiet connections: %w; "+
-		`set net.ipv4.vs.sync_refresh_period to 10 and net.ipv4.vs.sync_threshold to "0 0"`, cause)
 }

@@ -1,7 +1,6 @@
 package vrrp
 
 import (
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -104,7 +103,7 @@ func TestSyncDaemonsRunAlthoughTheRefreshCannotBeTurnedOn(t *testing.T) {
 	daemons, err := kernel.Daemons()
 	must(t, err)
 	expect(t, "sync daemons", len(daemons), 2)
-	expect(t, "advice in "+s.problem(), strings.Contains(s.problem(), "set net.ipv4.vs.sync_refresh_period"), true)
+	expect(t, "problem", s.problem(), "")
 }
 
 func TestWithBackupOnlyTheBackupDaemonRunsWhileNoHolderHasVIPs(t *testing.T) {

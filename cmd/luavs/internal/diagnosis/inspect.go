@@ -50,8 +50,8 @@ func Inspect(ctx context.Context, site Site, table ipvs.Table, tableErr error) *
 		f.waiting = f.connections.waitingClients()
 		f.missed("the sync daemons", f.readSyncDaemons())
 	}
-	f.readSysctls(vsConntrack, conntrackLoose, conntrackLiberal, vsExpireNodest, vsExpireDrained)
-	f.readSysctls(modulesDisabled, ipv4Neighbours, ipv6Neighbours)
+	f.readSysctls(vsConntrack, conntrackLoose, vsExpireNodest, vsExpireDrained, modulesDisabled, ipv4Neighbours, ipv6Neighbours)
+	f.readSysctls(vsSyncRefresh, vsSyncThreshold, conntrackLiberal)
 	f.inspectLink(allLinks)
 	for _, l := range f.links {
 		f.inspectLink(l)

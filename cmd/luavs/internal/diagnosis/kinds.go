@@ -71,6 +71,7 @@ var kinds = map[Name]kind{
 	ClientOnDirector:     {observed, cause},
 	NotExamined:          {observed, cause},
 	FirewallDropsVRRP:    {observed, cause},
+	SyncRefreshOff:       {observed, cause},
 	FirewallDropsSync:    {observed, cause},
 	FirewallDropsShare:   {observed, cause},
 	NATReturnPath:        {observed, symptom},

@@ -66,6 +66,7 @@ const (
 	FirewallDropsVRRP  Name = "firewall-drops-vrrp"
 	FirewallDropsSync  Name = "firewall-drops-sync"
 	FirewallDropsShare Name = "firewall-drops-share"
+	SyncRefreshOff     Name = "sync-refresh-off"
 )
 
 // Names returns the names of all findings, sorted. They are kinds of problems, so a new one needs an entry in

@@ -52,6 +52,7 @@ func (e *exam) examineDirectors() {
 		if spec.Sync != "" {
 			e.syncPasses(ipvs.Daemon{Role: ipvs.Master, Interface: spec.Sync})
 			e.syncPasses(ipvs.Daemon{Role: ipvs.Backup, Interface: spec.Sync})
+			e.syncRefreshes()
 		}
 	}
 	for _, d := range e.syncDaemons {
@@ -105,6 +106,28 @@ func (e *exam) syncPasses(d ipvs.Daemon) {
 		update.From = netip.AddrPortFrom(sender, 0)
 		e.arrives(syncChannel, update, d.Interface)
 	}
+}
+
+// syncRefreshes looks for a kernel that synchronises a connection by its count of packets, which a quiet one does not
+// reach. A period in sync_threshold applies even with sync_refresh_period; see ip_vs_sync_conn_needed.
+func (e *exam) syncRefreshes() {
+	const everyPacket, refreshSeconds = 1, 10
+	var evidence string
+	switch period := e.sysctls[vsSyncThreshold]; {
+	case period > everyPacket:
+		evidence = fmt.Sprintf("%v synchronises a connection only once in %d packets", vsSyncThreshold, period)
+	case period == 0 && e.isOff(vsSyncRefresh):
+		evidence = e.show(vsSyncRefresh)
+	default:
+		return
+	}
+	e.report(Finding{
+		Name: SyncRefreshOff, Severity: Hint,
+		Effect:   "The next failover resets quiet connections, because the backup does not learn of them, or forgets them.",
+		Evidence: evidence,
+		Fix:      []string{command("sysctl -w", vsSyncThreshold.String()+"=0 0"), vsSyncRefresh.set(refreshSeconds)},
+		Advice:   "Put both settings into a file in /etc/sysctl.d on every director.",
+	})
 }
 
 // sharePasses traces UDP, and the first packets of a TCP connection in each direction.

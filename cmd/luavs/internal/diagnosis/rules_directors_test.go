@@ -58,6 +58,13 @@ func TestRulesOfTrafficBetweenDirectors(t *testing.T) {
 		{"another program's backup", changes{director, runs(ipvs.Daemon{Role: ipvs.Backup, Interface: "eth0", Port: 9000}), admitsOnly()}, "hint firewall-drops-sync: advice --dport 9000"},
 		{"a master only sends", changes{director, runs(ipvs.Daemon{Role: ipvs.Master, Interface: "eth0"}), admitsOnly()}, ""},
 
+		{"sync with the kernel's defaults", changes{syncs, set(vsSyncThreshold, 50), set(vsSyncRefresh, 0)}, "hint sync-refresh-off: sync_threshold=0 0"},
+		{"only the refresh period", changes{syncs, set(vsSyncThreshold, 50), set(vsSyncRefresh, 10)}, "hint sync-refresh-off: once in 50 packets"},
+		{"only the threshold", changes{syncs, set(vsSyncThreshold, 0), set(vsSyncRefresh, 0)}, "hint sync-refresh-off: sync_refresh_period is 0"},
+		{"periodic refresh", changes{syncs, set(vsSyncThreshold, 0), set(vsSyncRefresh, 10)}, ""},
+		{"every packet is synchronised", changes{syncs, set(vsSyncThreshold, 1), set(vsSyncRefresh, 0)}, ""},
+		{"the defaults without sync", changes{unicast, set(vsSyncThreshold, 50), set(vsSyncRefresh, 0)}, ""},
+
 		{"share", changes{shares, admitsOnly(replies, tcp, udp)}, ""},
 		{"share without TCP", changes{shares, admitsOnly(replies, udp)}, "hint firewall-drops-share: advice -p tcp -s 10.0.0.3 -d 10.0.0.2 --dport 8849"},
 		{"share without UDP", changes{shares, admitsOnly(replies, tcp)}, "hint firewall-drops-share: advice -p udp"},

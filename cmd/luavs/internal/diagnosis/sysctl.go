@@ -22,6 +22,8 @@ const (
 	vsExpireDrained  sysctl = "net/ipv4/vs/expire_quiescent_template"
 	vsSloppyTCP      sysctl = "net/ipv4/vs/sloppy_tcp"
 	vsSloppySCTP     sysctl = "net/ipv4/vs/sloppy_sctp"
+	vsSyncRefresh    sysctl = "net/ipv4/vs/sync_refresh_period"
+	vsSyncThreshold  sysctl = "net/ipv4/vs/sync_threshold"
 	conntrackLiberal sysctl = "net/netfilter/nf_conntrack_tcp_be_liberal"
 	conntrackLoose   sysctl = "net/netfilter/nf_conntrack_tcp_loose"
 	conntrackCount   sysctl = "net/netfilter/nf_conntrack_count"
@@ -45,16 +47,17 @@ func (s sysctl) String() string { return swapSeparators.Replace(string(s)) }
 // set returns the command that sets it.
 func (s sysctl) set(value int) string { return command("sysctl -w", fmt.Sprintf("%v=%d", s, value)) }
 
-// readSysctls reads sysctls that have one number.
+// readSysctls keeps the last number of a sysctl that has several, such as the period of sync_threshold.
 func (f *Facts) readSysctls(all ...sysctl) {
 	for _, s := range all {
 		text, err := os.ReadFile("/proc/sys/" + string(s))
 		if !errors.Is(err, fs.ErrNotExist) {
 			f.missed(s.String(), err)
 		}
-		n, err := strconv.Atoi(strings.TrimSpace(string(text)))
-		if err == nil {
-			f.sysctls[s] = n
+		for number := range strings.FieldsSeq(string(text)) {
+			if n, err := strconv.Atoi(number); err == nil {
+				f.sysctls[s] = n
+			}
 		}
 	}
 }
