@@ -63,7 +63,7 @@ func TestGreenIsOnlyForWhatIsWell(t *testing.T) {
 
 func TestAllTimesAreInTheZoneOfTheDirector(t *testing.T) {
 	const offset = 5*time.Hour + 30*time.Minute
-	time.Now().Zone() // This process must read its own zone first.
+	t.Log("the test runs in the zone", time.Now().Format("MST")) // This process must read its own zone first.
 	t.Setenv("TZ", writeFixedZone(t, offset))
 	daemon := startSmallSite(t)
 	b := newBrowser(t)
