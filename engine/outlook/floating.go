@@ -36,21 +36,26 @@ func failedService(vip vrrp.Status) string {
 
 // floatingProblems is [vipProblems] for a director whose clients use the tracked service itself.
 func floatingProblems(vip vrrp.Status, shared *share.Status) []model.Problem {
-	hasHandedOver := vip.State == vrrp.Backup && !vip.Yield.Since.IsZero()
+	hasHandedOver := vip.State == vrrp.Backup && !vip.Yield.Since.IsZero() && !vip.LeftToStopped
 	if hasHandedOver {
 		// Like a drained server, the service may be stopped on purpose.
 		vip.Tracked = nil
 	}
 	all := vipProblems(vip)
 	failure := failedService(vip)
-	if vip.State != vrrp.Master || failure == "" {
+	isLastDirector := vip.State == vrrp.Master || vip.LeftToStopped
+	if !isLastDirector || failure == "" {
 		return all
 	}
 	holds := holdsText(addressesOf([]vrrp.Status{vip}))
 	p := model.NewProblem(model.ProblemVIPUnserved, failure+"; this director still "+holds+", because no other has taken over")
 	p.VIP, p.VIPName = vip.String(), vip.Name
 	yielded := yieldedPeer(shared)
-	if yielded != "" {
+	switch {
+	case vip.LeftToStopped:
+		p.Evidence = failure + "; LuaVS has stopped on the host that " + holds + ", so nothing checks the service there"
+		p.Advice = "Start LuaVS on that host, and repair the tracked service here."
+	case yielded != "":
 		p.Advice = fmt.Sprintf(adviceAfterYield, yielded, vip.Name)
 	}
 	return append(all, p)

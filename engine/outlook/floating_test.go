@@ -53,6 +53,7 @@ func TestOnlyAVIPOnAFailedServiceIsAnOutage(t *testing.T) {
 	weigh := func(s *status.Status) { s.VIPs[0].Tracked[0].Weight = -20 }
 	weighByFile := func(s *status.Status) { s.VIPs[0].Tracked[0].WeightAdvised = true }
 	balance := func(s *status.Status) { s.OnlyVIPs = false }
+	stopMaster := func(s *status.Status) { s.VIPs[0].State, s.VIPs[0].LeftToStopped = vrrp.Backup, true }
 	type names = []model.ProblemName
 	for name, tt := range map[string]struct {
 		site status.Status
@@ -61,6 +62,7 @@ func TestOnlyAVIPOnAFailedServiceIsAnOutage(t *testing.T) {
 		"a healthy master":                 {floatingSite(2), nil},
 		"a failed master":                  {floatingSite(2, stopNginx), names{unfit, unserved}},
 		"a failed backup":                  {floatingSite(2, handOverToLast, stopNginx), names{unfit}},
+		"the same, and a stopped master":   {floatingSite(2, stopMaster, stopNginx), names{unfit, unserved}},
 		"a check with a weight":            {floatingSite(2, weigh, stopNginx), names{failed}},
 		"a weight from a file":             {floatingSite(2, weighByFile, stopNginx), names{unfit}},
 		"a director with virtual servers":  {floatingSite(2, balance, stopNginx), names{unfit}},

@@ -43,6 +43,7 @@ func (g *group) step(now time.Time) {
 		f := g.fitnessOf(in)
 		in.isCandidate = f.isEligible()
 		f.Unfit = cmp.Or(f.Unfit, outdone)
+		f.HasFault = f.HasFault || outdone != ""
 		in.decide(now, f)
 		if in.isElecting {
 			electing = append(electing, &in.machine)

@@ -92,7 +92,9 @@ func (in *instance) wakeUp() { in.group.due = time.Time{} }
 // ownFitness adds a yield and the worker's own findings to the fitness that the daemon has sent.
 func (in *instance) ownFitness() fitness {
 	f := in.Fitness
-	f.Unfit = cmp.Or(in.Yield.text(), in.obstacle(), in.outcome.rejection, f.Unfit)
+	fault := cmp.Or(in.obstacle(), in.outcome.rejection, f.Unfit)
+	f.HasFault = fault != ""
+	f.Unfit = cmp.Or(in.Yield.text(), fault)
 	return f
 }
 

@@ -26,9 +26,10 @@ type holderSearch struct {
 func (s holderSearch) hasFoundNone() bool { return s.unanswered >= unansweredUntilVacant }
 
 // isLastResort is false under the proxy, whose traffic ends with the daemon, and for a deaf backup, which always probes.
+// It is also false for a backup that has merely yielded, because that one serves at least as well as a stopped master.
 func (in *instance) isLastResort() bool {
 	m := &in.machine
-	isIneligibleBackup := m.role == backup && !m.holds && m.isUnfit()
+	isIneligibleBackup := m.role == backup && !m.holds && m.fitness.HasFault
 	masterMayServe := in.vacancyWatch.hasResigned && in.loop.forwarder == KernelForwards
 	return in.isElecting && isIneligibleBackup && masterMayServe && !in.isDeaf()
 }

@@ -27,15 +27,34 @@ func TestAStoppedMasterKeepsTheVIPsFromAnIneligibleBackupUntilItsHostIsGone(t *t
 				expect(t, "who has the VIP", w.holders(), []bool{true, false})
 				expect(t, "its lifetime", first.lastLifetime(), 0)
 				expect(t, "moves of the backup", second.lastStatus().Moves, 0)
+				expect(t, "it reports the stopped holder", second.lastStatus().LeftToStopped, true)
 				expect(t, "its master", second.lastStatus().Master.IsValid(), false)
 				expectText(t, "its reason", second.lastStatus().Reason, "02:00:00:00:00:02 still answers for 10.0.0.1")
 
 				first.unplug()
 				w.pass(4500 * time.Millisecond)
 				expect(t, "state once the host is gone", second.lastStatus().State, Master)
+				expect(t, "it still reports the stopped holder", second.lastStatus().LeftToStopped, false)
 			})
 		})
 	}
+}
+
+func TestABackupThatHasMerelyYieldedRelievesAStoppingMaster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &segment{forwarder: KernelForwards}
+		first := w.start(2, assignment{Spec: testSpec(3), Fitness: serving("S")})
+		w.pass(10 * time.Second)
+		second := w.start(3, assignment{Spec: testSpec(3), Fitness: serving("S"), Yield: Yield{Since: time.Now(), By: "root"}})
+		w.pass(time.Minute)
+
+		first.exit(instructions{Kind: leaveVIPs})
+		w.pass(5 * time.Second)
+
+		expect(t, "who has the VIP", w.holders(), []bool{false, true})
+		second.exit(instructions{Kind: leaveVIPs})
+		w.stop()
+	})
 }
 
 func TestTwoLostProbesDoNotEndTheWaitOfAnIneligibleBackup(t *testing.T) {

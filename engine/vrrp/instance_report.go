@@ -157,6 +157,7 @@ func (in *instance) snapshot(now time.Time) snapshot {
 		Offline:      in.isOffline(),
 		Stopping:     in.end == exits,
 	}
+	s.LeftToStopped = in.holderSearch.hasSeenHolder
 	if s.NoMaster {
 		s.SilentMaster = in.vacancyWatch.master
 	}
