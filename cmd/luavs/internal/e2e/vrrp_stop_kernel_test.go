@@ -22,10 +22,13 @@ func TestExtendedKernelAStoppedMasterKeepsItsVirtualMAC(t *testing.T) {
 
 func stopBesideIneligibleBackup(t *testing.T, vip, fields string) {
 	p := newPair(t, vip)
-	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, addresses = "`+vip+`", `+fields+` }`)
+	p.addServers()
+	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, addresses = "`+vip+`",
+		track = check.interface { "eth1" }, `+fields+` }`)
 	master, backup := p.bootInTurn()
 	p.roles()
-	backup.says("exit 0", "yield", "web")
+	p.ip("-n "+backup.name, "link set eth1 down")
+	backup.says("this director is ineligible", "status", "--all")
 
 	p.expect("the master restarts", p.observe(takeOverAdverts, func() {
 		master.signal(syscall.SIGTERM)
