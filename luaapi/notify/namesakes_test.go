@@ -1,3 +1,5 @@
+//go:build !race || extended
+
 package notify
 
 import "testing"

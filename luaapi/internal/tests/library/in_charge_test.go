@@ -34,6 +34,10 @@ func joinFakeVRRP(l *policytest.Live) *fakeVRRP {
 	l.Advance(time.Second)
 	fake := &fakeVRRP{}
 	l.Env().VIPs = fake.statuses
+	// A request to the loop orders that write before the loop's own reads, which follow a timer.
+	if _, err := l.Engine.Status(l.T.Context()); err != nil {
+		l.T.Fatal(err)
+	}
 	return fake
 }
 
