@@ -9,7 +9,6 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/internal/commands"
 	"luavs/engine/internal/marks"
-	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/plan"
@@ -116,7 +115,7 @@ func (o *Ordered) noteConnections(s *service, before *ipvs.Entry) {
 func (s *service) undeclaredGuests() (addrs []string) {
 	for _, member := range s.members {
 		isMember := func(d ipvs.Destination) bool { return d.Addr == member.Addr }
-		isSorry := slices.ContainsFunc(s.decl.Adds, isMember) || rotation.IsSorryPage(s.decl, member.Addr)
+		isSorry := slices.ContainsFunc(s.decl.Adds, isMember) || s.decl.IsSorryPage(member.Addr)
 		isGuest := s.roster.Find(member.Addr) == nil
 		if hasWeight(member) && isGuest && !isSorry {
 			addrs = append(addrs, member.Addr.String())

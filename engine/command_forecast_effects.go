@@ -100,7 +100,7 @@ func (p *supposition) newClients(r rotation.Rotation) Effect {
 
 	e := p.effect(outlook.Bad, "New clients of %s will go to %s.", shortList(names))
 	if healthy > 0 {
-		pool := outlook.Count(len(p.facts.Servers), "server")
+		pool := check.Count(len(p.facts.Servers), "server")
 		e = p.effect(outlook.Warn, "New clients of %s will go to %d of %s: %s.", servers, pool, shortList(names))
 	}
 	if healthy == len(names) && r.Quorum != model.QuorumLost && !p.isAtRisk {
@@ -112,9 +112,9 @@ func (p *supposition) newClients(r rotation.Rotation) Effect {
 
 func (p *supposition) nameOf(addr netip.AddrPort) string {
 	switch {
-	case rotation.IsSorryPage(p.facts.Decl, addr):
+	case p.facts.Decl.IsSorryPage(addr):
 		return "the sorry page"
-	case rotation.IsInAdds(p.facts.Decl, addr):
+	case p.facts.Decl.IsSorryServer(addr):
 		return "the sorry server " + addr.String()
 	}
 	return serverName(p.service.roster.Find(addr), addr)

@@ -146,7 +146,7 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 	r := drain.Removal{Spec: s.decl.Spec, InKernel: s.mayHave(addr), Drain: s.decl.Drain}
 	// The sorry page is not a server, so srv is nil for it and this minimum stays. It gets no minimum if the kernel
 	// keeps clients tied to a destination with weight 0, because they would not reach the recovered servers meanwhile.
-	if rotation.IsSorryPage(s.decl, addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
+	if s.decl.IsSorryPage(addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
 		r.Drain = max(r.Drain, sorryPageDrain)
 	}
 	if srv == nil {

@@ -18,7 +18,7 @@ import (
 func (p Previewer) warnOfRemovals(s *service, departures []rotation.Departure) {
 	for _, d := range departures {
 		addr := d.Destination.Addr
-		isRemoved := s.server(addr) == nil && d.GraceCause == drain.NoCause && !rotation.IsSorryPage(s.decl, addr)
+		isRemoved := s.server(addr) == nil && d.GraceCause == drain.NoCause && !s.decl.IsSorryPage(addr)
 		drains, isSet := p.Running.drains[serverKey{s.key(), addr}]
 		if !isSet {
 			drains = s.decl.Drain > 0 || s.facts().FinishesRequests(presumedServer(s.decl, addr))

@@ -9,7 +9,6 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine/internal/reweight"
-	"luavs/engine/internal/rotation"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -130,9 +129,9 @@ func (s *service) stepText(step plan.Step) string {
 	srv := s.server(step.Destination.Addr)
 	if srv != nil {
 		name = srv.Name()
-	} else if rotation.IsSorryPage(s.decl, step.Destination.Addr) {
+	} else if s.decl.IsSorryPage(step.Destination.Addr) {
 		name = "the sorry page"
-	} else if rotation.IsInAdds(s.decl, step.Destination.Addr) {
+	} else if s.decl.IsSorryServer(step.Destination.Addr) {
 		name = "the fallback " + name
 	}
 	switch step.Op {

@@ -19,12 +19,12 @@ const servicesJob = "virtual servers"
 // on several directors. That is the leader of the cluster, or else the VRRP master, or else this director.
 func (rt *runtime) elections(L *lua.LState, job string) leadership.Results {
 	// Code inside leader.run needs no second election, because the cluster has already chosen this director to run it.
-	if leadership.IsCluster(rt.Host) && sharing.IsLeading(vm.Context(L)) {
+	if rt.Elections().IsCluster() && sharing.IsLeading(vm.Context(L)) {
 		return leadership.Results{Leader: leadership.Result{Location: leadership.Here, Basis: leadership.Cluster}}
 	}
 
 	var results leadership.Results
-	vm.Wait(L, func(ctx context.Context) { results = leadership.Query(ctx, rt.Host, rt.electionName(job)) })
+	vm.Wait(L, func(ctx context.Context) { results = rt.Elections().Query(ctx, rt.electionName(job)) })
 	return results
 }
 

@@ -11,6 +11,7 @@ import (
 	"luavs/docs"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/jobs"
+	"luavs/luaapi/lib"
 	"luavs/luaapi/vm"
 )
 
@@ -65,7 +66,7 @@ func knownNames(t *testing.T) map[string]bool {
 	t.Helper()
 	// json.null is added here because registered lists only the functions of a module.
 	names := map[string]bool{"json.null": true}
-	for _, name := range luaapi.Library() {
+	for _, name := range lib.Names() {
 		names[name] = true
 	}
 	for _, name := range registered(t) {

@@ -6,6 +6,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/luaapi/lib"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -36,7 +37,7 @@ func TestTheLibraryGetsTheModulesThatItUses(t *testing.T) {
 		return isOurModule || bare.G.Global.RawGetString(name) == lua.LTrue
 	}
 
-	for _, name := range Library() {
+	for _, name := range lib.Names() {
 		reference := name
 		globalName, _, _ := strings.Cut(name, ".")
 		if findGlobal(globalName) == nil {

@@ -16,7 +16,9 @@ import (
 	"luavs/luaapi/internal/jobs"
 	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/internal/sources"
+	"luavs/luaapi/lib"
 	"luavs/luaapi/object"
+	"luavs/luaapi/stubs"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -27,7 +29,7 @@ import (
 // stubFiles returns the content of each stub by file name.
 func stubFiles(t *testing.T) map[string][]byte {
 	t.Helper()
-	files, err := luaapi.Stubs()
+	files, err := stubs.Files()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +70,7 @@ func policyWithAllFunctions() string {
 	lines := []string{`on("start", require)`}
 
 	// The policy functions and checks that are written in Lua are loaded when they are first used.
-	for _, name := range luaapi.Library() {
+	for _, name := range lib.Names() {
 		module := globalOf(name)
 		if module == "policy" || module == "check" {
 			lines = append(lines, "print("+name+")")

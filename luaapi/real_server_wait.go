@@ -8,7 +8,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
-	"luavs/luaapi/internal/leadership"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
@@ -54,13 +53,13 @@ func (rs *realServer) permitWork(ctx context.Context) error {
 	}
 
 	// Any director of a cluster may wait, because remedies, rolls and leader.run each elect a leader of their own.
-	if leadership.IsCluster(rt.Host) {
+	if rt.Elections().IsCluster() {
 		if rt.Candidate.Group.IsAlone() {
 			return errors.New("this director is not connected to etcd, so its drain does not reach the others")
 		}
 		return nil
 	}
-	vip := leadership.Query(ctx, rt.Host, rt.electionName(servicesJob)).BackupOf(rs.service)
+	vip := rt.Elections().Query(ctx, rt.electionName(servicesJob)).BackupOf(rs.service)
 	if vip != "" {
 		return fmt.Errorf("this director is a backup of %s, so another one has the clients; "+
 			"unless it has just failed over, give the job once = true, or test vs.in_charge", vip)

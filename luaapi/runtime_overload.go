@@ -26,7 +26,7 @@ type overload struct {
 // noteCheck takes note of how long a run of a check has waited for other tasks. Ordinary waits count only if they
 // may have spoiled the run, because the engine then discards its result and reports nothing itself.
 func (o *overload) noteCheck(clock *owntime.Clock, result checks.Result) {
-	isSpoiled := owntime.IsSpoiled(result.Cause, clock.Waited())
+	isSpoiled := model.IsSpoiled(result.Cause, clock.Waited())
 	if isSpoiled || clock.Delayed() >= maxBacklog {
 		o.lastSeen.Store(new(time.Now()))
 	}

@@ -23,3 +23,11 @@ func ShortList[T any](items []T, limit int, separator string) string {
 // AndMore ends a list from which n items were left out. It is for lists that [ShortList] cannot write, such as
 // those with a line for each item.
 func AndMore(n int) string { return fmt.Sprintf("and %d more", n) }
+
+// Count returns "1 word" or "N words".
+func Count(n int, word string) string {
+	if n == 1 {
+		return "1 " + word
+	}
+	return fmt.Sprintf("%d %ss", n, word)
+}

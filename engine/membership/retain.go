@@ -4,7 +4,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/server"
 	"luavs/ipvs"
@@ -102,7 +101,7 @@ func (l *List) inRotation(e *ipvs.Entry) (all members) {
 		return nil
 	}
 	for _, d := range e.Destinations {
-		if d.Weight > 0 && !rotation.IsDeclaredSorry(l.service, d.Addr) {
+		if d.Weight > 0 && !l.service.IsDeclaredSorry(d.Addr) {
 			all = append(all, model.Member{Addr: d.Addr, Weight: d.Weight})
 		}
 	}

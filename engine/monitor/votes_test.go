@@ -111,7 +111,7 @@ func TestADirectorThatLeavesItsClusterContinuesFromTheVerdict(t *testing.T) {
 		d.set.UseGroup(nil)
 
 		expect(t, "the state", d.monitor.State(), stateUp)
-		expect(t, "the vote", d.monitor.votingTarget(), nil)
+		expect(t, "the vote", d.monitor.votes(), nil)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -38,7 +39,7 @@ type serverGroup struct {
 
 // text returns a phrase such as "2 servers down: connection refused (web1, web2)".
 func (g serverGroup) text(level detail) string {
-	text := Count(g.count, "server") + " " + agree(g.state, g.count)
+	text := check.Count(g.count, "server") + " " + agree(g.state, g.count)
 	if level >= withAges {
 		text += g.age
 	}

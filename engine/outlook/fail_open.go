@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/status"
 )
 
@@ -64,7 +65,7 @@ func commonestReasonInRotation(s *status.ServiceStatus) (commonest string) {
 
 func partOfServers(part, all int) string {
 	if part == all && all > 1 {
-		return "all " + Count(all, "server")
+		return "all " + check.Count(all, "server")
 	}
-	return fmt.Sprintf("%d of %s", part, Count(all, "server"))
+	return fmt.Sprintf("%d of %s", part, check.Count(all, "server"))
 }

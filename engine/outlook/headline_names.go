@@ -3,6 +3,8 @@ package outlook
 import (
 	"slices"
 	"strings"
+
+	"luavs/checks/check"
 )
 
 // maxSubjectWidth limits the names of one clause of a headline, in bytes. More are only counted.
@@ -32,7 +34,7 @@ func (all clauses) texts(noun string) (texts []string) {
 		names := distinct(c.subjects)
 		subject := joinWithAnd(names)
 		if len(names) > 1 && len(subject) > maxSubjectWidth {
-			subject = Count(len(names), noun)
+			subject = check.Count(len(names), noun)
 		}
 		texts = append(texts, subject+" "+agree(c.summary, len(names)))
 	}

@@ -102,9 +102,9 @@ func (c machineCounter) serversText(t Trouble) string {
 	ips := c[t.Reason]
 	machines := len(slices.Compact(slices.SortedFunc(slices.Values(ips), netip.Addr.Compare)))
 	if t.State != health.StateDown || len(ips) != t.Count || machines == t.Count {
-		return Count(t.Count, "server")
+		return check.Count(t.Count, "server")
 	}
-	return Count(t.Count, "server") + " on " + Count(machines, "machine")
+	return check.Count(t.Count, "server") + " on " + check.Count(machines, "machine")
 }
 
 // downServers collects the servers that are down, as long as they are on so few machines that a verdict can name each.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/internal/why"
 	"luavs/engine/journal"
@@ -156,7 +157,7 @@ func (w noteWriter) drainText(addr string) string {
 	d := w.drains[addr]
 	var sessions, deadline string
 	if d.Sessions > 0 {
-		sessions = Count(int(d.Sessions), "sticky client")
+		sessions = check.Count(int(d.Sessions), "sticky client")
 	}
 	if d.Active+d.Sessions > 0 && !d.Until.IsZero() {
 		deadline = "cut off in " + Age(d.Until.Sub(w.now))

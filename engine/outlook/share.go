@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"luavs/checks/check"
 	"luavs/engine/share"
 )
 
@@ -20,12 +21,12 @@ func ShareText(s *share.Status) string {
 	for _, d := range s.Directors {
 		names = append(names, d.Name)
 	}
-	text := fmt.Sprintf("share: %s runs %d of %s", s.Name, s.Checked, Count(s.Targets, "check"))
+	text := fmt.Sprintf("share: %s runs %d of %s", s.Name, s.Checked, check.Count(s.Targets, "check"))
 	if s.Undecided > 0 {
 		text += fmt.Sprintf(" and decides %d without a vote", s.Undecided)
 	}
 	if names != nil {
-		text += fmt.Sprintf("; %s: %s", Count(len(names), "director"), strings.Join(names, ", "))
+		text += fmt.Sprintf("; %s: %s", check.Count(len(names), "director"), strings.Join(names, ", "))
 	}
 	return text
 }

@@ -9,14 +9,6 @@ import (
 	"luavs/checks/check"
 )
 
-// Count returns "1 word" or "N words".
-func Count(n int, word string) string {
-	if n == 1 {
-		return "1 " + word
-	}
-	return fmt.Sprintf("%d %ss", n, word)
-}
-
 // Age returns a duration in one unit, such as "4m".
 func Age(d time.Duration) string {
 	switch {

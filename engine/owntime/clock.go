@@ -9,12 +9,7 @@ import (
 	"context"
 	"sync"
 	"time"
-
-	"luavs/checks/check"
 )
-
-// LongWait is the wait after which a healthy server may have closed a check's connection as idle.
-const LongWait = time.Second
 
 // OrdinaryWait is how long one task may run by default. A wait of up to this length is no sign of overload.
 const OrdinaryWait = 100 * time.Millisecond
@@ -22,12 +17,6 @@ const OrdinaryWait = 100 * time.Millisecond
 // maxFailures is the number of failed calls after which the waits of a run count again. Runs that repeat a failing call
 // spend nearly all their time waiting for each other, and would otherwise hardly approach their timeouts.
 const maxFailures = 10
-
-// IsSpoiled reports whether a run of a check has met a fault of the director after a long wait for its policy. The
-// engine discards such a run, and the policy reports one overload instead, so both must use the same test.
-func IsSpoiled(cause check.Cause, waited time.Duration) bool {
-	return cause == check.Local && waited >= LongWait
-}
 
 // A Clock adds up the waits of one run. It is safe for concurrent use, and a nil Clock never pauses.
 type Clock struct {

@@ -99,7 +99,7 @@ func TestARuleFunctionIsNotCalledAgainForTheSameVotesOrAfterAnError(t *testing.T
 		{errors.New("broken"), health.StateUp, 1},
 	} {
 		calls := 0
-		spec := &Spec{Observers: 2, DownIf: 2, Rule: func(context.Context, []Opinion) (health.State, error) {
+		spec := &Spec{Observers: 2, DownIf: 2, Rule: func(context.Context, []health.Opinion) (health.State, error) {
 			calls++
 			return health.StateDown, tt.err
 		}}

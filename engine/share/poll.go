@@ -7,13 +7,6 @@ import (
 	"luavs/engine/health"
 )
 
-// An Opinion is the vote of one observer, for people and rules. Its state is unknown if the observer has not voted.
-type Opinion struct {
-	Director string       `json:"director"`
-	State    health.State `json:"state"`
-	Reason   string       `json:"reason,omitempty"`
-}
-
 // notInRoster is the index of a director that does not vote.
 const notInRoster = -1
 
@@ -67,10 +60,10 @@ func (p *poll) selectTarget(t *Target) {
 	}
 }
 
-func (p *poll) opinions() []Opinion {
-	var opinions []Opinion
+func (p *poll) opinions() []health.Opinion {
+	var opinions []health.Opinion
 	for i, vote := range p.votes {
-		opinion := Opinion{Director: p.roster[p.observers[i]].name, State: vote.State()}
+		opinion := health.Opinion{Director: p.roster[p.observers[i]].name, State: vote.State()}
 		if vote != nil {
 			opinion.Reason = vote.Reason
 		}
@@ -80,10 +73,7 @@ func (p *poll) opinions() []Opinion {
 }
 
 // Opinions returns the present votes of the observers, sorted by name. A nil Target has none.
-func (t *Target) Opinions() []Opinion {
-	if t == nil {
-		return nil
-	}
+func (t *Target) Opinions() []health.Opinion {
 	var p *poll
 	t.voter.locked(func() { p = t.voter.newPoll(bucketOf(t.id)) })
 	p.selectTarget(t)

@@ -24,7 +24,7 @@ type Spec struct {
 
 	// Rule replaces DownIf; it may be nil. It gets one opinion for each observer, and must depend on nothing
 	// else. Unknown leaves the target to each director. After an error DownIf applies.
-	Rule func(context.Context, []Opinion) (health.State, error)
+	Rule func(context.Context, []health.Opinion) (health.State, error)
 }
 
 // A Connection says how to reach the other directors.

@@ -97,6 +97,9 @@ func (t *Target) Verdict() Verdict {
 	return t.verdict
 }
 
+// HasVerdict implements [health.Votes].
+func (t *Target) HasVerdict() bool { return t.Verdict().Vote != nil }
+
 // Cast records the latest result of this director, or that it has none if vote is nil. The vote must not change
 // afterwards.
 func (t *Target) Cast(vote *Vote, reach Reach) {

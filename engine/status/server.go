@@ -126,7 +126,7 @@ type CheckStatus struct {
 	Falling bool `json:"falling,omitempty"`
 
 	// Votes are the results of the directors that run this check for a cluster.
-	Votes []share.Opinion `json:"votes,omitempty"`
+	Votes []health.Opinion `json:"votes,omitempty"`
 
 	// DisplayName is the label of the check if that differs from Check.
 	DisplayName string `json:"label,omitempty"`
@@ -197,7 +197,9 @@ func checkStatus(c model.CheckView) CheckStatus {
 		Next:     c.Next,
 		Retrying: c.Retrying,
 		Falling:  c.State == health.StateUp && c.Streak > 0 && c.Last.Outcome == checks.Fail,
-		Votes:    c.Votes.Opinions(),
+	}
+	if c.Votes != nil {
+		s.Votes = c.Votes.Opinions()
 	}
 	if c.Label != c.ID {
 		s.DisplayName = c.Label

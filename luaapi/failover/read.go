@@ -12,7 +12,6 @@ import (
 	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
-	"luavs/luaapi/internal/capacity"
 )
 
 const (
@@ -103,7 +102,7 @@ func readGARP(f *args.Fields) vrrp.GARP {
 		return vrrp.GARP{}
 	}
 	return vrrp.GARP{
-		Count:   table.Int("count", 1, 1, capacity.GARPCount),
+		Count:   table.Int("count", 1, 1, vrrp.MaxGARPCount),
 		Delay:   table.Duration("delay", 0, time.Second),
 		Refresh: table.Duration("refresh", 0, time.Second),
 	}

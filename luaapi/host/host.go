@@ -19,6 +19,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/beside"
 	"luavs/luaapi/internal/continuity"
+	"luavs/luaapi/internal/leadership"
 	"luavs/luaapi/internal/vmslot"
 	"luavs/luaapi/internal/work"
 )
@@ -109,4 +110,9 @@ func (h *Host) RequireDaemon(L *lua.LState, what string) {
 	if h.Script {
 		L.RaiseError("%s: works only in a policy that luavs run loads, not in a script", what)
 	}
+}
+
+// Elections returns the elections in which the policy's director takes part.
+func (h *Host) Elections() leadership.Elections {
+	return leadership.Elections{Candidate: &h.Candidate, VIPs: h.VIPs}
 }

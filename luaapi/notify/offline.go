@@ -38,7 +38,7 @@ var errLinkIsBack = errors.New("the link of this director was down")
 // isOffline reports whether this director is one of a pair with share, holds no VIP, and lacks the link to hear a
 // master. It is safe to call from any goroutine.
 func (n *Notifier) isOffline() bool {
-	if n.host.VIPs == nil || !n.isShared() || leadership.IsCluster(n.host) {
+	if n.host.VIPs == nil || !n.isShared() || n.host.Elections().IsCluster() {
 		return false
 	}
 	vips := n.host.VIPs()

@@ -14,6 +14,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/check"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -207,7 +208,7 @@ func expectCalled(L *lua.LState, t *test) int {
 	if times >= 0 {
 		want = fmt.Sprint(times)
 	}
-	return raise(L, "t:expect_called", fmt.Errorf("%s of %v%s after %v, want %s", outlook.Count(got, "call"), pattern, pattern.showHeaders(pattern), t.played(), want))
+	return raise(L, "t:expect_called", fmt.Errorf("%s of %v%s after %v, want %s", check.Count(got, "call"), pattern, pattern.showHeaders(pattern), t.played(), want))
 }
 
 func expectLogged(L *lua.LState, t *test) int {

@@ -8,8 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi"
 	"luavs/luaapi/internal/misuse"
+	"luavs/luaapi/lib"
+	"luavs/luaapi/stubs"
 )
 
 // A stubbedFunction is a function in the editor definitions.
@@ -22,7 +23,7 @@ var functionStub = regexp.MustCompile(`(?m)^function ([\w.:]+)\((.*)\)`)
 
 // stubbedFunctions returns the functions of each file of definitions.
 func stubbedFunctions(t *testing.T) map[string][]stubbedFunction {
-	files, err := luaapi.Stubs()
+	files, err := stubs.Files()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +102,7 @@ vrrp "web" { interface = "eth0", id = 1, addresses = { "10.0.0.1/32" }, track = 
 
 // loadsTheLibrary returns Lua code that makes the checks of the library, which an active policy can no longer do.
 func loadsTheLibrary() (code string) {
-	for _, name := range luaapi.Library() {
+	for _, name := range lib.Names() {
 		if strings.HasPrefix(name, "check.") {
 			code += "assert(" + name + ") "
 		}

@@ -11,13 +11,13 @@ import (
 
 	"luavs/checks/regularfile"
 	"luavs/luaapi/beside"
-	"luavs/luaapi/internal/capacity"
 	"luavs/luaapi/internal/credentials"
 	"luavs/luaapi/internal/follow"
+	"luavs/luaapi/syntax"
 )
 
 // maxFileSize limits a policy file, in bytes.
-const maxFileSize = capacity.PolicyFile
+const maxFileSize = syntax.MaxSize
 
 // A source is one version of a policy file: its text, and all other inputs of a load.
 type source struct {

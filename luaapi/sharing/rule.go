@@ -7,7 +7,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/health"
-	"luavs/engine/share"
 	"luavs/luaapi/args"
 	"luavs/luaapi/object"
 )
@@ -33,9 +32,9 @@ type voteView struct{ Director, State, Reason string }
 func (v voteView) String() string { return v.Director + ": " + v.State }
 
 // VoteList returns the argument of a rule.
-func VoteList(L *lua.LState, votes []share.Opinion) lua.LValue {
+func VoteList(L *lua.LState, votes []health.Opinion) lua.LValue {
 	counts := map[health.State]int{health.StateUp: 0, health.StateDown: 0, health.StateUnknown: 0}
-	list := object.List(L, votes, func(o share.Opinion) lua.LValue {
+	list := object.List(L, votes, func(o health.Opinion) lua.LValue {
 		counts[o.State]++
 		return object.View(L, "vote", voteView{o.Director, o.State.String(), o.Reason})
 	})

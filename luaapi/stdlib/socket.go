@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/engine/model"
 	"luavs/engine/owntime"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/calltime"
@@ -88,7 +89,7 @@ func (s *socket) wasNeglected(err error) bool {
 	}
 	_, isOfCheck := calltime.CheckDeadline(s.owner)
 	idle := owntime.Of(s.owner).Waited() - s.waitedBefore
-	return isOfCheck && idle >= owntime.LongWait
+	return isOfCheck && idle >= model.LongWait
 }
 
 // limit makes reads and writes fail after a timeout, or when ctx ends, which is the context of the calling task. The

@@ -14,12 +14,11 @@ import (
 	"github.com/yuin/gopher-lua/parse"
 
 	"luavs/checks/textfile"
-	"luavs/luaapi/internal/capacity"
 	"luavs/luaapi/internal/loadedcode"
 )
 
 // MaxSize is the size of the largest file in bytes.
-const MaxSize = capacity.PolicyFile
+const MaxSize = 16 << 20
 
 // A Chunk is a compiled Lua file. It is immutable, so any number of VMs can share it.
 type Chunk struct {

@@ -5,8 +5,6 @@ import (
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
-
-	"luavs/luaapi/internal/simhooks"
 )
 
 // An errorOrigin knows whether the error that a task is propagating was raised on purpose, by error or assert. Lua
@@ -41,14 +39,15 @@ func (o *errorOrigin) noteCaught(value lua.LValue) (isBug bool) {
 // errors of a policy's callbacks only to reword them, so a bug that it catches is reported here.
 func (t *task) noteProtectedError(L *lua.LState, fn lua.LValue, err *lua.ApiError) {
 	isBug := t.origin.noteCaught(err.Object)
-	if !isBug || simhooks.Of(L) == nil || t.budget.endReason != nil {
+	report := Of(L).opts.Bug
+	if !isBug || report == nil || t.budget.endReason != nil {
 		return
 	}
 	caller, _ := Caller(L)
 	isCaughtByLibrary := caller != nil && strings.HasPrefix(caller.SourceName, "[")
 	callee, isFunction := fn.(*lua.LFunction)
 	if isCaughtByLibrary && isFunction && !callee.IsG {
-		simhooks.ReportBug(L, errorOf(L, fn, err, nil))
+		report(L, errorOf(L, fn, err, nil))
 	}
 }
 
@@ -59,11 +58,12 @@ func (t *task) noteUncaught(L *lua.LState, err error) {
 	t.origin.isDeliberate = false
 
 	luaErr, isLuaError := errors.AsType[*Error](err)
-	if !isLuaError {
+	report := Of(L).opts.Bug
+	if !isLuaError || report == nil {
 		return
 	}
 	isAccident := luaErr.cause == nil && !wasDeliberate
 	if isAccident || errors.Is(err, ErrBudget) {
-		simhooks.ReportBug(L, luaErr)
+		report(L, luaErr)
 	}
 }

@@ -7,13 +7,14 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/bytecode"
-	"luavs/luaapi/internal/csvrow"
 )
 
 // panicExplained is what raises the errors of a protected call or coroutine. The failed
 // instruction is still known here, so that the message can name the values that it used.
 func panicExplained(L *lua.LState) {
-	csvrow.Of(L).NoteError(L)
+	if raised := Of(L).opts.Raised; raised != nil {
+		raised(L)
+	}
 	v := L.Get(-1)
 	if text, ok := v.(lua.LString); ok {
 		v = lua.LString(explain(L, string(text)))

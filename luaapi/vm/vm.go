@@ -54,6 +54,10 @@ type Options struct {
 	Print func(line string)
 	// Describe returns what print shows for a table or an object. nil means tostring.
 	Describe func(*lua.LState, lua.LValue) string
+	// Raised is called when an error is raised, while its calls are still on the stack. It may be nil.
+	Raised func(*lua.LState)
+	// Bug receives an error that the code has neither raised on purpose nor caught. It may be nil.
+	Bug func(*lua.LState, error)
 	// Seed makes math.random repeatable. 0 means a random seed.
 	Seed uint64
 	// Strict makes it an error to read an undefined global variable and, once the main

@@ -14,6 +14,7 @@ import (
 	"luavs/engine/internal/quiet"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
+	"luavs/engine/share"
 )
 
 // Env is what a [Set] needs of its loop.
@@ -43,6 +44,9 @@ type Set struct {
 	env     Env
 	all     map[*Job]bool
 	tracked map[string]*Job // those with a record, by ID
+
+	// group is where jobs with once claim their runs. It may be nil.
+	group *share.Group
 }
 
 // NewSet returns a set without jobs.
@@ -66,6 +70,14 @@ type Job struct {
 
 // Index implements [schedule.Timer].
 func (j *Job) Index() *schedule.Place { return &j.due }
+
+// Declare starts the jobs of a new version of the policy.
+func (s *Set) Declare(jobs []model.Job, group *share.Group) {
+	s.group = group
+	for _, j := range jobs {
+		s.Start(j)
+	}
+}
 
 // Start schedules a job.
 func (s *Set) Start(decl model.Job) *Job {

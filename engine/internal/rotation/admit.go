@@ -130,7 +130,7 @@ func (s Service) graceCause(addr netip.AddrPort, next []ipvs.Destination) drain.
 // not declare their sorry servers, so an address also counts as one if it leaves just when the first real server
 // returns.
 func (s Service) isSorryServer(addr netip.AddrPort, next []ipvs.Destination) bool {
-	if IsInAdds(s.Decl, addr) {
+	if s.Decl.IsSorryServer(addr) {
 		return true
 	}
 	return s.Settled && s.endsOutage(next)

@@ -110,7 +110,7 @@ func awaitReplacement(s Service, r Rotation) Rotation {
 // among the servers now. It is presumably a server of the configuration before the restart.
 func (s Service) IsLeftOver(d ipvs.Destination) bool {
 	wasInRotation := d.Weight > 0 && plan.Has(s.Roster.Initial(), d.Addr)
-	return wasInRotation && s.Find(d.Addr) == nil && !IsSorryPage(s.Decl, d.Addr)
+	return wasInRotation && s.Find(d.Addr) == nil && !s.Decl.IsSorryPage(d.Addr)
 }
 
 func explainReplacement(o outcome) string {
@@ -176,23 +176,6 @@ func addSorryPage(s Service, r Rotation) Rotation {
 		r.Quorum = model.QuorumGained
 	}
 	return r
-}
-
-// IsDeclaredSorry reports whether an address is that of a declared sorry server or of the sorry page. Such an address
-// can be in the kernel's table without ever having been a server.
-func IsDeclaredSorry(decl *model.Service, addr netip.AddrPort) bool {
-	return IsInAdds(decl, addr) || IsSorryPage(decl, addr)
-}
-
-// IsInAdds reports whether an address is that of a declared sorry server. The list is in the order of the policy, so it
-// allows no binary search.
-func IsInAdds(decl *model.Service, addr netip.AddrPort) bool {
-	return slices.ContainsFunc(decl.Adds, func(d ipvs.Destination) bool { return d.Addr == addr })
-}
-
-// IsSorryPage reports whether an address is that of the virtual server's sorry page.
-func IsSorryPage(decl *model.Service, addr netip.AddrPort) bool {
-	return decl.SorryPage != nil && addr == sorrypage.Destination(decl.Spec.ServiceKey).Addr
 }
 
 func explainSorryPage(o outcome) string {

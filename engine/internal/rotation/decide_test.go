@@ -217,7 +217,7 @@ func TestTheSorryPageDefinesTheQuorumUnlessThePolicyDoes(t *testing.T) {
 func TestSorryServersMayBeDeclaredInAnyOrder(t *testing.T) {
 	decl := &model.Service{Adds: []ipvs.Destination{tabletest.Dest("9=1"), tabletest.Dest("8=1")}}
 	for _, sorry := range decl.Adds {
-		if !IsDeclaredSorry(decl, sorry.Addr) {
+		if !decl.IsDeclaredSorry(sorry.Addr) {
 			t.Errorf("%v does not count as a sorry server", sorry.Addr)
 		}
 	}

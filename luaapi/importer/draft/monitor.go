@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/luaapi/internal/capacity"
+	"luavs/luaapi/syntax"
 )
 
 // Monitor writes servers that are checked, but get no traffic. Of what a [Service] and a [Server] have for
@@ -30,7 +30,7 @@ func (p *Policy) monitor(assignment string, s Service) error {
 	seen := map[netip.AddrPort]bool{}
 	for _, server := range s.Servers {
 		p.Remarks(server.Remarks)
-		if seen[server.Addr] || p.text.Len() > capacity.PolicyFile {
+		if seen[server.Addr] || p.text.Len() > syntax.MaxSize {
 			continue
 		}
 		seen[server.Addr] = true

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"iter"
 	"strings"
+
+	"luavs/luaapi/syntax"
 )
 
 // A Level says what became of something that the policy does not have as it was written.
@@ -52,3 +54,6 @@ type Note struct {
 }
 
 func (n Note) String() string { return oneLine(n.At.String() + ": " + n.Text) }
+
+// MaxImportedFile is the size of the largest file to import, in bytes. Other formats are longer than their policies.
+const MaxImportedFile = 2 * syntax.MaxSize

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"luavs/ipvs"
-	"luavs/luaapi/internal/capacity"
+	"luavs/luaapi/syntax"
 )
 
 // A Service is a virtual server of a plain policy.
@@ -63,7 +63,7 @@ func (p *Policy) Service(s Service) error {
 		}
 		seen[server.Addr] = true
 		p.server(server, shared, s.Service)
-		if p.text.Len() > capacity.PolicyFile {
+		if p.text.Len() > syntax.MaxSize {
 			break
 		}
 	}
@@ -72,8 +72,8 @@ func (p *Policy) Service(s Service) error {
 }
 
 func (p *Policy) checkSize(at Position) error {
-	if p.text.Len() > capacity.PolicyFile {
-		return fmt.Errorf("%v: the policy would be larger than %d bytes, which LuaVS does not load: import the configuration in parts", at, capacity.PolicyFile)
+	if p.text.Len() > syntax.MaxSize {
+		return fmt.Errorf("%v: the policy would be larger than %d bytes, which LuaVS does not load: import the configuration in parts", at, syntax.MaxSize)
 	}
 	return nil
 }

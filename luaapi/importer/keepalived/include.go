@@ -12,7 +12,6 @@ import (
 	"luavs/checks/regularfile"
 	"luavs/checks/textfile"
 	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/internal/capacity"
 )
 
 var includeOf = regexp.MustCompile(`^include[rmwba]?[ \t]+(.*)$`)
@@ -141,7 +140,7 @@ func (r *lineReader) open(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return regularfile.ReadAll(file, capacity.ImportedFile)
+	return regularfile.ReadAll(file, draft.MaxImportedFile)
 }
 
 // alternatives returns the patterns that one with braces stands for: a{b,c} is ab and ac.

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/internal/capacity"
 )
 
 // maxLines bounds the lines of all files together, with those that variables and sequences add. It allows
@@ -13,7 +12,7 @@ import (
 const maxLines = 1_000_000
 
 // maxWork bounds the bytes of all lines that are read, with those that variables and sequences add.
-const maxWork = capacity.ImportedFile
+const maxWork = draft.MaxImportedFile
 
 // maxDepth bounds how deep includes and variables may stand in each other.
 const maxDepth = 32

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/engine/outlook"
+	"luavs/checks/check"
 	"luavs/luaapi/importer/draft"
 )
 
@@ -150,7 +150,7 @@ func (c *converter) block(e *entry) {
 func (c *converter) advise(notFor int) {
 	say := c.p.Advise
 	if notFor > 0 {
-		say("left out %s for other machines; use --id NAME to import the lines of another machine", outlook.Count(notFor, "line"))
+		say("left out %s for other machines; use --id NAME to import the lines of another machine", check.Count(notFor, "line"))
 	}
 	if c.isPartial {
 		say("an included file could not be read, so notes about missing or unused blocks may be wrong: import again when it can")

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
+	"luavs/engine/vrrp"
 	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/internal/capacity"
 )
 
 // The keywords of an instance from which each field of garp is made. In global_defs, they begin with vrrp_.
@@ -27,11 +27,11 @@ func (in *instance) garpFields() (f draft.Fields) {
 		garp.Duration("delay", time.Duration(slices.Max(delays))*time.Second)
 	}
 	count := slices.Max(append(in.garpValues(garpCountWords), 1))
-	if count > capacity.GARPCount {
-		in.notes.Note(in.head.at, draft.Changed, "%s: LuaVS sends %d gratuitous ARP packets at a time, instead of %d", in.head.text, capacity.GARPCount, count)
+	if count > vrrp.MaxGARPCount {
+		in.notes.Note(in.head.at, draft.Changed, "%s: LuaVS sends %d gratuitous ARP packets at a time, instead of %d", in.head.text, vrrp.MaxGARPCount, count)
 	}
 	if count > 1 {
-		garp.Number("count", min(count, capacity.GARPCount))
+		garp.Number("count", min(count, vrrp.MaxGARPCount))
 	}
 	if len(garp) > 0 {
 		f.Code("garp", garp)

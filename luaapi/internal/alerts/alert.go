@@ -113,7 +113,7 @@ func (a *alert) apply(p *progress, found result, now time.Time) {
 // update brings the role and the status up to date, makes a change, and saves and returns the outcome. It does
 // nothing once the policy has been replaced or stopped.
 func (a *alert) update(ctx context.Context, change func(*progress)) (outcome progress, isCurrent bool) {
-	inCharge := leadership.QueryMaster(ctx, a.env.Host, a.election)
+	inCharge := a.env.Elections().QueryMaster(ctx, a.election)
 	isShared := inCharge.Basis != leadership.Alone && a.env.Candidate.Group.IsDeclared()
 
 	a.mu.Lock()

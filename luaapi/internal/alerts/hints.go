@@ -13,7 +13,7 @@ const maxNamed = 10
 // Hints says why the alerts may be wrong about traffic on this director as it runs now. The vrrp and the share may be in
 // other policy files, so loading one file cannot tell. Hints does not block.
 func (s *Set) Hints() (hints []string) {
-	masters := leadership.Masters(s.env.Host)
+	masters := s.env.Elections().Masters()
 	if s.IsEmpty() || len(masters) == 0 {
 		return nil
 	}

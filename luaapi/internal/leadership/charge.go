@@ -7,20 +7,19 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/share"
-	"luavs/luaapi/host"
 )
 
-// Charge returns who is in charge of the policy as a whole. Unlike [Query], it does not wait for an election.
-func Charge(h *host.Host, job string) model.Charge {
+// Charge returns who is in charge of the policy as a whole. Unlike [Elections.Query], it does not wait for an election.
+func (e Elections) Charge(job string) model.Charge {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	results := Query(ctx, h, job)
+	results := e.Query(ctx, job)
 
 	if vip, isElected := electionOf(results.vips, netip.Addr{}); isElected {
 		location := masterOf(vip).Location
 		charge := model.Charge{IsHere: location == Here, Since: vip.Since, IsOffline: vip.Offline}
 		if location == Elsewhere {
-			charge.Other = nameAt(h.Candidate.Group, vip.Master)
+			charge.Other = nameAt(e.Candidate.Group, vip.Master)
 		}
 		return charge
 	}
@@ -28,7 +27,7 @@ func Charge(h *host.Host, job string) model.Charge {
 	leader := results.Leader
 	charge := model.Charge{IsAlone: leader.Basis == Alone, IsHere: leader.Location == Here, IsOffline: leader.Location == Unknown}
 	if leader.Location == Elsewhere {
-		charge.Other = nameOfLeader(h.Candidate.Group, job)
+		charge.Other = nameOfLeader(e.Candidate.Group, job)
 	}
 	return charge
 }

@@ -11,7 +11,6 @@ import (
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
-	"luavs/luaapi/host"
 )
 
 // ErrNoLeader is the error of leader.run among peers, where two directors would lead during a partition.
@@ -48,42 +47,50 @@ type Result struct {
 	Election string
 }
 
+// Elections are those in which the director of a policy takes part.
+type Elections struct {
+	Candidate *share.Candidate
+
+	// VIPs returns the state of the VIPs of all policies. It may be nil.
+	VIPs func() []vrrp.Status
+}
+
 // IsCluster reports whether the policy's director elects leaders through etcd.
-func IsCluster(h *host.Host) bool { return h.Candidate.Group.Elects() }
+func (e Elections) IsCluster() bool { return e.Candidate.Group.Elects() }
 
 // Query returns the present results of the elections. A cluster elects a leader for each job among the directors that ask
 // for it, so the one in charge is always able to do the job. Query then waits up to two seconds for that election.
-func Query(ctx context.Context, h *host.Host, job string) Results {
+func (e Elections) Query(ctx context.Context, job string) Results {
 	switch {
-	case IsCluster(h):
-		return Results{Leader: leaderOf(ctx, h, job)}
-	case h.VIPs != nil:
-		return Results{vips: h.VIPs()}
+	case e.IsCluster():
+		return Results{Leader: e.leaderOf(ctx, job)}
+	case e.VIPs != nil:
+		return Results{vips: e.VIPs()}
 	}
 	return Results{}
 }
 
 // QueryMaster returns who is in charge of a job that needs to see the clients' traffic. That is the master of the first
-// vrrp even in a cluster, whose leader may be a backup. Without a vrrp, the result is that of [Query].
-func QueryMaster(ctx context.Context, h *host.Host, job string) Result {
-	masters := Masters(h)
+// vrrp even in a cluster, whose leader may be a backup. Without a vrrp, the result is that of [Elections.Query].
+func (e Elections) QueryMaster(ctx context.Context, job string) Result {
+	masters := e.Masters()
 	if len(masters) > 0 {
 		return masters[0]
 	}
-	return Query(ctx, h, job).Leader
+	return e.Query(ctx, job).Leader
 }
 
 // Masters returns the present result of each vrrp, even in a cluster. It does not block.
-func Masters(h *host.Host) []Result {
-	if h.VIPs == nil {
+func (e Elections) Masters() []Result {
+	if e.VIPs == nil {
 		return nil
 	}
-	return Results{vips: h.VIPs()}.Masters()
+	return Results{vips: e.VIPs()}.Masters()
 }
 
-func leaderOf(ctx context.Context, h *host.Host, job string) Result {
+func (e Elections) leaderOf(ctx context.Context, job string) Result {
 	leader := Result{Location: Elsewhere, Basis: Cluster, Election: "the cluster"}
-	term, err := h.Candidate.Term(ctx, job)
+	term, err := e.Candidate.Term(ctx, job)
 	switch {
 	case term != nil:
 		leader.Location = Here

@@ -4,9 +4,9 @@ import (
 	"net/netip"
 	"testing"
 
+	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
-	"luavs/luaapi/host"
 )
 
 func TestWhoIsInChargeWithoutACluster(t *testing.T) {
@@ -30,9 +30,9 @@ func TestWhoIsInChargeWithoutACluster(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			director := &host.Host{VIPs: func() []vrrp.Status { return []vrrp.Status{test.vip} }}
+			director := Elections{Candidate: &share.Candidate{}, VIPs: func() []vrrp.Status { return []vrrp.Status{test.vip} }}
 
-			results := Query(t.Context(), director, "job")
+			results := director.Query(t.Context(), "job")
 
 			answer := results.For(service)
 			if answer.Location != test.place {
@@ -49,7 +49,7 @@ func TestWhoIsInChargeWithoutACluster(t *testing.T) {
 }
 
 func TestADirectorWithoutVIPsIsInChargeOfEverything(t *testing.T) {
-	got := Query(t.Context(), &host.Host{}, "job").For(ipvs.ServiceKey{})
+	got := Elections{Candidate: &share.Candidate{}}.Query(t.Context(), "job").For(ipvs.ServiceKey{})
 
 	if want := (Result{Location: Here, Basis: Alone}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)

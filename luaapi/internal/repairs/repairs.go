@@ -143,11 +143,11 @@ func (r *Runs) topic() string {
 }
 
 func (r *Runs) isShared() bool {
-	return r.host.Candidate.Group.IsDeclared() && !leadership.IsCluster(r.host)
+	return r.host.Candidate.Group.IsDeclared() && !r.host.Elections().IsCluster()
 }
 
 // masterOf returns who is in charge of a virtual server. Outside a cluster, that involves no job and no waiting.
 func (r *Runs) masterOf(service ipvs.ServiceKey) leadership.Result {
 	const noJob = ""
-	return leadership.Query(context.Background(), r.host, noJob).For(service)
+	return r.host.Elections().Query(context.Background(), noJob).For(service)
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/luaapi"
+	"luavs/luaapi/lib"
+	"luavs/luaapi/stubs"
 )
 
 type libOptions struct {
@@ -44,7 +46,7 @@ func (o *libOptions) run(names []string, env Env) error {
 		return usagef("lib: want one name, got %q", names)
 	}
 	if len(names) == 0 {
-		for _, name := range luaapi.Library() {
+		for _, name := range lib.Names() {
 			fmt.Fprintln(env.Out, name)
 		}
 		return nil
@@ -76,16 +78,16 @@ const editorSettings = `{
 // writes the settings that name it, unless there are any.
 func writeStubs(dir string, out io.Writer) error {
 	dir = filepath.Clean(dir) // without a slash at its end
-	stubs, err := luaapi.Stubs()
+	files, err := stubs.Files()
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("lib: %w", err)
 	}
-	for _, name := range slices.Sorted(maps.Keys(stubs)) {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
 		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, stubs[name], 0o644); err != nil {
+		if err := os.WriteFile(path, files[name], 0o644); err != nil {
 			return fmt.Errorf("lib: %w", err)
 		}
 		fmt.Fprintln(out, path)

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/luaapi"
+	"luavs/luaapi/lib"
 )
 
 // An example is a site whose policy is given rather than drawn. It has one director. The rules judge one of its virtual
@@ -143,7 +143,7 @@ func allExamples(t *testing.T) (all []example) {
 }
 
 func builtInPolicies() []string {
-	return those(luaapi.Library(), func(name string) bool { return strings.HasPrefix(name, "policy.") && name != "policy.parts" })
+	return those(lib.Names(), func(name string) bool { return strings.HasPrefix(name, "policy.") && name != "policy.parts" })
 }
 
 func (e *example) draw(r *rand.Rand) scenario { return drawSteps(r, e.site()) }

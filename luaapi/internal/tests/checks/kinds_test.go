@@ -12,6 +12,7 @@ import (
 	"luavs/checks"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
+	"luavs/luaapi/lib"
 	"luavs/luaapi/scripttest"
 )
 
@@ -46,7 +47,7 @@ const pop3Check = `check.pop3 { user = "u", %s }`
 
 // libraryChecks returns the names of the checks in the library, such as "check.redis".
 func libraryChecks() []string {
-	return slices.DeleteFunc(luaapi.Library(), func(name string) bool { return !strings.HasPrefix(name, "check.") })
+	return slices.DeleteFunc(lib.Names(), func(name string) bool { return !strings.HasPrefix(name, "check.") })
 }
 
 func TestEachLibraryCheckIsTested(t *testing.T) {
