@@ -38,9 +38,9 @@ files["**/testdata"] = { allow_defined_top = true, ignore = { "131", "2" } } -- 
 exclude_files = {
   ".ci/**",
   "build/**",
-  "cmd/luavs/released/testdata/**", -- records never change
+  "cmd/luavs/tests/compat/testdata/**", -- records never change
 
   -- These are wrong on purpose.
-  "cmd/luavs/internal/e2e/testdata/editor/**",
-  "luaapi/testdata/bad/**",
+  "cmd/luavs/tests/e2e/testdata/editor/**",
+  "luaapi/policy/testdata/bad/**",
 }

@@ -10,7 +10,7 @@ DESTDIR      :=
 DIST         := build/dist
 ARCHS        := amd64 arm64
 KERNELEXEC   := $(CURDIR)/ipvs/testdata/kernelexec
-E2E          := ./cmd/luavs/internal/e2e
+E2E          := ./cmd/luavs/tests/e2e
 FUZZ_AMOUNT  := 10000x
 VULNDB       := https://vuln.go.dev
 
@@ -79,7 +79,7 @@ test: root setup ## install what is missing, then lint and test (as root on Debi
 	@echo "make test passed. Before a release, also run make test-all and make test-release."
 
 # These packages check the repository and the promises to users of the last release, so they are left to make test.
-NOT_QUICK := luavs/cmd/luavs/released luavs/cmd/luavs/internal/repotest
+NOT_QUICK := luavs/cmd/luavs/tests/compat luavs/cmd/luavs/tests/repo
 
 test-quick: go-found ## the tests that need neither root nor servers
 	LUAVS_TEST_ALL= $(GO_TEST) -short $$(go list -e ./... | grep -vxF $(NOT_QUICK:%=-e %))
@@ -89,8 +89,8 @@ test-quick: go-found ## the tests that need neither root nor servers
 
 # The pattern goes through the environment as it was typed, because it may contain $ and |.
 test-one: export LUAVS_TEST_PATTERN = $(value RUN)
-test-one: go-found ## the tests of one package: PKG=./engine, and optionally RUN=REGEXP and ARGS=-v
-	@test -n "$(PKG)" || { echo "test-one: name a package, as in make test-one PKG=./engine RUN=Drain"; exit 2; }
+test-one: go-found ## the tests of one package: PKG=./engine/control, and optionally RUN=REGEXP and ARGS=-v
+	@test -n "$(PKG)" || { echo "test-one: name a package, as in make test-one PKG=./engine/control RUN=Drain"; exit 2; }
 	LUAVS_TEST_ALL= $(GO_TEST) $(PKG) -run "$$LUAVS_TEST_PATTERN" $(ARGS)
 
 build: PROGRAM := build/luavs
@@ -216,8 +216,8 @@ lint: ## formatting, vet, staticcheck, our rules of style, shell scripts, Lua
 	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
 	go vet -tags kernel,soak,editor,nftables,lint ./...
 	go run $(STATICCHECK) -tags kernel,soak,editor,nftables,lint ./...
-	go test -vet=off -tags lint -run Style ./cmd/luavs/internal/repotest
-	shellcheck .ci/run .ci/unprivileged .ci/stages .ci/setup .ci/registries .ci/drill .ci/fuzz .ci/mutate .ci/vulnerabilities ipvs/testdata/kernelexec cmd/luavs/internal/hosttest/*.sh checks/bench/*.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
+	go test -vet=off -tags lint -run Style ./cmd/luavs/tests/repo
+	shellcheck .ci/run .ci/unprivileged .ci/stages .ci/setup .ci/registries .ci/drill .ci/fuzz .ci/mutate .ci/vulnerabilities ipvs/testdata/kernelexec internal/testkit/hosttest/*.sh checks/bench/*.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
 
 cross: ## build the system calls that differ by processor for arm64
@@ -228,7 +228,7 @@ vulnerabilities: ## look for calls of functions with known vulnerabilities
 
 # Each test runs in one stage: in make race if its package starts goroutines or guards against them. The tests in
 # BUILDING mostly run a luavs that they build without the detector, and would compile it at the same time as make lint.
-BUILDING   = ./cmd/luavs/released ./cmd/luavs/internal/repotest ./examples
+BUILDING   = ./cmd/luavs/tests/compat ./cmd/luavs/tests/repo ./examples
 GOROUTINES = ^\s*go [[:alnum:].]+[(]|\.Go[(]|AfterFunc|Mutex|atomic\.|policytest\.
 TESTED     = $(shell PATH='$(PATH)' go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}' ./...)
 RACED      = $(filter-out $(BUILDING),$(call packages,$(call matching,$(GOROUTINES),$(TESTED:=/*.go)) $(UNRACED)))
@@ -302,17 +302,17 @@ test-nftables: root ## luavs doctor with nftables, firewalld and ufw on Linux 6.
 		-exec '"$(CURDIR)/cmd/luavs/packaging/boottest/exec" "$(CURDIR)/build/kernel" "$(CURDIR)/build/firewalls"'
 
 lua51: ## 40,000 random programs of each kind here and in lua5.1 or luajit, which must do the same (make test-all: 2,000)
-	LUAVS_TEST_EXTENDED=1 go test -count=1 -timeout 30m -run MoreRandomProgramsDoWhatLua51Does ./luaapi/syntax -programs 40000
+	LUAVS_TEST_EXTENDED=1 go test -count=1 -timeout 30m -run MoreRandomProgramsDoWhatLua51Does ./luaapi/lua/compile -programs 40000
 
 editor: ## what editors show and mark in policies (needs lua-language-server in PATH, which Debian does not have)
 	go test -count=1 -tags editor -run Editor $(E2E)
 
 # These packages decide where clients go, who is notified and what may run.
-MUTATE := engine/internal/rotation engine/plan engine/server engine/model engine/health engine/internal/marks \
-	engine/internal/problems engine/internal/commands engine/rolling engine/share engine/vrrp checks/check \
-	luaapi/notify luaapi/reload luaapi/trust
+MUTATE := engine/rotation ipvs/plan engine/health/server engine/model engine/model engine/model \
+	engine/alert/tracker engine/pool/override engine/jobs/rollout engine/ha/cluster engine/ha/vrrp checks/check \
+	luaapi/modules/notify luaapi/reload internal/files/ownership
 
-mutate: go-found ## the share of planted bugs that the central packages' own quick tests catch (MUTATE=engine/plan: of one)
+mutate: go-found ## the share of planted bugs that the central packages' own quick tests catch (MUTATE=ipvs/plan: of one)
 	@.ci/mutate $(GREMLINS) $(MUTATE)
 
 soak: export LUAVS_SOAK ?= 1h
@@ -322,7 +322,7 @@ soak: ## 10,000 checks a second, then a bad network (as root), for an hour each 
 chaos: export LUAVS_CHAOS_SEED ?= random
 chaos: SEEDS ?= 1000
 chaos: ## SEEDS new simulated sites, and ten minutes of chaos on a kernel with IPVS (LUAVS_CHAOS_SEED=N: as once before)
-	go test -count=1 -v -timeout 0 ./cmd/luavs/internal/simulation -run 'Sites|Episodes|Policies|Mishaps|Examples' -seeds $(SEEDS) -seed $(LUAVS_CHAOS_SEED:random=-1)
+	go test -count=1 -v -timeout 0 ./cmd/luavs/tests/simulation -run 'Sites|Episodes|Policies|Mishaps|Examples' -seeds $(SEEDS) -seed $(LUAVS_CHAOS_SEED:random=-1)
 	LUAVS_CHAOS=10m LUAVS_KERNEL=uml LUAVS_KERNEL_TIMEOUT=900 go test -count=1 -tags kernel -run KernelChaos -v -timeout 20m -exec '"$(KERNELEXEC)"' $(E2E)
 
 kills: ## the daemon killed at 100 moments by chance, and what is there afterwards (make test-all: 30, with the same seed each time)

@@ -1,10 +1,10 @@
 # The Makefile includes this file. docs/performance.md and docs/how-to/sizing.md have the results of these targets,
 # and their methods. The other figures in docs/performance.md come from these Go benchmarks:
 #
-#   go test -run '^$' -bench 'LargeListChanges|HalfOfThePool|Commands' ./engine
-#   go test -run '^$' -bench Kubernetes ./cmd/luavs/internal/registrytest
-#   go test -run '^$' -bench Watch -benchtime 100x ./cmd/luavs/internal/watch
-#   go test -run '^$' -bench 'Load|TenLines|Greeting|BesideLua51|MemoryPause' -cpu 1 ./luaapi ./luaapi/vm
+#   go test -run '^$' -bench 'LargeListChanges|HalfOfThePool|Commands' ./engine/control
+#   go test -run '^$' -bench Kubernetes ./internal/testkit/registrytest
+#   go test -run '^$' -bench Watch -benchtime 100x ./cmd/luavs/doctor/watch
+#   go test -run '^$' -bench 'Load|TenLines|Greeting|BesideLua51|MemoryPause' -cpu 1 ./luaapi/policy ./luaapi/lua/vm
 #   go test -run '^$' -bench Hostile ./luaapi/reload
 
 ##@ Benchmarks
@@ -28,7 +28,7 @@ bench-connections: ## the kernel with up to 500,000 connections: memory, buckets
 
 bench-failover: ## what clients notice when a director fails, and the cost of 200 instances, beside keepalived and HAProxy (eight minutes)
 	LUAVS_KERNEL_TIMEOUT=3000 go test -count=1 -v -timeout 50m -tags kernel -run KernelVRRP -exec '"$(KERNELEXEC)"' $(E2E) -failover | grep -Eo '(=== RUN|--- FAIL|\| ).*'
-	go test -tags soak -run '^$$' -bench Instances -benchtime 1x ./engine/vrrp
+	go test -tags soak -run '^$$' -bench Instances -benchtime 1x ./engine/ha/vrrp
 
 bench-ipvs: build ## the IPVS client beside its peers, on a kernel with IPVS
 	cd ipvs/bench && go build -o $(CURDIR)/build/bench-ipvs .
@@ -58,7 +58,7 @@ bench-schedulers: ## the share that wlc, wrr and sed give a server in slow start
 	LUAVS_KERNEL_TIMEOUT=3600 go test -count=1 -v -timeout 1h -tags kernel,soak -run KernelSchedulerShares -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
 
 bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then faults with a real etcd (ten minutes)
-	go test -count=1 -v -timeout 30m -run TenDirectors ./engine -targets 100000
+	go test -count=1 -v -timeout 30m -run TenDirectors ./engine/control -targets 100000
 	LUAVS_KERNEL_TIMEOUT=1500 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelShare -exec '"$(KERNELEXEC)"' $(E2E)
 
 bench-switchover: ## the gap in writes when Redis or PostgreSQL switches over, with both data planes, beside HAProxy; CLOCK=real

@@ -11,7 +11,6 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
-	"luavs/checks/transcript"
 )
 
 // maxAgentLine is the length of the longest line that an agent may send, in bytes.
@@ -76,7 +75,7 @@ func (c Agent) readState(r *check.Run, t check.Target) (line string, err error) 
 		if _, err := conn.Write(c.Send); err != nil {
 			return "", err
 		}
-		transcript.From(r.Context).Sent(c.Send)
+		check.TranscriptOf(r.Context).Sent(c.Send)
 	}
 	return readLine(r, conn)
 }
@@ -88,7 +87,7 @@ func readLine(r *check.Run, conn *net.TCPConn) (string, error) {
 	for {
 		n, err := conn.Read(buf[received:])
 		piece := buf[received : received+n]
-		transcript.From(r.Context).Received(piece)
+		check.TranscriptOf(r.Context).Received(piece)
 		if end := bytes.IndexAny(piece, "\r\n"); end >= 0 {
 			return string(buf[:received+end]), nil
 		}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // agentWeight is the configured weight of each server in this test.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // An agentWord is a keyword of HAProxy's agent protocol.
@@ -51,7 +52,7 @@ func parseAgentState(line string) (agentState, error) {
 			s.admin = keyword
 		case agentUp, agentDown, agentFail, agentStopped:
 			s.health = keyword
-			s.healthReason = check.OneLine(description)
+			s.healthReason = textfmt.OneLine(description)
 		default:
 			err := s.applyNumber(word)
 			firstError = cmp.Or(firstError, err)
@@ -74,13 +75,13 @@ func (s agentState) followedBy(said agentState) agentState {
 func (s *agentState) applyNumber(word string) error {
 	if limit, ok := strings.CutPrefix(word, "maxconn:"); ok {
 		if _, err := check.ParseAdvice(limit); err != nil {
-			return fmt.Errorf("maxconn %s is not a number", check.Quote(limit))
+			return fmt.Errorf("maxconn %s is not a number", textfmt.Quote(limit))
 		}
 		return nil
 	}
 	number, isNamed := strings.CutPrefix(word, "weight:")
 	if !isNamed && !strings.HasSuffix(word, "%") {
-		return fmt.Errorf("unknown word %s", check.Quote(word))
+		return fmt.Errorf("unknown word %s", textfmt.Quote(word))
 	}
 	if _, err := check.ParseAdvice(number); err != nil {
 		return err
@@ -124,7 +125,7 @@ func (s agentState) result(line string, wordErr error) check.Result {
 	if wordErr != nil {
 		reason += fmt.Sprintf(" (%v)", wordErr)
 	}
-	result.Reason = check.OneLine(reason)
+	result.Reason = textfmt.OneLine(reason)
 	return result
 }
 

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
-	"luavs/checks/secret"
-	"luavs/checks/servertest"
+	"luavs/internal/secret"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
+	"luavs/internal/textfmt"
 )
 
 // serveAgent runs an agent that sends one line for each connection, and repeats the last one. It returns the address of
@@ -268,7 +269,7 @@ func FuzzAgentLine(f *testing.F) {
 
 		remembered := checktest.Made(t, parseAgentState, got.Memory)
 		expect(t, "remembered state", remembered, state)
-		expect(t, "reason", got.Reason, check.OneLine(got.Reason))
+		expect(t, "reason", got.Reason, textfmt.OneLine(got.Reason))
 		expectMatch(t, "outcome", got.Outcome.String(), "^(pass|fail)$")
 		if got.Advice.Value < 0 {
 			t.Errorf("got %v, want no negative weight", got.Advice)

@@ -7,6 +7,7 @@ import (
 	"luavs/checks/poller"
 	"luavs/checks/program"
 	"luavs/checks/tlsclient"
+	"luavs/internal/textfmt"
 )
 
 // The names in this file belong to the packages below this one, which document them. They are repeated here so that
@@ -92,8 +93,8 @@ var (
 	NewHTTP        = httpcheck.NewHTTP
 	NewMachine     = connect.NewMachine
 	NewPoller      = poller.NewPoller
-	OneLine        = check.OneLine
-	Printable      = check.Printable
+	OneLine        = textfmt.OneLine
+	Printable      = textfmt.Printable
 	ParseAdvice    = check.ParseAdvice
 	ParseHex       = check.ParseHex
 	ParseJSONPath  = httpcheck.ParseJSONPath

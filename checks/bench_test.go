@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
 	"luavs/checks/httpcheck"
 	"luavs/checks/program"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // healthz requests a page of [checktest.NginxSites].

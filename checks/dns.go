@@ -11,7 +11,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
-	"luavs/checks/dns"
+	"luavs/internal/dns"
 )
 
 // DNS sends one query to a name server, and passes when the response has an accepted code and contains the wanted

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/checks/dns"
+	"luavs/internal/dns"
 )
 
 // recordText returns the data of a record as in a zone file, with names in lower case and with their last dot.

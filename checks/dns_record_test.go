@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestReceivedAndWantedRecordsHaveTheSameText(t *testing.T) {

@@ -5,7 +5,8 @@ import (
 	"strings"
 
 	"luavs/checks/check"
-	"luavs/checks/dns"
+	"luavs/internal/dns"
+	"luavs/internal/textfmt"
 )
 
 // judge evaluates the code of a response, and then its records.
@@ -38,11 +39,11 @@ func (c DNS) findMissing(records []string) string {
 	for _, answer := range c.Answers {
 		wanted, _ := canonicalAnswer(c.typeName(), answer)
 		if !slices.Contains(records, wanted) {
-			return check.Quote(answer)
+			return textfmt.Quote(answer)
 		}
 	}
 	if c.AnswerMatch != nil && !slices.ContainsFunc(records, c.AnswerMatch.MatchString) {
-		return "a match of " + check.Quote(c.AnswerMatch.String())
+		return "a match of " + textfmt.Quote(c.AnswerMatch.String())
 	}
 	return ""
 }

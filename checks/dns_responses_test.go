@@ -15,8 +15,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // dnsResponse returns a response to a query, after change has changed it.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
-	"luavs/checks/dns"
+	"luavs/internal/dns"
 )
 
 // The values of [DNS.EDNS] other than the default.

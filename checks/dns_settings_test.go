@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"luavs/checks/connect"
-	"luavs/checks/dns"
+	"luavs/internal/dns"
 )
 
 func TestDNSMistakes(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestDNSWithNSD(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 	"syscall"
 
 	"luavs/checks/check"
-	"luavs/checks/regularfile"
+	"luavs/internal/files/regularfile"
+	"luavs/internal/textfmt"
 )
 
 // A FileWant says what a [File] check expects.
@@ -135,9 +136,9 @@ func (c File) firstLine(path string, info fs.FileInfo) string {
 		return ""
 	}
 	// If the file exceeds the limit, its beginning comes with the error, and is all that a reason needs.
-	text, mayBeShown, _ := regularfile.ReadShown(c.Open, path, check.MaxReason)
+	text, mayBeShown, _ := regularfile.ReadShown(c.Open, path, textfmt.MaxReason)
 	if !mayBeShown {
 		return ""
 	}
-	return check.OneLine(string(text))
+	return textfmt.OneLine(string(text))
 }

@@ -8,8 +8,9 @@ import (
 	"strings"
 
 	"luavs/checks/check"
-	"luavs/checks/regularfile"
-	"luavs/checks/textfile"
+	"luavs/internal/files/regularfile"
+	"luavs/internal/files/textfile"
+	"luavs/internal/textfmt"
 )
 
 // numberLimit is the size of the largest file with a number, in bytes.
@@ -59,7 +60,7 @@ func parseNumber(text string) (int64, error) {
 	line, _, _ := strings.Cut(text, "\n")
 	n, err := strconv.ParseInt(strings.TrimSpace(line), 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("holds %s, want an integer from -2147483648 to 2147483647", check.Quote(line))
+		return 0, fmt.Errorf("holds %s, want an integer from -2147483648 to 2147483647", textfmt.Quote(line))
 	}
 	return n, nil
 }

@@ -12,7 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/textfmt"
 )
 
 // makeFiles returns a new directory with these files. A name that ends in / is a directory, one that ends in | a named
@@ -218,7 +219,7 @@ func TestFileWithANumber(t *testing.T) {
 		{"pipe", 1, false, "unknown", "@/n|: not a regular file"},
 	}
 	for _, tt := range tests {
-		t.Run(check.Shorten(tt.text, 20)+" "+tt.want, func(t *testing.T) {
+		t.Run(textfmt.Shorten(tt.text, 20)+" "+tt.want, func(t *testing.T) {
 			c := File{Path: "@/n", Want: FileNumber, Weight: tt.weight, Reverse: tt.reverse}
 			files := map[string]string{"n": tt.text}
 			switch tt.text {

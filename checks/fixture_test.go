@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/httpcheck"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
 )
 
 // ask runs a check once, with a timeout that even a busy machine does not reach.

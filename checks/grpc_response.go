@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // maxGRPCAnswer is the largest size of a response, in bytes. A usual one has seven.
@@ -21,7 +22,7 @@ func (c *GRPCCheck) judge(r *check.Run, response *http.Response) error {
 		return check.Faultf(check.Status, "HTTP status %d, want 200", response.StatusCode)
 	}
 	if kind := response.Header.Get("Content-Type"); !strings.HasPrefix(kind, "application/grpc") {
-		return check.Faultf(check.Protocol, "content-type %s, want application/grpc", check.Quote(kind))
+		return check.Faultf(check.Protocol, "content-type %s, want application/grpc", textfmt.Quote(kind))
 	}
 	r.AddStep("status 200")
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxGRPCAnswer+1))
@@ -57,13 +58,13 @@ func (c *GRPCCheck) judgeCall(trailer http.Header) error {
 	case "OK":
 		return nil
 	case "":
-		return check.Faultf(check.Protocol, "missing or unknown grpc-status: %s", check.Quote(status))
+		return check.Faultf(check.Protocol, "missing or unknown grpc-status: %s", textfmt.Quote(status))
 	case "NOT_FOUND":
 		return c.unknownServiceFault(name)
 	case "UNIMPLEMENTED":
 		return check.Faultf(check.Status, "the server has no health service (UNIMPLEMENTED)")
 	}
-	return check.Faultf(check.Status, "the call failed with %s: %s", name, check.Quote(grpcErrorText(trailer)))
+	return check.Faultf(check.Status, "the call failed with %s: %s", name, textfmt.Quote(grpcErrorText(trailer)))
 }
 
 // grpcCodeName returns the name of a status that is given in decimal, or "" if there is no such status.
@@ -116,6 +117,6 @@ func (c *GRPCCheck) judgeHealth(r *check.Run, health string) error {
 }
 
 func (c *GRPCCheck) unknownServiceFault(status string) error {
-	service := check.Quote(c.settings.Service)
+	service := textfmt.Quote(c.settings.Service)
 	return check.Faultf(check.Status, "the server does not know service %s (%s)", service, status)
 }

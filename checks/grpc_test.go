@@ -13,10 +13,10 @@ import (
 	"golang.org/x/net/http2"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/httpcheck"
-	"luavs/checks/servertest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // frameSize is the largest HTTP/2 frame that every client accepts, in bytes.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 // TestKernelPingIgnoresARedirect plays a router that forwards a request and also reports a better route.

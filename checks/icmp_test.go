@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestICMP(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
-	"luavs/checks/secret"
+	"luavs/internal/secret"
 )
 
 func TestIdentity(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // nsdZone is a zone of the name server in tests. The records of "big" do not fit a UDP response; the zone

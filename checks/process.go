@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // NoMax is the [Process.Max] that allows any number of processes.
@@ -80,7 +81,7 @@ func (c Process) Simulate(ctx context.Context, _ check.Target, reply check.Reply
 	}
 	n, err := strconv.Atoi(reply.Text)
 	if err != nil {
-		return check.FailResult(check.Local, "the test answers %s, want a number of processes", check.Quote(reply.Text))
+		return check.FailResult(check.Local, "the test answers %s, want a number of processes", textfmt.Quote(reply.Text))
 	}
 	return c.evaluate(n)
 }

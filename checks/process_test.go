@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // startNamed starts a shell with a name, which waits for its input.

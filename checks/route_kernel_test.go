@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
+	"luavs/internal/testkit/checktest"
 )
 
 // runIP runs shell commands that change the network, and undo when the test ends.

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
 	"luavs/checks/httpcheck"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // checksWithRoute returns a check of each kind that connects, over the route.

@@ -5,6 +5,7 @@ import (
 	"regexp"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // A Step is one exchange with a server: the check sends something, then waits for a response. A zero field sends
@@ -49,6 +50,6 @@ func describeMismatch(w check.Want, response []byte, limit int) string {
 	if len(response) == 0 {
 		return "answer: " + w.Missing(response, limit)
 	}
-	quoted := check.Shorten(check.Quote(string(response)), maxQuotedResponse)
+	quoted := textfmt.Shorten(textfmt.Quote(string(response)), maxQuotedResponse)
 	return fmt.Sprintf("wrong response %s: %s", quoted, w.Missing(response, limit))
 }

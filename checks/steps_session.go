@@ -9,7 +9,6 @@ import (
 	"luavs/checks/check"
 	"luavs/checks/connect"
 	"luavs/checks/poller"
-	"luavs/checks/transcript"
 )
 
 // matchedText is the last step of a run whose response matched.
@@ -24,7 +23,7 @@ type stepsSession struct {
 	from  netip.AddrPort
 
 	// transcript is nil unless somebody watches the run.
-	transcript *transcript.Transcript
+	transcript *check.Transcript
 
 	// steps has at least one element. The index current is len(steps) after the last step.
 	steps   []Step

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
-	"luavs/checks/secret"
+	"luavs/internal/secret"
+	"luavs/internal/testkit/checktest"
 )
 
 // stepsOf returns steps from a short notation: >text is sent, ~text is a pattern, #text is hexadecimal digits, and

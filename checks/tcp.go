@@ -8,7 +8,6 @@ import (
 	"luavs/checks/check"
 	"luavs/checks/connect"
 	"luavs/checks/poller"
-	"luavs/checks/transcript"
 )
 
 // TCP passes when a connection opens and the server responds as expected. The zero TCP only opens a connection.
@@ -44,7 +43,7 @@ func (c TCP) String() string {
 
 // Check implements [Check].
 func (c TCP) Check(ctx context.Context, t check.Target) check.Result {
-	record := transcript.From(ctx)
+	record := check.TranscriptOf(ctx)
 	if record == nil {
 		return poller.PollOnce(ctx, c, t)
 	}
@@ -55,7 +54,7 @@ func (c TCP) Check(ctx context.Context, t check.Target) check.Result {
 // transcribedTCP is a [TCP] whose steps appear in a transcript.
 type transcribedTCP struct {
 	TCP
-	transcript *transcript.Transcript
+	transcript *check.Transcript
 }
 
 func (c transcribedTCP) NewSession() poller.Session {

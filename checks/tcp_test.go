@@ -14,10 +14,10 @@ import (
 	"testing/iotest"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
-	"luavs/checks/secret"
-	"luavs/checks/servertest"
+	"luavs/internal/secret"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 var ping = TCP{Send: []byte("PING\r\n"), Expect: []byte("+PONG\r\n")}

@@ -11,7 +11,6 @@ import (
 	"luavs/checks/connect"
 	"luavs/checks/poller"
 	"luavs/checks/tlsclient"
-	"luavs/checks/transcript"
 )
 
 // Handshake holds the settings of a TLS check. Use [NewHandshake] to make a check of it.
@@ -83,7 +82,7 @@ func (c *HandshakeCheck) run(r *check.Run, t check.Target) error {
 	if len(c.settings.Steps) > 0 {
 		session := TCP{Route: c.settings.Route}.newStepsSession(c.settings.Steps)
 		defer session.Free()
-		session.transcript = transcript.From(r.Context)
+		session.transcript = check.TranscriptOf(r.Context)
 		return poller.RunSession(r, tlsConn, session, c.settings.Route.Address(t))
 	}
 	if tlsConn.CertificateRequested && state.Version >= tls.VersionTLS13 {

@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/httpcheck"
-	"luavs/checks/servertest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // selfSigned writes cert.pem and key.pem to the directory of s. The options are those of openssl-req(1).

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
-	"luavs/checks/servertest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestTLSWithNginx(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
-	"luavs/checks/transcript"
 )
 
 // maxDatagram is the largest payload of UDP over IPv4.
@@ -109,7 +108,7 @@ func passWithoutReply(r *check.Run) check.Result {
 
 // exchange sends the datagram and returns the response.
 func (c UDP) exchange(r *check.Run, t check.Target) ([]byte, error) {
-	record := transcript.From(r.Context)
+	record := check.TranscriptOf(r.Context)
 	record.Connecting(c.Route.Address(t))
 	socket, err := openDatagrams(r, c.Route, c.Route.Address(t), unix.SOCK_DGRAM, 0)
 	if err != nil {

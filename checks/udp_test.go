@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
-	"luavs/checks/secret"
-	"luavs/checks/servertest"
+	"luavs/internal/secret"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // echoWith returns a server that sends each datagram back with text before it.

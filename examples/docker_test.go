@@ -13,10 +13,10 @@ import (
 	"sync"
 	"testing"
 
-	"luavs/checks/servertest"
 	"luavs/engine/model"
-	"luavs/luaapi"
-	"luavs/luaapi/host"
+	"luavs/internal/testkit/servertest"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/policy"
 )
 
 // A container is what a dockerEngine knows of one. Without a network, its Networks are null, as in Podman.
@@ -206,7 +206,7 @@ func dockerSource(t *testing.T, socket string) model.Watcher {
 		t.Fatal(err)
 	}
 	text := strings.ReplaceAll(string(src), "/run/docker.sock", socket)
-	p, err := luaapi.Load(t.Context(), "policy.lua", []byte(text), luaapi.Options{Allow: host.Permissions{Sockets: []string{socket}}})
+	p, err := policy.Load(t.Context(), "policy.lua", []byte(text), policy.Options{Allow: host.Permissions{Sockets: []string{socket}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,14 +18,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/checks/checktest"
-	"luavs/engine"
-	"luavs/engine/checkpath"
-	"luavs/engine/hint"
+	"luavs/engine/control"
+	"luavs/engine/health/datapath"
 	"luavs/engine/model"
+	"luavs/internal/testkit/checktest"
 	"luavs/ipvs"
-	"luavs/luaapi"
-	"luavs/luaapi/host"
+	"luavs/ipvs/hostcheck"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/policy"
 	"luavs/luaapi/reload"
 )
 
@@ -56,10 +56,10 @@ func TestPlansAreAsInTheirGoldenFiles(t *testing.T) {
 }
 
 func TestEachSettingHasAnEffect(t *testing.T) {
-	sysctls := hint.Sysctls{ExpireFlows: true, ExpireTemplates: true}
+	sysctls := hostcheck.Sysctls{ExpireFlows: true, ExpireTemplates: true}
 	for _, file := range policyFiles(t) {
 		for _, s := range loadExample(t, file).Config().Services {
-			for _, text := range engine.IneffectiveSettings(&s, sysctls, nil, false) {
+			for _, text := range control.IneffectiveSettings(&s, sysctls, nil, false) {
 				t.Errorf("%s: %s: %s", file, s.Name, text)
 			}
 		}
@@ -76,7 +76,7 @@ func policyFiles(t *testing.T) []string {
 
 func loadExample(t *testing.T, file string) *reload.Policy {
 	t.Helper()
-	loaded, err := reload.Load(t.Context(), []string{withSecret(t, file)}, luaapi.Options{
+	loaded, err := reload.Load(t.Context(), []string{withSecret(t, file)}, policy.Options{
 		Allow: host.Permissions{
 			Programs: host.Programs{Allowed: true},
 			Folders:  []string{"/proc/sys/net/ipv4"},
@@ -132,11 +132,11 @@ func planOf(t *testing.T, file string) string {
 			config.Services[i].Decider = withoutHint{s.Decider, t}
 		}
 	}
-	steps, err := engine.Previewer{}.Preview(t.Context(), config, nil)
+	steps, err := control.Previewer{}.Preview(t.Context(), config, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps = append(checkpath.PreviewPaths(nil, checkpath.PathMarks, config), steps...)
+	steps = append(datapath.PreviewPaths(nil, datapath.PathMarks, config), steps...)
 	var b strings.Builder
 	for _, s := range steps {
 		b.WriteString(s.String() + "\n")

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/luaapi"
+	"luavs/luaapi/policy"
 )
 
 // TestTheCheckOfTheAPI asks a server as the example does.
@@ -88,7 +88,7 @@ func apiProbe(t *testing.T, roots string, latency time.Duration) checks.Check {
 		`"api.example.org",`, fmt.Sprintf(`"example.com", roots = %q,`, roots),
 		`"300ms"`, fmt.Sprintf("%q", latency.String()),
 	).Replace(string(src))
-	p, err := luaapi.Load(t.Context(), "policy.lua", []byte(text), luaapi.Options{})
+	p, err := policy.Load(t.Context(), "policy.lua", []byte(text), policy.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/docs"
+	"luavs/internal/testkit/doctest"
 )
 
 // luaWords returns the words of Lua code, without its comments and commas.
@@ -20,7 +20,7 @@ func TestTheFailoverPageAbridgesThePairExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	unmatched := luaWords(docs.Snippet(t, "how-to/failover.md", "vrrp-policy"))
+	unmatched := luaWords(doctest.Snippet(t, "how-to/failover.md", "vrrp-policy"))
 
 	for _, word := range luaWords(string(example)) {
 		if len(unmatched) > 0 && unmatched[0] == word {

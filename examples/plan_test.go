@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine"
-	"luavs/engine/checkpath"
-	"luavs/engine/hint"
+	"luavs/engine/config"
+	"luavs/engine/control"
+	"luavs/engine/health/datapath"
 	"luavs/engine/model"
-	"luavs/engine/plan"
-	"luavs/engine/tabletest"
+	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
+	"luavs/ipvs/hostcheck"
+	"luavs/ipvs/plan"
 	"luavs/luaapi/reload"
 )
 
@@ -42,7 +43,7 @@ func (s standIn) List(context.Context) (model.Listing, error) {
 
 // isolated returns the config of an example without what a plan cannot foresee or a test must not reach: its jobs
 // and handlers, its servers and its registries.
-func isolated(p *reload.Policy) model.Config {
+func isolated(p *reload.Policy) config.Config {
 	c := p.Config()
 	c.Jobs, c.Observer, c.Tracks = nil, nil, nil
 	for _, w := range c.Windows {
@@ -79,9 +80,9 @@ func isolated(p *reload.Policy) model.Config {
 // A director is the engine with an example, in virtual time.
 type director struct {
 	*testing.T
-	engine *engine.Engine
+	engine *control.Engine
 	kernel *ipvs.Memory
-	config model.Config
+	config config.Config
 }
 
 // settleTime outlasts the slow starts, hold-downs and steps of max_change of all examples.
@@ -94,16 +95,16 @@ func (d director) plan() []plan.Step {
 	if err != nil {
 		d.Fatal(err)
 	}
-	running, err := engine.RunningOf(status)
+	running, err := control.RunningOf(status)
 	if err != nil {
 		d.Fatal(err)
 	}
 	have, _ := d.kernel.Table()
-	steps, err := engine.Previewer{Sysctls: hint.Read(d.kernel), Probe: true, Running: running}.Preview(d.Context(), d.config, have)
+	steps, err := control.Previewer{Sysctls: hostcheck.ReadSysctls(d.kernel), Probe: true, Running: running}.Preview(d.Context(), d.config, have)
 	if err != nil {
 		d.Fatal(err)
 	}
-	return append(checkpath.PreviewPaths(have, checkpath.PathMarks, d.config), steps...)
+	return append(datapath.PreviewPaths(have, datapath.PathMarks, d.config), steps...)
 }
 
 // expectAgreement lets the daemon settle, after which the plan must find nothing to change.
@@ -124,7 +125,7 @@ func TestThePlanAgreesWithTheDaemon(t *testing.T) {
 					_, start := w.At(time.Now())
 					time.Sleep(time.Until(start) - 2*settleTime)
 				}
-				d.engine = engine.New(d.kernel, slog.New(slog.DiscardHandler))
+				d.engine = control.New(d.kernel, slog.New(slog.DiscardHandler))
 				d.engine.Rehearse()
 				ctx, stop := context.WithCancel(t.Context())
 				var running sync.WaitGroup
@@ -143,7 +144,7 @@ func TestThePlanAgreesWithTheDaemon(t *testing.T) {
 // expectStart compares the plan for an empty kernel with what the daemon makes of that.
 func (d director) expectStart() {
 	planned := ipvs.NewMemory()
-	tabletest.MustApply(d.T, planned, d.plan())
+	ipvstest.MustApply(d.T, planned, d.plan())
 	if err := d.engine.Load(d.Context(), d.config); err != nil {
 		d.Fatal(err)
 	}
@@ -168,9 +169,9 @@ func (d director) expectAgreementAfterCommands() {
 			continue
 		}
 		first, last := s.Servers[0].Destination.Addr, s.Servers[len(s.Servers)-1].Destination.Addr
-		for _, o := range []engine.Order{
-			{Do: engine.DoWeight, Server: last.String(), Weight: new(7)},
-			{Do: engine.DoMaintenance, Server: first.String(), Keep: "0"},
+		for _, o := range []control.Order{
+			{Do: control.DoWeight, Server: last.String(), Weight: new(7)},
+			{Do: control.DoMaintenance, Server: first.String(), Keep: "0"},
 		} {
 			o.Service = s.Spec.ServiceKey.String()
 			if _, err := d.engine.Order(d.Context(), o); err != nil {

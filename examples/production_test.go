@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/checktest"
-	"luavs/luaapi"
+	"luavs/internal/testkit/checktest"
+	"luavs/luaapi/policy"
 )
 
 func TestProductionNamesAMissingSecret(t *testing.T) {
@@ -23,7 +23,7 @@ func TestProductionNamesAMissingSecret(t *testing.T) {
 			for _, slip := range []string{"misspelt:", key + ": #", key + `: "" #`} {
 				checktest.Write(t, filepath.Join(dir, "secrets.yaml"), []byte(strings.Replace(secrets, key+":", slip, 1)))
 
-				_, err := luaapi.Load(t.Context(), filepath.Join(dir, file), source, luaapi.Options{})
+				_, err := policy.Load(t.Context(), filepath.Join(dir, file), source, policy.Options{})
 
 				if want := "secrets.yaml needs a string for " + key; err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("%s with %q: got %v, want %q", file, slip, err, want)

@@ -14,10 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/admin"
-	"luavs/engine/logtest"
-	"luavs/engine/outlook"
+	"luavs/cmd/luavs/api"
+	"luavs/engine/status/summary"
+	"luavs/internal/testkit/servertest"
 )
 
 // TestQuickstartDoesWhatItSays plays `make run` through, in a copy of the
@@ -91,7 +90,7 @@ func (q *quickstart) refusesATakenPort() {
 type quickstart struct {
 	t    *testing.T
 	tree string
-	out  logtest.Text
+	out  servertest.LogText
 }
 
 // makeCommand returns a make command with the build settings of the tests. Those of the Makefile would make a plain
@@ -171,7 +170,7 @@ func (q *quickstart) expectOutput(command, pattern string) {
 // until waits until the daemon's status is so: who serves, and the problems.
 func (q *quickstart) until(what string, so func(serving string, problems []string) bool) {
 	q.t.Helper()
-	client := admin.NewClient(filepath.Join(q.tree, "build/quickstart/luavs.sock"))
+	client := api.NewClient(filepath.Join(q.tree, "build/quickstart/luavs.sock"))
 	q.wait(what, func() bool {
 		status, err := client.Status(context.Background())
 		if err != nil || len(status.Policies) == 0 {
@@ -188,9 +187,9 @@ func (q *quickstart) until(what string, so func(serving string, problems []strin
 // untilVisited waits until both virtual servers have open connections, which only the visitors hold.
 func (q *quickstart) untilVisited() {
 	q.t.Helper()
-	client := admin.NewClient(filepath.Join(q.tree, "build/quickstart/luavs.sock"))
+	client := api.NewClient(filepath.Join(q.tree, "build/quickstart/luavs.sock"))
 	q.wait("visitors come", func() bool {
-		view, err := client.View(q.t.Context(), outlook.Query{Limit: 2})
+		view, err := client.View(q.t.Context(), summary.Query{Limit: 2})
 		return err == nil && len(view.Rows) == 2 && view.Rows[0].Connections > 0 && view.Rows[1].Connections > 0
 	})
 }

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 func TestTheKernelRejectsInvalidChangesWithTheSameErrno(t *testing.T) {

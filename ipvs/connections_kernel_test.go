@@ -18,9 +18,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 // serve listens on an address until the test ends.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 var (

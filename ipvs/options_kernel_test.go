@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/docs"
+	"luavs/internal/testkit/doctest"
+	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 // tableOptions are commands that change the table. Each list runs twice: by ipvsadm, and then we
@@ -127,7 +127,7 @@ func TestKernelThePageHasEveryOptionOfIpvsadm(t *testing.T) {
 // documentedOptions returns the names in the first cell of each row of the page.
 func documentedOptions(t *testing.T) [][]string {
 	var rows [][]string
-	for line := range strings.Lines(docs.Snippet(t, "migration/ipvsadm.md", "options")) {
+	for line := range strings.Lines(doctest.Snippet(t, "migration/ipvsadm.md", "options")) {
 		if strings.HasPrefix(line, "| `-") {
 			cell, _, _ := strings.Cut(line, " | ")
 			rows = append(rows, option.FindAllString(cell, -1))

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 func testTimeouts(t *testing.T, c *ipvs.Client) {

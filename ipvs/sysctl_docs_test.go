@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/docs"
+	"luavs/internal/testkit/doctest"
 )
 
 func TestThePageListsEveryVariable(t *testing.T) {
-	table := docs.Snippet(t, "reference/kernel-level.md", "sysctls")
+	table := doctest.Snippet(t, "reference/kernel-level.md", "sysctls")
 	for _, s := range sysctls {
 		row := fmt.Sprintf("| `%s` | %s | %s | %s |", s.Name, describeRange(s), s.Default, s.Needs)
 		if !strings.Contains(table, row) {

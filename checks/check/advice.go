@@ -5,6 +5,8 @@ import (
 	"math"
 	"regexp"
 	"strconv"
+
+	"luavs/internal/textfmt"
 )
 
 // MaxPercent is the highest percentage of the configured weight that a check can advise. It scales a weight of 1 to
@@ -67,7 +69,7 @@ func ParseAdvice(text string) (Advice, error) {
 	if !plainWeight.MatchString(text) {
 		return Advice{}, invalidWeightError(text)
 	}
-	if percent, ok := ParsePercent(text); ok && percent <= MaxPercent {
+	if percent, ok := textfmt.ParsePercent(text); ok && percent <= MaxPercent {
 		return Advice{Kind: ScaleWeight, Value: int(RoundWeight(percent))}, nil
 	}
 	weight, err := strconv.ParseFloat(text, 64)
@@ -78,5 +80,5 @@ func ParseAdvice(text string) (Advice, error) {
 }
 
 func invalidWeightError(text string) error {
-	return fmt.Errorf("weight %s: want an integer from 0 up, or a percentage from 0%% to %d%%", Quote(text), MaxPercent)
+	return fmt.Errorf("weight %s: want an integer from 0 up, or a percentage from 0%% to %d%%", textfmt.Quote(text), MaxPercent)
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestResultsOfSystemErrors(t *testing.T) {

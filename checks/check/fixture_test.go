@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func expect[T any](t *testing.T, what string, got, want T) {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"luavs/internal/textfmt"
 )
 
 const (
@@ -94,7 +96,7 @@ type hexSequence struct {
 // add appends the bytes that a string of lower-case digits stands for.
 func (s *hexSequence) add(digits string) error {
 	if len(digits)%2 != 0 {
-		return fmt.Errorf("%s: want two digits for each byte", Quote(digits))
+		return fmt.Errorf("%s: want two digits for each byte", textfmt.Quote(digits))
 	}
 	for pair := range slices.Chunk([]byte(digits), 2) {
 		high, highMask, isHighValid := parseHexDigit(pair[0])

@@ -12,7 +12,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"luavs/checks/secret"
+	"luavs/internal/secret"
+	"luavs/internal/textfmt"
 )
 
 // maxLiteralBytes is the length of the longest data that an identity contains instead of its digest.
@@ -114,7 +115,7 @@ func (id *Identity) Duration(name string, d time.Duration) {
 	}
 	text := d.String()
 	if id.IsLabel {
-		text = ShortDuration(d)
+		text = textfmt.ShortDuration(d)
 	}
 	if name == "" {
 		id.Word(text)

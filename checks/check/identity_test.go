@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/secret"
+	"luavs/internal/secret"
 )
 
 // Identities are saved and compared between directors, so none of these texts may ever change.

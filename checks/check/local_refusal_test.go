@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // denyConnections makes Landlock forbid TCP connections for the thread of the test, which ends with it.

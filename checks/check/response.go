@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+
+	"luavs/internal/textfmt"
 )
 
 // A Response is what a server has sent in a run that has met the conditions of its check. It is complete, immutable,
@@ -27,5 +29,5 @@ func CompressionNote(contentEncoding string) string {
 		return ""
 	}
 	const maxName = 20
-	return fmt.Sprintf(" (the body is compressed with %s, which LuaVS does not decode)", Shorten(contentEncoding, maxName))
+	return fmt.Sprintf(" (the body is compressed with %s, which LuaVS does not decode)", textfmt.Shorten(contentEncoding, maxName))
 }

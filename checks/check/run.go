@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"luavs/internal/textfmt"
 )
 
 // A Run collects what one run has done so far. It lives for one call of Check and is used by that goroutine only.
@@ -58,7 +60,7 @@ func (r *Run) Result(err error) Result {
 // Passed returns the result of a run without an error. The run must have at least one step.
 func (r *Run) Passed() Result {
 	if r.degraded != nil {
-		reason := OneLine(r.degraded.reason)
+		reason := textfmt.OneLine(r.degraded.reason)
 		return Result{Outcome: Degraded, Cause: r.degraded.cause, Reason: reason, Expires: r.Expires, Response: r.Response}
 	}
 	lastStep := r.Steps[len(r.Steps)-1]

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func startWithSteps(ctx context.Context) *check.Run {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestWithin(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"luavs/internal/textfmt"
 )
 
 // DefaultLimit is how many bytes of a response, or of each output stream of a program, are kept by default.
@@ -50,10 +52,10 @@ func (w Want) Missing(data []byte, limit int) string {
 	}
 	switch {
 	case !bytes.Contains(data, w.Text):
-		return fmt.Sprintf("%s not found %s", Quote(string(w.Text)), span)
+		return fmt.Sprintf("%s not found %s", textfmt.Quote(string(w.Text)), span)
 	case w.Hex.End(data) == notFound:
 		missing := strings.Join(w.Hex.missingIn(data), ",")
-		return fmt.Sprintf("bytes %s not found %s", Shorten(missing, maxExcerpt), span)
+		return fmt.Sprintf("bytes %s not found %s", textfmt.Shorten(missing, textfmt.MaxExcerpt), span)
 	}
-	return fmt.Sprintf("no match of %s %s", Quote(w.Pattern.String()), span)
+	return fmt.Sprintf("no match of %s %s", textfmt.Quote(w.Pattern.String()), span)
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/transcript"
 )
 
 // Dial opens a connection that ends with the context of the run. The caller calls
@@ -34,7 +33,7 @@ func Open(r *check.Run, route Route, t check.Target) (*net.TCPConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	transcript.From(r.Context).Connecting(to)
+	check.TranscriptOf(r.Context).Connecting(to)
 	r.Contact = check.NoContact // Of several connections, the last one counts.
 	c, err := DialTCP(r.Context, *route.Dialer(), to)
 	if err == errNotConnected {

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
+	"luavs/internal/testkit/checktest"
 )
 
 // After a stall, the connection has opened and the timeout has passed, and the dialer has noticed neither.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/checktest"
 	"luavs/checks/credential"
+	"luavs/internal/testkit/checktest"
 )
 
 func issue(t testing.TB, name string) (certificate, key string) {

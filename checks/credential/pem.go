@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks/regularfile"
-	"luavs/checks/textfile"
+	"luavs/internal/files/regularfile"
+	"luavs/internal/files/textfile"
 )
 
 // MaxPEM limits a file of certificates, in bytes. A system's trust store has 250 KB.

@@ -8,8 +8,8 @@ import (
 	"unicode"
 
 	"luavs/checks/check"
-	"luavs/checks/regularfile"
-	"luavs/checks/textfile"
+	"luavs/internal/files/regularfile"
+	"luavs/internal/files/textfile"
 )
 
 // maxSecret limits the file of a password or token, in bytes.

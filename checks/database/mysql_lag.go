@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 var mysqlDialect = dialect{
@@ -42,7 +43,7 @@ func channelOf(values row) channel {
 	for _, c := range values {
 		switch {
 		case c.isIn("Channel_Name", "Connection_name") && c.text != "":
-			ch.subject = "the replica's channel " + check.Quote(c.text)
+			ch.subject = "the replica's channel " + textfmt.Quote(c.text)
 		case c.isIn("Replica_IO_Running", "Slave_IO_Running"):
 			ch.isFetched = c.text == "Yes"
 		case c.isLag():

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // A cell is a value that a query returned.
@@ -54,14 +55,14 @@ func (c cell) isLag() bool { return c.isIn("Seconds_Behind_Source", "Seconds_Beh
 
 // show returns the value for a reason, with a name unless that is empty.
 func (c cell) show(name string) string {
-	shown := check.Quote(c.text)
+	shown := textfmt.Quote(c.text)
 	if c.null {
 		shown = "NULL"
 	}
 	if name == "" {
 		return shown
 	}
-	return check.Printable(name, maxShownName) + " is " + shown
+	return textfmt.Printable(name, maxShownName) + " is " + shown
 }
 
 // hasFilter matches a query that selects some rows. A list of all variables always has some that are off.
@@ -103,7 +104,7 @@ func (v *rowValidator) add(r row) {
 func (v *rowValidator) judgeColumn(r row) {
 	c, found := r.find(v.set.Column)
 	if !found {
-		v.fault = check.Faultf(check.Verdict, "query: no column %s", check.Quote(v.set.Column))
+		v.fault = check.Faultf(check.Verdict, "query: no column %s", textfmt.Quote(v.set.Column))
 		return
 	}
 	v.judge(c.column, c)
@@ -173,7 +174,7 @@ const maxShownName = 64
 func quoteChoices(choices []string) string {
 	var quoted []string
 	for _, choice := range choices {
-		quoted = append(quoted, check.Quote(choice))
+		quoted = append(quoted, textfmt.Quote(choice))
 	}
 	return strings.Join(quoted, " or ")
 }

@@ -10,6 +10,7 @@ import (
 	"luavs/checks/connect"
 	"luavs/checks/credential"
 	"luavs/checks/tlsclient"
+	"luavs/internal/textfmt"
 )
 
 // Settings are those of a check of a database server. [NewMySQL] and [NewPostgreSQL] make
@@ -46,7 +47,7 @@ func (set *Settings) mistakes() error {
 	var id check.Identity
 	tlsclient.AddSettings(&id, set.TLSSettings)
 	if !set.TLS && id.Len() > 0 {
-		errs = append(errs, fmt.Errorf("TLS: the settings%s need tls = true", check.Shorten(id.String(), 60)))
+		errs = append(errs, fmt.Errorf("TLS: the settings%s need tls = true", textfmt.Shorten(id.String(), 60)))
 	}
 	for _, field := range [][2]string{{"user", set.User}, {"password", set.Password}, {"database", set.Database}, {"query", set.Query}} {
 		errs = append(errs, check.MistakeUnless(!strings.Contains(field[1], "\x00"), field[0], "has a zero byte"))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // Besides a role, a lag and the result of the query, the text of a mocked reply can be one of these.
@@ -53,9 +54,9 @@ func (c *client) judgeReply(r *check.Run, text string) error {
 		v.add(row{{column: c.set.Column, text: text}})
 		return v.conclude(r)
 	case c.set.MaxLag > 0:
-		return check.Faultf(check.Protocol, `%s, want a role, a lag such as "45s", or %q`, check.Quote(text), disconnectedReply)
+		return check.Faultf(check.Protocol, `%s, want a role, a lag such as "45s", or %q`, textfmt.Quote(text), disconnectedReply)
 	case c.set.Role != AnyRole:
-		return check.Faultf(check.Protocol, "role %s, want %s or %s", check.Quote(text), Primary, Replica)
+		return check.Faultf(check.Protocol, "role %s, want %s or %s", textfmt.Quote(text), Primary, Replica)
 	}
 	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"luavs/checks/check"
 	"luavs/checks/poller"
 	"luavs/checks/tlsclient"
-	"luavs/checks/transcript"
 )
 
 // An HTTPCheck sends an HTTP request and evaluates the response. It stores no cookies, uses no proxy from the
@@ -52,7 +51,7 @@ func NewHTTP(settings HTTP) (*HTTPCheck, error) {
 // Check implements [check.Check].
 func (c *HTTPCheck) Check(ctx context.Context, t check.Target) check.Result {
 	// A transcript shows the header of the response, which the session of a poller does not keep.
-	if c.template != nil && transcript.From(ctx) == nil {
+	if c.template != nil && check.TranscriptOf(ctx) == nil {
 		return poller.PollOnce(ctx, c, t)
 	}
 	r := check.Start(ctx)

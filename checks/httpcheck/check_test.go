@@ -13,8 +13,8 @@ import (
 	"golang.org/x/net/http2"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestHTTPResponses(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 // ask runs a check once, with a timeout that even a busy machine does not reach.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // A HeaderWant is what a header of a response must be. With the name alone, the header must be present. Repeated
@@ -26,13 +27,13 @@ func (w HeaderWant) mismatch(header http.Header) string {
 	value := strings.Join(values, ", ")
 	switch {
 	case w.Absent && isPresent:
-		return fmt.Sprintf("%s is present: %s", name, check.Quote(value))
+		return fmt.Sprintf("%s is present: %s", name, textfmt.Quote(value))
 	case !w.Absent && !isPresent:
 		return fmt.Sprintf("no %s", name)
 	case w.Equal != "" && value != w.Equal:
-		return fmt.Sprintf("%s is %s, want %s", name, check.Quote(value), check.Quote(w.Equal))
+		return fmt.Sprintf("%s is %s, want %s", name, textfmt.Quote(value), textfmt.Quote(w.Equal))
 	case w.Match != nil && !w.Match.MatchString(value):
-		return fmt.Sprintf("%s is %s, want a match of %s", name, check.Quote(value), check.Quote(w.Match.String()))
+		return fmt.Sprintf("%s is %s, want a match of %s", name, textfmt.Quote(value), textfmt.Quote(w.Match.String()))
 	}
 	return ""
 }

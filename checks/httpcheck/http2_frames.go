@@ -10,6 +10,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 var errStreamReset = errors.New("the server ends the stream")
@@ -130,7 +131,7 @@ func (c *http2Conn) receiveHeader(f *http2.MetaHeadersFrame) error {
 	}
 	code, err := strconv.Atoi(f.PseudoValue("status"))
 	if err != nil || code < minStatus || code > maxStatus {
-		return fmt.Errorf("status %s", check.Quote(f.PseudoValue("status")))
+		return fmt.Errorf("status %s", textfmt.Quote(f.PseudoValue("status")))
 	}
 	if isInformational(code) {
 		if f.StreamEnded() {

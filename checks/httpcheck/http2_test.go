@@ -15,9 +15,10 @@ import (
 	"golang.org/x/net/http2"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
+	"luavs/internal/textfmt"
 )
 
 var overHTTP2 = HTTP{Version: HTTP2}
@@ -335,7 +336,7 @@ func FuzzHTTP2Response(f *testing.F) {
 		if err == nil {
 			return
 		}
-		if got := r.Failed(err); got.Outcome != check.Fail || len(got.Reason) > check.MaxReason {
+		if got := r.Failed(err); got.Outcome != check.Fail || len(got.Reason) > textfmt.MaxReason {
 			t.Errorf("%q gives %+v, want a fail with a short reason", data, got)
 		}
 	})

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestHTTPSWithNginx(t *testing.T) {

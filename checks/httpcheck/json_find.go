@@ -3,7 +3,7 @@ package httpcheck
 import (
 	"unicode/utf8"
 
-	"luavs/checks/jsonscan"
+	"luavs/internal/jsonscan"
 )
 
 // maxJSONDepth is how many lists and objects encoding/json allows inside each other.

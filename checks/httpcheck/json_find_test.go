@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 // valueAt follows a path through a decoded document, as release 0.15.0 does.

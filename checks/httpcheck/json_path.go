@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // A JSONPath leads to a value in a JSON text.
@@ -37,7 +37,7 @@ func ParseJSONPath(text string) (JSONPath, error) {
 		step, after, ok := cutStep(rest, len(path) == 0)
 		if !ok {
 			const advice = `want names and positions such as db.connected, queues[0].depth or ["a.b"]`
-			return nil, fmt.Errorf("path %s: %s; at %s", check.Quote(text), advice, check.Quote(rest))
+			return nil, fmt.Errorf("path %s: %s; at %s", textfmt.Quote(text), advice, textfmt.Quote(rest))
 		}
 		path = append(path, step)
 		if after == "" {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 const health = `{"status":"ok","db":{"connected":true,"lag":0.25,"note":null},

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // A JSONWant is what a body must say as JSON (RFC 8259) at one place. With the path alone, there must be a value other
@@ -46,7 +47,7 @@ func judgeJSON(wants []JSONWant, body []byte) error {
 	for i, w := range wants {
 		value, _ := decodeJSON(text[searches[i].start:searches[i].end]) // Only a missing value fails, and is then nil.
 		if mismatch := w.mismatch(value); mismatch != "" {
-			return check.Faultf(check.Body, "json: %s %s", check.Shorten(w.Path, maxExcerpt), mismatch)
+			return check.Faultf(check.Body, "json: %s %s", textfmt.Shorten(w.Path, maxExcerpt), mismatch)
 		}
 	}
 	return nil
@@ -93,7 +94,7 @@ func (w JSONWant) unmetCondition(value any) string {
 	case w.Equal != nil && !equalJSON(value, w.Equal):
 		return showJSON(w.Equal)
 	case w.Match != nil && !matchesJSON(value, w.Match):
-		return "a match of " + check.Quote(w.Match.String())
+		return "a match of " + textfmt.Quote(w.Match.String())
 	case w.hasBounds():
 		return w.unmetBound(value)
 	}
@@ -145,7 +146,7 @@ func numberOf(value any) (float64, bool) {
 func showJSON(value any) string {
 	switch value := value.(type) {
 	case string:
-		return check.Quote(value)
+		return textfmt.Quote(value)
 	case float64:
 		return strconv.FormatFloat(value, 'g', -1, 64)
 	case []any:
@@ -153,7 +154,7 @@ func showJSON(value any) string {
 	case map[string]any:
 		return fmt.Sprintf("an object of %d", len(value))
 	}
-	return check.Shorten(fmt.Sprint(value), maxExcerpt)
+	return textfmt.Shorten(fmt.Sprint(value), maxExcerpt)
 }
 
 // mistake joins all that is wrong with the setting itself.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestHTTPHeadersAndJSON(t *testing.T) {

@@ -10,8 +10,9 @@ import (
 	"unicode"
 
 	"luavs/checks/check"
-	"luavs/checks/secret"
 	"luavs/checks/tlsclient"
+	"luavs/internal/secret"
+	"luavs/internal/textfmt"
 )
 
 // mistakes joins all that is wrong with the settings.
@@ -180,7 +181,7 @@ func (settings HTTP) tlsMistake() error {
 	var id check.Identity
 	tlsclient.AddSettings(&id, settings.TLSSettings)
 	if id.Len() > 0 {
-		return fmt.Errorf("TLS: the settings%s need TLS", check.Shorten(id.String(), maxExcerpt))
+		return fmt.Errorf("TLS: the settings%s need TLS", textfmt.Shorten(id.String(), maxExcerpt))
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestHTTPWithNginx(t *testing.T) {

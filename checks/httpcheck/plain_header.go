@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // A headerParser parses the status line and the header fields of a response line by line, as they arrive (RFC 9112,
@@ -76,7 +77,7 @@ func (h *headerParser) parseStatusLine(line []byte) error {
 		return malformedFault("HTTP version", version)
 	}
 	if !bytes.HasPrefix(version, []byte("HTTP/1.")) {
-		return check.Faultf(check.Protocol, "header: version %s", check.Quote(string(version)))
+		return check.Faultf(check.Protocol, "header: version %s", textfmt.Quote(string(version)))
 	}
 	status, err := strconv.Atoi(string(code))
 	if err != nil || status < minStatus {
@@ -125,7 +126,7 @@ func (h *headerParser) parseContentLength(value []byte) error {
 	value = bytes.TrimRight(value, blanks)
 	length, err := strconv.ParseUint(string(value), 10, 63)
 	if err != nil {
-		return check.Faultf(check.Protocol, "header: bad Content-Length %s", check.Quote(string(value)))
+		return check.Faultf(check.Protocol, "header: bad Content-Length %s", textfmt.Quote(string(value)))
 	}
 	isRepetition := h.length == int64(length) && h.lengthDigits == len(value)
 	if h.length != unknownLength && !isRepetition {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 // framedBodies returns a response with the body in each framing.

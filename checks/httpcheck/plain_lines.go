@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // nextLine returns the first line of data without its end, and its size with the end. The size is 0 if the line is
@@ -77,5 +78,5 @@ func validateFields(data []byte) error {
 
 // malformedFault returns the error for a part of a header that has the wrong syntax.
 func malformedFault(part string, text []byte) error {
-	return check.Faultf(check.Protocol, "header: malformed %s %s", part, check.Quote(string(text)))
+	return check.Faultf(check.Protocol, "header: malformed %s %s", part, textfmt.Quote(string(text)))
 }

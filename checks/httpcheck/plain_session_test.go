@@ -10,7 +10,8 @@ import (
 	"testing/iotest"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/textfmt"
 )
 
 // readWithNetHTTP returns the final response in data, or nil if it is invalid. Unlike net/http alone, it requires
@@ -148,7 +149,7 @@ func FuzzPlainResponse(f *testing.F) {
 	c := newHTTP(f, HTTP{BodyContains: "ready", BodyLimit: 32})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		whole := checktest.Judge(t, c, bytes.NewReader(data))
-		if whole.Outcome == check.Unknown || len(whole.Reason) > check.MaxReason || strings.ContainsAny(whole.Reason,
+		if whole.Outcome == check.Unknown || len(whole.Reason) > textfmt.MaxReason || strings.ContainsAny(whole.Reason,
 			"\r\n\x1b") {
 			t.Errorf("%q gives %+v, want a known outcome with a short and printable reason", data, whole)
 		}

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
-	"luavs/checks/servertest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestHTTPThroughProxies(t *testing.T) {

@@ -8,7 +8,8 @@ import (
 	"strings"
 
 	"luavs/checks/check"
-	"luavs/checks/secret"
+	"luavs/internal/secret"
+	"luavs/internal/textfmt"
 )
 
 // MaxRedirects is the largest number of redirects that a check can follow.
@@ -27,12 +28,12 @@ func (c *HTTPCheck) nextRequest(req *request, response *http.Response, redirects
 	code := response.StatusCode
 	if redirectsLeft == 0 {
 		return nil, check.Faultf(check.Status, "status %d: more than %d redirects, the last one to %s",
-			code, c.settings.Redirects, check.Quote(secret.Location(location)))
+			code, c.settings.Redirects, textfmt.Quote(secret.Location(location)))
 	}
 	path, isSameServer := req.resolveLocation(location)
 	if !isSameServer {
 		return nil, check.Faultf(check.Status, "status %d: a redirect to %s, which is not this server",
-			code, check.Quote(secret.Location(location)))
+			code, textfmt.Quote(secret.Location(location)))
 	}
 	next := *req
 	next.path = path

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/secret"
-	"luavs/checks/servertest"
+	"luavs/internal/secret"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // redirectSite is a site on a port other than 80, so that names without a port are other servers.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestHTTPRequestText(t *testing.T) {

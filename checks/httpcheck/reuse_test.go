@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // countingServer counts its connections, and responds with answer(connection, request), both counted from 1. It closes

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/transcript"
 )
 
 // run sends the request, follows redirects and evaluates the final response.
@@ -80,7 +79,7 @@ func (c *HTTPCheck) send(r *check.Run, t check.Target, req *request) (*connectio
 
 // exchange sends a request, and closes the connection if there is no response.
 func exchange(r *check.Run, conn *connection, req *request) (*http.Response, error) {
-	record := transcript.From(r.Context)
+	record := check.TranscriptOf(r.Context)
 	record.Request(req.method, req.authority, req.path, req.header, int64(len(req.body)))
 	response, err := conn.http.exchange(r, req)
 	if err != nil {

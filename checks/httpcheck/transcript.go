@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/transcript"
 )
 
 // bodyPatience is how long a transcript waits for the body of a response that has already failed the check.
@@ -15,7 +14,7 @@ const bodyPatience = 200 * time.Millisecond
 // showBody reads the body of a failed response, which often explains the failure, so that it appears in the transcript,
 // if the run has one. It ends before the run does, because a timeout would replace the reason.
 func (c *HTTPCheck) showBody(r *check.Run, conn *connection, response *http.Response) {
-	if transcript.From(r.Context) == nil {
+	if check.TranscriptOf(r.Context) == nil {
 		return
 	}
 	patience := bodyPatience

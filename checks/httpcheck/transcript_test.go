@@ -5,14 +5,13 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/transcript"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestATranscriptShowsTheBodyOfAFailedResponse(t *testing.T) {
 	addr := checktest.Serve(t, checktest.Answers("HTTP/1.1 503 Busy\r\n\r\ndisk full\n", checktest.Closes))
 	var output strings.Builder
-	ctx := transcript.With(t.Context(), &output)
+	ctx := check.WithTranscript(t.Context(), &output)
 
 	got := check.Within(checktest.Long, newHTTP(t, HTTP{})).Check(ctx, check.Target{Addr: addr})
 

@@ -5,8 +5,8 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/poller"
+	"luavs/internal/testkit/checktest"
 )
 
 // A deferringCheck leaves its verdict to a function.

@@ -9,9 +9,9 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/poller"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // wantsX is a check that waits until the server sends an x.

@@ -15,11 +15,11 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/httpcheck"
 	"luavs/checks/poller"
 	"luavs/checks/program"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestPollerTakes(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/connect"
 	"luavs/checks/httpcheck"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestASessionOverABlockingConnection(t *testing.T) {

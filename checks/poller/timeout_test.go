@@ -12,9 +12,9 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/httpcheck"
 	"luavs/checks/poller"
+	"luavs/internal/testkit/checktest"
 )
 
 // TestLateAskerExtendsDeadlines has an asker that calls Flush long after the time that it was given. The servers are

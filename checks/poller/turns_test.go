@@ -9,9 +9,9 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/poller"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // A slowReader is a check and its scripted session. It reads more slowly than a server sends, and is done after the

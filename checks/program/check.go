@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // Exec passes when a program ends with exit code 0. The program may also set the weight
@@ -65,7 +66,7 @@ func verdict(out Output) check.Result {
 // firstOutputLine returns the first line of the output for the end of a reason.
 func firstOutputLine(out Output) string {
 	for _, text := range [][]byte{out.Stdout, out.Stderr} {
-		if line := check.OneLine(string(text)); line != "" {
+		if line := textfmt.OneLine(string(text)); line != "" {
 			return ": " + line
 		}
 	}

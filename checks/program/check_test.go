@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
-	"luavs/checks/secret"
+	"luavs/internal/secret"
+	"luavs/internal/testkit/checktest"
 )
 
 func newExec(t testing.TB, c Command) *Exec {

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 // script writes a shell script and returns the command that runs it.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestConventions(t *testing.T) {

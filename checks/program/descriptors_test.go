@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 // TestProgramsGetNoOpenFilesOfTheDaemon has a descriptor as a daemon inherits it at its start.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"luavs/checks/regularfile"
+	"luavs/internal/files/regularfile"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // largeInput does not fit into the buffer of a pipe.

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // untilFileExists returns a context that ends when the file exists, at the latest after

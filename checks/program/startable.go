@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"luavs/checks/regularfile"
+	"luavs/internal/files/regularfile"
 )
 
 // CannotStart returns why the program would not start now, or nil. It starts nothing.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestOnlyTheBitsOfTheUsersClassMakeAFileExecutable(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // A WeightSource says how a program that checks a server can set its weight.
@@ -46,7 +47,7 @@ func (w WeightSource) advise(r check.Result, out Output, t check.Target) check.R
 		words := strings.TrimSpace(strings.TrimPrefix(string(line), "weight "))
 		advice, err := check.ParseAdvice(words)
 		if err != nil {
-			r.Reason = check.OneLine("no weight in its output: " + err.Error())
+			r.Reason = textfmt.OneLine("no weight in its output: " + err.Error())
 			break
 		}
 		r.Advice = advice

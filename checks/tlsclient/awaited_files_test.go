@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestAClientThatAwaitsItsFilesBlamesNoServerAndRecovers(t *testing.T) {

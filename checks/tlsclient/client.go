@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/checks/transcript"
+	"luavs/internal/textfmt"
 )
 
 // A Client makes TLS connections with the same settings, and follows their files. It is safe for
@@ -85,7 +85,7 @@ func (c *Client) Handshake(r *check.Run, conn net.Conn, addr netip.Addr) (*Conn,
 		return nil, Fault(r, err)
 	}
 	r.AddStep("TLS handshake done")
-	transcript.From(r.Context).Secured(s.Conn)
+	check.TranscriptOf(r.Context).Secured(s.Conn)
 	return s, c.JudgeExpiry(r, end)
 }
 
@@ -107,7 +107,7 @@ func (c *Client) DriverConfig(r *check.Run, addr netip.Addr) (config *tls.Config
 func (c *Client) credentialsFor(r *check.Run) Credentials {
 	now, stale := c.sources.current()
 	if stale != nil && now.lacking == "" {
-		r.AddStep("uses the previous certificates: %s", check.OneLine(stale.Error()))
+		r.AddStep("uses the previous certificates: %s", textfmt.OneLine(stale.Error()))
 	}
 	return now
 }
@@ -196,7 +196,7 @@ func inDays(d time.Duration) string {
 	if d >= 2*day {
 		return fmt.Sprintf("%d days", d/day)
 	}
-	return check.ShortDuration(d.Round(time.Minute))
+	return textfmt.ShortDuration(d.Round(time.Minute))
 }
 
 // JudgeReply judges the certificate of a simulated server. A nil client uses no TLS.

@@ -8,6 +8,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/credential"
+	"luavs/internal/textfmt"
 )
 
 // Credentials are the certificates of a client at one moment. They compare equal until a file changes,
@@ -67,7 +68,7 @@ func (s sources) current() (now Credentials, stale error) {
 	lacksRoots := rootsErr != nil && now.roots == nil
 	lacksOwn := ownErr != nil && now.own == nil
 	if lacksRoots || lacksOwn || s.invalid != nil {
-		now.lacking = check.OneLine(stale.Error())
+		now.lacking = textfmt.OneLine(stale.Error())
 	}
 	return now, stale
 }

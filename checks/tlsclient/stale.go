@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // Declare adds the files of a declaration to those that [Cache.Stale] examines. It ignores settings with
@@ -92,5 +92,5 @@ func (c *Cache) followed() map[Files]sources {
 
 func describeStale(err error, paths ...string) string {
 	paths = slices.DeleteFunc(paths, func(path string) bool { return path == "" })
-	return fmt.Sprintf("%s: %s", strings.Join(slices.Compact(paths), " and "), check.OneLine(err.Error()))
+	return fmt.Sprintf("%s: %s", strings.Join(slices.Compact(paths), " and "), textfmt.OneLine(err.Error()))
 }

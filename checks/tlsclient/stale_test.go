@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/checktest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
 )
 
 // declaredFiles returns a cache that follows a valid certificate and key.

@@ -15,8 +15,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks/checktest"
 	"luavs/checks/tlsclient"
+	"luavs/internal/testkit/checktest"
 )
 
 func TestTheCertificateIsSentWhicheverAuthoritiesTheServerNames(t *testing.T) {

@@ -5,8 +5,7 @@ import (
 	"slices"
 
 	"luavs/checks"
-	"luavs/engine/health"
-	"luavs/engine/plan"
+	"luavs/ipvs/plan"
 )
 
 // An Assessment describes the condition of a real server. Everything that acts on servers or displays them reads it
@@ -101,7 +100,7 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 
 	hasBrokenCheck := srv.hasOutcome(checks.Unknown)
 	a.Unchecked = len(srv.Checks) == 0 || hasBrokenCheck
-	a.Degraded = srv.Health == health.StateUp && srv.hasOutcome(checks.Degraded)
+	a.Degraded = srv.Health == StateUp && srv.hasOutcome(checks.Degraded)
 	a.Starting = srv.awaitsResults(a.Standby) && !a.KeptOut && !hasBrokenCheck
 
 	a.Suspect = plan.HasAddr(v.Suspects, addr)
@@ -154,17 +153,17 @@ func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
 }
 
 // works reports whether the server is up, and not merely because it is forced although it is dead.
-func (v *ServerView) works() bool { return v.State == health.StateUp && v.WhyDown != CheckFailed }
+func (v *ServerView) works() bool { return v.State == StateUp && v.WhyDown != CheckFailed }
 
 // awaitsResults reports whether the checks have yet to show the server's condition since it was added or resumed.
 func (v *ServerView) awaitsResults(isStandby bool) bool {
-	if v.State == health.StateUnknown {
+	if v.State == StateUnknown {
 		return true
 	}
 	// A standby may have been restarted while it was out of rotation, so results from before then prove nothing.
 	isUnconfirmedStandby := isStandby && v.Unconfirmed
 	isUnproven := v.WhyDown == NotYetUp || isUnconfirmedStandby
-	return v.Health == health.StateDown && isUnproven && v.Force == nil
+	return v.Health == StateDown && isUnproven && v.Force == nil
 }
 
 // hasOutcome reports whether the last run of any of the server's checks, or of its [Combiner], ended with outcome.

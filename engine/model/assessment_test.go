@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
-	"luavs/engine/plan"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
 
 var (
@@ -43,7 +42,7 @@ func describe(a Assessment) string {
 func healthyService() (*ServiceView, *ServerView) {
 	dest := ipvs.Destination{Addr: web1, Weight: 1}
 	srv := &ServerView{
-		Destination: dest, Configured: 1, State: health.StateUp, Health: health.StateUp,
+		Destination: dest, Configured: 1, State: StateUp, Health: StateUp,
 		Checks: []CheckView{{At: noon, Last: checks.Result{Outcome: checks.Pass}}},
 	}
 	return &ServiceView{Spec: shop, Settled: true, Servers: []*ServerView{srv}, Members: []ipvs.Destination{dest}}, srv
@@ -62,28 +61,28 @@ var circumstances = map[string]func(*ServiceView, *ServerView){
 	"not-added":      func(v *ServiceView, _ *ServerView) { v.Rejected = &ipvs.Entry{} },
 	"guest":          func(v *ServiceView, _ *ServerView) { v.Servers = nil },
 	"weightless":     func(_ *ServiceView, s *ServerView) { s.Configured, s.Destination.Weight = 0, 0 },
-	"down":           func(_ *ServiceView, s *ServerView) { s.State, s.Health = health.StateDown, health.StateDown },
+	"down":           func(_ *ServiceView, s *ServerView) { s.State, s.Health = StateDown, StateDown },
 	"by-check":       func(_ *ServiceView, s *ServerView) { s.WhyDown = CheckFailed },
 	"by-role":        func(_ *ServiceView, s *ServerView) { s.WhyDown = OtherRole },
 	"orphaned":       func(_ *ServiceView, s *ServerView) { s.WhyDown = NoPrimary },
 	"unconfirmed":    func(_ *ServiceView, s *ServerView) { s.Unconfirmed = true },
-	"resumed":        func(_ *ServiceView, s *ServerView) { s.State = health.StateUnknown },
+	"resumed":        func(_ *ServiceView, s *ServerView) { s.State = StateUnknown },
 	"slow":           func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Degraded },
 	"error":          func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Unknown },
 	"combined-error": func(_ *ServiceView, s *ServerView) { s.Combined = &checks.Result{} },
 	"no-checks":      func(_ *ServiceView, s *ServerView) { s.Checks = nil },
 	"new": func(_ *ServiceView, s *ServerView) {
-		s.State, s.Health = health.StateUnknown, health.StateUnknown
+		s.State, s.Health = StateUnknown, StateUnknown
 		s.Checks[0] = CheckView{}
 	},
 	"seen-up": func(v *ServiceView, _ *ServerView) {
-		v.Basis.LastGood = &DecisionRecord{Choices: []Choice{{Addr: web1, State: health.StateUp}}}
+		v.Basis.LastGood = &DecisionRecord{Choices: []Choice{{Addr: web1, State: StateUp}}}
 	},
 	"not-removed": func(v *ServiceView, s *ServerView) {
 		v.Rejected = plan.NewEntry(v.Spec, []ipvs.Destination{s.Destination}, nil)
 	},
 	"drained": func(_ *ServiceView, s *ServerView) {
-		s.State = health.StateDraining
+		s.State = StateDraining
 		s.Mark = Mark{Kind: MarkDrain, Owner: OwnerOperator}
 	},
 }

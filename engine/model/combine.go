@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"luavs/checks"
-	"luavs/engine/health"
 )
 
 // A Rule combines the states of a server's checks into one: the server is up if enough of the parts are up.
@@ -37,15 +36,15 @@ const noCheck = -1
 // Judge evaluates the rule, calling stateOf for the state of each check. The result is unknown as long as checks
 // without a state could change it. Judge also returns the index of the first check that is responsible for a down or
 // unknown result, or -1 if the result is up.
-func (r *Rule) Judge(stateOf func(check int) health.State) (health.State, int) {
+func (r *Rule) Judge(stateOf func(check int) State) (State, int) {
 	var up, unknown int
 	firstDown, firstUnknown := noCheck, noCheck
 	for _, part := range r.Parts {
 		state, check := part.evaluate(stateOf)
 		switch state {
-		case health.StateUp:
+		case StateUp:
 			up++
-		case health.StateDown:
+		case StateDown:
 			if firstDown == noCheck {
 				firstDown = check
 			}
@@ -58,16 +57,16 @@ func (r *Rule) Judge(stateOf func(check int) health.State) (health.State, int) {
 	}
 
 	if up >= r.Least {
-		return health.StateUp, noCheck
+		return StateUp, noCheck
 	}
 	if up+unknown < r.Least {
-		return health.StateDown, firstDown
+		return StateDown, firstDown
 	}
-	return health.StateUnknown, firstUnknown
+	return StateUnknown, firstUnknown
 }
 
 // evaluate returns the state of the part, and the index of the check that is responsible for it.
-func (p Part) evaluate(stateOf func(check int) health.State) (health.State, int) {
+func (p Part) evaluate(stateOf func(check int) State) (State, int) {
 	if p.Rule != nil {
 		return p.Rule.Judge(stateOf)
 	}

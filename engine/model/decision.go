@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/engine/internal/why"
+	"luavs/engine/model/reason"
 	"luavs/ipvs"
 )
 
@@ -50,7 +50,7 @@ type Decision struct {
 	FailingOpen bool
 
 	// NotKept says why [Service.FailOpen] has left out the failed servers that still respond. The engine sets it.
-	NotKept why.ByServer
+	NotKept reason.ByServer
 
 	// Floor is the capacity that passive health checks must leave in rotation. If Quorum is set, the weight of Floor
 	// is also used to predict whether a drain would lose the quorum.

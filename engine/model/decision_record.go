@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/health"
 	"luavs/ipvs"
 )
 
@@ -31,8 +30,8 @@ type Choice struct {
 	Addr netip.AddrPort `json:"addr"`
 
 	// Weight and State are the server's effective weight and its state, as the function saw them.
-	Weight int          `json:"weight,omitempty"`
-	State  health.State `json:"state"`
+	Weight int   `json:"weight,omitempty"`
+	State  State `json:"state"`
 
 	// Guest is true if the address was not among the service's servers, as is usual for a sorry server.
 	Guest bool `json:"guest,omitempty"`
@@ -60,7 +59,7 @@ func (c Choice) ReturnedWeight() int {
 // IsGuarded reports whether the function gave clients to a server that it knew to be down. A policy that fails open,
 // such as the built-in minimum_up, does so when too few servers are up.
 func (c Choice) IsGuarded() bool {
-	return c.State == health.StateDown && c.ReturnedWeight() > 0
+	return c.State == StateDown && c.ReturnedWeight() > 0
 }
 
 // Choice returns the entry for addr. It returns the zero Choice if there is none, or if r is nil.

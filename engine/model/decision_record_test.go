@@ -3,7 +3,6 @@ package model
 import (
 	"testing"
 
-	"luavs/engine/health"
 	"luavs/ipvs"
 )
 
@@ -13,10 +12,10 @@ func TestAChoiceTellsWhatThePolicyFunctionReturned(t *testing.T) {
 		weight  int
 		guarded bool
 	}{
-		"selected unchanged":      {Choice{Selected: true, Weight: 5, State: health.StateUp}, 5, false},
+		"selected unchanged":      {Choice{Selected: true, Weight: 5, State: StateUp}, 5, false},
 		"selected with a weight":  {Choice{Selected: true, Weight: 5, Settings: ipvs.Destination{Weight: 2}}, 2, false},
-		"down and left out":       {Choice{Weight: 5, State: health.StateDown}, 0, false},
-		"down and still selected": {Choice{Selected: true, Weight: 5, State: health.StateDown}, 5, true},
+		"down and left out":       {Choice{Weight: 5, State: StateDown}, 0, false},
+		"down and still selected": {Choice{Selected: true, Weight: 5, State: StateDown}, 5, true},
 	} {
 		expect(t, name+": weight", tt.choice.ReturnedWeight(), tt.weight)
 		expect(t, name+": guarded", tt.choice.IsGuarded(), tt.guarded)

@@ -4,11 +4,11 @@
 //
 // The main types are:
 //
-//   - [Config], which is everything that a policy declares;
+//   - [config.Config], which is everything that a policy declares;
 //   - [ServiceView], [ServerView] and [Event], which are the snapshots that a policy sees;
 //   - [Handle], through which the code of a policy calls its loop;
 //   - [Kept], which is the state that survives a restart;
-//   - [Problem], which is something that needs an operator's attention.
+//   - [problem.Problem], which is something that needs an operator's attention.
 //
 // Configs, views and saved states are immutable once they have been handed over, so any goroutine may read them.
 // The package has no state of its own, and must not import package engine or any package that acts for a loop.

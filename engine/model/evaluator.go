@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/owntime"
+	"luavs/internal/clock/pausable"
 )
 
 // An Evaluator is the code of a policy that decides on the response to a built-in check.
@@ -15,17 +15,17 @@ type Evaluator interface {
 }
 
 // Evaluate has the Evaluator finish a run within the rest of the check's timeout. The result has the durations of the
-// whole run, and no response. A caller that watches the run can supply its [owntime.Clock] in ctx.
+// whole run, and no response. A caller that watches the run can supply its [pausable.Clock] in ctx.
 func (c *Check) Evaluate(ctx context.Context, t checks.Target, passed checks.Result) checks.Result {
-	clock := owntime.Of(ctx)
+	clock := pausable.Of(ctx)
 	if clock == nil {
-		clock = new(owntime.Clock)
-		ctx = owntime.With(ctx, clock)
+		clock = new(pausable.Clock)
+		ctx = pausable.With(ctx, clock)
 	}
 
 	// The response has come in time, however long a busy director has taken to read it. The evaluator therefore always
 	// gets the time that code needs if it does not wait.
-	rest := max(c.Timeout-passed.Took, min(c.Timeout, owntime.OrdinaryWait))
+	rest := max(c.Timeout-passed.Took, min(c.Timeout, pausable.OrdinaryWait))
 	cause := timeoutError{result: "answer", limit: c.Timeout}
 
 	started := time.Now()

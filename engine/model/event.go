@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
-	"luavs/engine/plan"
+	"luavs/engine/model/problem"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
 
 // An EventKind is the name of an event, as a Lua policy passes it to on() to register a handler.
@@ -70,9 +70,9 @@ const (
 	EventRemoved EventKind = "removed"
 )
 
-// These events concern a [Problem].
+// These events concern a [problem.Problem].
 const (
-	// EventProblem is sent when a problem has lasted long enough to be reported; see [ProblemKind.After].
+	// EventProblem is sent when a problem has lasted long enough to be reported; see [problem.Kind.After].
 	EventProblem EventKind = "problem"
 
 	// EventResolved is sent when a reported problem is over.
@@ -93,8 +93,8 @@ type Event struct {
 
 	// Old and New are the server's states before and after an [EventUp] or an [EventDown], and Result is the check
 	// result that caused the change.
-	Old    health.State
-	New    health.State
+	Old    State
+	New    State
 	Result checks.Result
 
 	// Reason explains the event to a person. It is never empty.
@@ -108,7 +108,7 @@ type Event struct {
 
 	// Problem is set for [EventProblem] and [EventResolved]. Service and Server are then set if the problem concerns
 	// them, even if they are gone.
-	Problem *Problem
+	Problem *problem.Problem
 
 	// Drift lists what the other program has changed, for an [EventDrift].
 	Drift []plan.Difference

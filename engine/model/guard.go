@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"luavs/engine/owntime"
+	"luavs/internal/clock/pausable"
 )
 
 // Guard calls run, which is code outside the engine's control, such as a check or a policy function. The context that
-// run gets is cancelled after limit, and a panic in run is returned as an error. If ctx has an [owntime.Clock], its
+// run gets is cancelled after limit, and a panic in run is returned as an error. If ctx has an [pausable.Clock], its
 // pauses do not count towards the limit.
 //
 // The arguments code and result are nouns for error messages. With "check" and "answer", a panic gives the error
@@ -20,7 +20,7 @@ func Guard(ctx context.Context, limit time.Duration, code, result string, run fu
 
 // guard is [Guard] with the given cause for a timeout.
 func guard(ctx context.Context, limit time.Duration, code string, cause error, run func(context.Context) error) (err error) {
-	ctx, cancel := owntime.WithTimeout(ctx, limit, cause)
+	ctx, cancel := pausable.WithTimeout(ctx, limit, cause)
 	defer cancel()
 
 	defer func() {

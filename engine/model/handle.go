@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"sync/atomic"
 
-	"luavs/engine/journal"
+	"luavs/engine/model/history"
 	"luavs/ipvs"
 )
 
@@ -37,7 +37,7 @@ type KeepingController interface {
 
 // A RecordingController is a [Controller] that supports [Handle.Record].
 type RecordingController interface {
-	Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error
+	Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind history.Kind, reason string) error
 }
 
 // A resumingController is a [Controller] that supports [Handle.ResumeMarks].
@@ -238,7 +238,7 @@ func (h *Handle) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.Add
 // Record adds an entry about a server to the event history. If addr is zero, the entry is about the service, and if
 // key is zero too, it is about the policy.
 func (h *Handle) Record(
-	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string,
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind history.Kind, reason string,
 ) error {
 	c := h.controller()
 	if c == nil {

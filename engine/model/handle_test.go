@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"luavs/engine/journal"
+	"luavs/engine/model/history"
 	"luavs/ipvs"
 )
 
@@ -54,7 +54,7 @@ func callOptionalMethods(ctx context.Context, h *Handle) map[string]error {
 	return map[string]error{
 		"ResumeMarks": resumeErr,
 		"MarkKeeping": h.MarkKeeping(ctx, key, web1, Mark{}, Reserve{Amount: 1}),
-		"Record":      h.Record(ctx, key, web1, journal.Kind(""), "why"),
+		"Record":      h.Record(ctx, key, web1, history.Kind(""), "why"),
 	}
 }
 

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"luavs/internal/clock/schedule"
 )
 
 // A Job is a function of a policy that runs on a schedule. Its runs never overlap.
 type Job struct {
 	Name     string
-	Schedule Schedule
+	Schedule schedule.Schedule
 
 	// Files are absolute paths. The job also runs whenever one of these files may have changed.
 	Files []string
@@ -52,7 +54,7 @@ type Tracking struct {
 	// Once is nil if every director runs the job.
 	Once *JobOnce
 
-	// LacksOnceAt is the position of a job that must say whether every director runs it, and does not; see [RequireOnce].
+	// LacksOnceAt is the position of a job that must say whether every director runs it, and does not; see [config.RequireOnce].
 	LacksOnceAt string
 
 	// Run is called instead of [Job.Run]. Its error is recorded as the result of the run.

@@ -1,18 +1,14 @@
 package model
 
-import (
-	"testing"
-
-	"luavs/engine/health"
-)
+import "testing"
 
 func TestAMarkOverridesTheStateOfTheChecks(t *testing.T) {
-	for kind, want := range map[MarkKind]health.State{
-		"":              health.StateDown,
-		MarkDrain:       health.StateDraining,
-		MarkMaintenance: health.StateMaintenance,
+	for kind, want := range map[MarkKind]State{
+		"":              StateDown,
+		MarkDrain:       StateDraining,
+		MarkMaintenance: StateMaintenance,
 	} {
-		expect(t, "state with mark "+string(kind), Mark{Kind: kind}.State(health.StateDown), want)
+		expect(t, "state with mark "+string(kind), Mark{Kind: kind}.State(StateDown), want)
 	}
 }
 
@@ -27,9 +23,9 @@ func TestOnlyKindAndDeadlineChangeTheEffectOfAMark(t *testing.T) {
 func TestTheReasonOfAMarkMentionsFailingChecks(t *testing.T) {
 	explained, unexplained := Mark{Kind: MarkDrain, Why: "deploy"}, Mark{Kind: MarkDrain}
 
-	expect(t, "up", explained.Reason(health.StateUp, "ok"), "deploy")
-	expect(t, "down", explained.Reason(health.StateDown, "refused"), "deploy; its checks say down: refused")
-	expect(t, "no reason", unexplained.Reason(health.StateUp, "ok"), "no reason given")
+	expect(t, "up", explained.Reason(StateUp, "ok"), "deploy")
+	expect(t, "down", explained.Reason(StateDown, "refused"), "deploy; its checks say down: refused")
+	expect(t, "no reason", unexplained.Reason(StateUp, "ok"), "no reason given")
 	expect(t, "short form without a reason", unexplained.WhyText(), "drain")
 }
 

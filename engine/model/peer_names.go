@@ -3,7 +3,7 @@ package model
 import (
 	"strings"
 
-	"luavs/engine/journal"
+	"luavs/engine/model/history"
 )
 
 // PeerNames has the names of the other directors by their addresses. VRRP knows only addresses, and scripts match its
@@ -27,7 +27,7 @@ func (names PeerNames) In(text string) string {
 }
 
 // InEntry is [PeerNames.In] for an entry of the event history. It changes only those about a vrrp.
-func (names PeerNames) InEntry(e journal.Entry) journal.Entry {
+func (names PeerNames) InEntry(e history.Entry) history.Entry {
 	isAboutVRRP := len(e.Subjects) > 0 && strings.HasPrefix(e.Subjects[0].Name, "vrrp ")
 	if isAboutVRRP {
 		e.Reason = names.In(e.Reason)

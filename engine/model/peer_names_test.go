@@ -3,7 +3,7 @@ package model
 import (
 	"testing"
 
-	"luavs/engine/journal"
+	"luavs/engine/model/history"
 )
 
 func TestOnlyTheWholeAddressOfAPeerGivesWayToItsName(t *testing.T) {
@@ -24,7 +24,7 @@ func TestOnlyTheWholeAddressOfAPeerGivesWayToItsName(t *testing.T) {
 func TestOnlyAnEntryAboutAVRRPNamesAPeer(t *testing.T) {
 	names := PeerNames{"10.0.0.2": "lb1"}
 	for subject, want := range map[string]string{"vrrp web": "lb1 is silent", "web": "10.0.0.2 is silent"} {
-		e := journal.Entry{Reason: "10.0.0.2 is silent", Subjects: []journal.Subject{{Name: subject}}}
+		e := history.Entry{Reason: "10.0.0.2 is silent", Subjects: []history.Subject{{Name: subject}}}
 		if got := names.InEntry(e).Reason; got != want {
 			t.Errorf("%s: got %q, want %q", subject, got, want)
 		}

@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // ErrKeep matches the error of a drain or maintenance that was refused because it would violate a [Reserve].
@@ -30,7 +30,7 @@ const (
 
 // ParseReserve parses a number of servers such as "2", or an integer percentage such as "50%".
 func ParseReserve(text string) (Reserve, error) {
-	percent, isPercent := check.ParsePercent(text)
+	percent, isPercent := textfmt.ParsePercent(text)
 	isInteger := percent == math.Trunc(percent)
 	if isPercent && isInteger && percent <= hundredPercent {
 		return Reserve{Amount: int(percent), IsPercent: true}, nil

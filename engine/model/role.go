@@ -5,7 +5,6 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/engine/health"
 )
 
 // A Role is the part that a database server has in replication.
@@ -57,7 +56,7 @@ func (c CheckView) foundRole(doubt Doubt) Role {
 		return RoleReplica
 	case c.Last.Standby:
 		return RolePrimary
-	case c.hasPassed(), c.State == health.StateUp, c.Last.Busy && doubt == DoubtBusy:
+	case c.hasPassed(), c.State == StateUp, c.Last.Busy && doubt == DoubtBusy:
 		return c.Role
 	}
 	return NoRole

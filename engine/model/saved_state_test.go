@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 )
 
 // decodeKept decodes a saved state in which the JSON object of every part is given by parts, or else is empty.
@@ -150,10 +149,10 @@ func TestSavedServersAreFoundByAddress(t *testing.T) {
 }
 
 func TestTheOutcomeOfASavedCheckFollowsFromItsState(t *testing.T) {
-	for state, outcome := range map[health.State]checks.Outcome{
-		health.StateUp:      checks.Pass,
-		health.StateDown:    checks.Fail,
-		health.StateUnknown: checks.Unknown,
+	for state, outcome := range map[State]checks.Outcome{
+		StateUp:      checks.Pass,
+		StateDown:    checks.Fail,
+		StateUnknown: checks.Unknown,
 	} {
 		saved := KeptCheck{State: state, Reason: "why", Standby: true, Memory: "memo"}
 		want := checks.Result{Outcome: outcome, Reason: "why", Standby: true, Memory: "memo"}

@@ -2,11 +2,9 @@ package model
 
 import (
 	"errors"
-	"net/netip"
 	"testing"
 	"time"
 
-	"luavs/engine/sorrypage"
 	"luavs/ipvs"
 )
 
@@ -61,12 +59,4 @@ func TestOnlyTCPConnectionsAreDrained(t *testing.T) {
 	} {
 		expect(t, name, Drains(tt.service), tt.want)
 	}
-}
-
-func TestOnlyDeclaredSorryPagesAreListed(t *testing.T) {
-	page := &sorrypage.Page{}
-	config := &Config{Services: []Service{{Spec: shop, SorryPage: page}, {Spec: shop}}}
-
-	addr := sorrypage.Destination(shop.ServiceKey).Addr
-	expect(t, "pages", config.SorryPages(), map[netip.AddrPort]*sorrypage.Page{addr: page})
 }

@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/engine/sorrypage"
 	"luavs/ipvs"
+	"luavs/ipvs/sorrypage"
 )
 
 // IsDeclaredSorry reports whether an address is that of a declared sorry server or of the sorry page. Such an address

@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/ipvs"
 )
 
 func TestServersAreFoundByAddressNameAndState(t *testing.T) {
-	up := &ServerView{Name: "web", Destination: ipvs.Destination{Addr: web1}, State: health.StateUp}
-	down := &ServerView{Name: "web", Destination: ipvs.Destination{Addr: web2}, State: health.StateDown}
+	up := &ServerView{Name: "web", Destination: ipvs.Destination{Addr: web1}, State: StateUp}
+	down := &ServerView{Name: "web", Destination: ipvs.Destination{Addr: web2}, State: StateDown}
 
 	for name, index := range map[string]*Index{"without an index": nil, "with an index": {}} {
 		v := &ServiceView{Servers: []*ServerView{up, down}, Index: index}

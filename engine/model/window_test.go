@@ -3,12 +3,14 @@ package model
 import (
 	"testing"
 	"time"
+
+	"luavs/internal/clock/schedule"
 )
 
 var (
 	// lunch is active from 12:00 until 13:00, and meeting from 12:30 until 13:30.
-	lunch   = &Window{Name: "lunch", Starts: Once(noon), Duration: time.Hour}
-	meeting = &Window{Name: "meeting", Starts: Once(noon.Add(30 * time.Minute)), Duration: time.Hour}
+	lunch   = &Window{Name: "lunch", Starts: schedule.Once(noon), Duration: time.Hour}
+	meeting = &Window{Name: "meeting", Starts: schedule.Once(noon.Add(30 * time.Minute)), Duration: time.Hour}
 )
 
 func TestAWindowIncludesItsStartButNotItsEnd(t *testing.T) {

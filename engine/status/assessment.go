@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/plan"
+	"luavs/ipvs/plan"
 )
 
 // showAssessments adds to each server how it is, and corrects its weight by what the policy made of it.
@@ -34,16 +33,16 @@ func (s *ServiceStatus) showAssessments(v *model.ServiceView) {
 func (s ServerStatus) StateText() string {
 	switch {
 	case s.IsForcedButDead():
-		return health.StateDown.String()
+		return model.StateDown.String()
 	case s.Suspect != nil:
 		return "suspect"
 	case s.Standby:
 		return "standby"
 	case s.IsDrained():
 		return "drained"
-	case s.State == health.StateUp && s.Degraded:
+	case s.State == model.StateUp && s.Degraded:
 		return "degraded"
-	case s.State == health.StateUp && s.Unchecked && !s.NoChecks:
+	case s.State == model.StateUp && s.Unchecked && !s.NoChecks:
 		return "unchecked"
 	}
 	return s.State.String()
@@ -54,7 +53,7 @@ func (s ServerStatus) IsForcedButDead() bool { return s.Force != nil && s.Failed
 
 // IsDrained reports whether a drain has removed the server from the IPVS table.
 func (s ServerStatus) IsDrained() bool {
-	return s.State == health.StateDraining && s.Mark != nil && !s.Mark.Out.IsZero()
+	return s.State == model.StateDraining && s.Mark != nil && !s.Mark.Out.IsZero()
 }
 
 // StateSince returns since when the server is suspect, or else in its State. The other words of
@@ -89,7 +88,7 @@ func (s ServerStatus) StateReason() string {
 // IsWeightless reports whether the server is up, but a check or a command has taken all of its weight.
 func (s ServerStatus) IsWeightless() bool {
 	hasOtherCause := s.Standby || s.Starting || s.Suspect != nil
-	if s.State != health.StateUp || hasOtherCause {
+	if s.State != model.StateUp || hasOtherCause {
 		return false
 	}
 	isOverridden := s.Weight == 0 && s.DeclaredWeight != nil

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/health"
 	"luavs/engine/model"
 )
 
@@ -14,7 +13,7 @@ func TestTheStateTextReplacesAMisleadingState(t *testing.T) {
 		"standby":     {State: down, Standby: true},
 		"drained":     {State: draining, Mark: &model.Mark{Out: noon}},
 		"draining":    {State: draining, Mark: &model.Mark{}},
-		"maintenance": {State: health.StateMaintenance, Mark: &model.Mark{Out: noon}},
+		"maintenance": {State: model.StateMaintenance, Mark: &model.Mark{Out: noon}},
 		"degraded":    {State: up, Degraded: true},
 		"unchecked":   {State: up, Unchecked: true},
 		"up":          {State: up, Unchecked: true, NoChecks: true},
@@ -36,7 +35,7 @@ func TestTheTimeOfAState(t *testing.T) {
 		{"up", ServerStatus{State: up}, noon},
 		{"suspect", ServerStatus{Suspect: &SuspectStatus{Since: earlier}}, earlier},
 		{"an older drain", ServerStatus{State: draining, Mark: oldMark}, earlier},
-		{"an older maintenance", ServerStatus{State: health.StateMaintenance, Mark: oldMark}, earlier},
+		{"an older maintenance", ServerStatus{State: model.StateMaintenance, Mark: oldMark}, earlier},
 		{"a drain without a time", ServerStatus{State: draining, Mark: &model.Mark{}}, noon},
 		{"down during a drain", ServerStatus{State: down, Mark: oldMark}, noon},
 	}

@@ -1,7 +1,7 @@
 package status
 
 import (
-	"luavs/engine/vrrp"
+	"luavs/engine/ha/vrrp"
 	"luavs/ipvs"
 )
 

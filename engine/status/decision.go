@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/engine/health"
 	"luavs/engine/model"
 )
 
@@ -31,8 +30,8 @@ type ChoiceStatus struct {
 
 // SeenStatus is a server as a policy function saw it.
 type SeenStatus struct {
-	State  health.State `json:"state"`
-	Weight int          `json:"weight"`
+	State  model.State `json:"state"`
+	Weight int         `json:"weight"`
 }
 
 // Explain sets Decision. That is left to those who need it, because it is as long as the list of servers.
@@ -82,7 +81,7 @@ func (s *ServiceStatus) factsByAddress(choices []model.Choice) (all []*addressFa
 func (s *ServiceStatus) explain(f *addressFacts, override string) ChoiceStatus {
 	c, seen := f.choice, f.choice.Addr.IsValid() && !f.choice.Guest
 	if !s.Basis.Function {
-		c = model.Choice{State: f.server.State, Weight: f.server.ownWeight(), Selected: f.server.State == health.StateUp}
+		c = model.Choice{State: f.server.State, Weight: f.server.ownWeight(), Selected: f.server.State == model.StateUp}
 		seen = f.server.Addr != ""
 	}
 	row := ChoiceStatus{Name: cmp.Or(f.server.Name, f.addr), Addr: f.addr, Weight: f.member.Weight, Override: override}
@@ -118,7 +117,7 @@ func overridesOf(v *model.ServiceView) map[string]string {
 	note := func(addr netip.AddrPort, srv *model.ServerView) {
 		c := v.Basis.LastGood.Choice(addr)
 		if srv != nil && !v.Basis.Function {
-			c = model.Choice{Weight: srv.Destination.Weight, Selected: srv.State == health.StateUp}
+			c = model.Choice{Weight: srv.Destination.Weight, Selected: srv.State == model.StateUp}
 		}
 		c.Addr = addr
 		overrides[addr.String()] = v.Override(c)
@@ -141,7 +140,7 @@ func (s *ServiceStatus) whyOutdated(f *addressFacts) string {
 	switch {
 	case s.Leaving:
 		return "the virtual server is being removed"
-	case out && declared && f.server.State != health.StateUp:
+	case out && declared && f.server.State != model.StateUp:
 		return f.server.State.String() + ": " + f.server.Reason
 	case out && !declared && !f.choice.Guest:
 		return "removed from the virtual server"

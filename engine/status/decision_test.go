@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"luavs/engine/model"
-	"luavs/engine/tabletest"
+	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
 
@@ -23,7 +23,7 @@ func TestWithoutAFunctionAServerThatIsUpCountsAsSelected(t *testing.T) {
 
 func TestTheRulesOfRotationExplainServersAndGuests(t *testing.T) {
 	v, _ := healthyView()
-	v.Members = append(v.Members, ipvs.Destination{Addr: tabletest.RIP(2), Weight: 1})
+	v.Members = append(v.Members, ipvs.Destination{Addr: ipvstest.RIP(2), Weight: 1})
 	v.Override = func(c model.Choice) string { return fmt.Sprint("overrides ", c.ReturnedWeight()) }
 	s := OfService(v)
 
@@ -34,7 +34,7 @@ func TestTheRulesOfRotationExplainServersAndGuests(t *testing.T) {
 }
 
 func TestWhyAWeightDiffersFromTheLastDecision(t *testing.T) {
-	addr := tabletest.RIP(1)
+	addr := ipvstest.RIP(1)
 	selected := model.Choice{Addr: addr, Selected: true, Weight: 5}
 	guest := model.Choice{Addr: addr, Selected: true, Weight: 5, Guest: true}
 	alive := []ServerStatus{{Addr: addr.String(), State: up}}

@@ -5,26 +5,25 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/tabletest"
+	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
 
 const (
-	up       = health.StateUp
-	down     = health.StateDown
-	draining = health.StateDraining
+	up       = model.StateUp
+	down     = model.StateDown
+	draining = model.StateDraining
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // healthyView returns a virtual server whose only real server is up, and in rotation with weight 10.
 func healthyView() (*model.ServiceView, *model.ServerView) {
-	member := ipvs.Destination{Addr: tabletest.RIP(1), Weight: 10}
+	member := ipvs.Destination{Addr: ipvstest.RIP(1), Weight: 10}
 	srv := &model.ServerView{Name: "web1", Destination: member, Declared: 10, Configured: 10, State: up, Health: up}
 	v := &model.ServiceView{
-		Spec:    ipvs.Service{ServiceKey: tabletest.VIP(1)},
+		Spec:    ipvs.Service{ServiceKey: ipvstest.VIP(1)},
 		Servers: []*model.ServerView{srv},
 		Members: []ipvs.Destination{member},
 		Settled: true,

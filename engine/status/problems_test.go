@@ -5,15 +5,15 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/tabletest"
+	"luavs/engine/model/problem"
+	"luavs/internal/testkit/ipvstest"
 )
 
-type problemNames = []model.ProblemName
+type problemNames = []problem.Name
 
 // checkedServer returns a server with one check for each result.
-func checkedServer(state health.State, results ...checks.Result) model.ServerView {
+func checkedServer(state model.State, results ...checks.Result) model.ServerView {
 	srv := model.ServerView{State: state}
 	for _, result := range results {
 		c := model.CheckView{State: state, Last: result}
@@ -31,7 +31,7 @@ func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 	broken := checks.Result{Outcome: checks.Unknown}
 	absentAgent := checks.Result{Outcome: checks.Pass, NoReply: true}
 	lateAgent := checks.Result{Outcome: checks.Pass, NoReply: true, Contact: check.Accepted}
-	doubted := func(state health.State, doubt model.Doubt) model.ServerView {
+	doubted := func(state model.State, doubt model.Doubt) model.ServerView {
 		return model.ServerView{State: state, Doubt: doubt}
 	}
 	tests := []struct {
@@ -41,21 +41,21 @@ func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 		want       problemNames
 	}{
 		{"healthy", checkedServer(up, checks.Result{Outcome: checks.Pass}), is{Serving: true}, nil},
-		{"broken", checkedServer(up, broken), is{}, problemNames{model.ProblemCheckBroken}},
+		{"broken", checkedServer(up, broken), is{}, problemNames{problem.CheckBroken}},
 		{"broken and drained", checkedServer(draining, broken), is{KeptOut: true}, nil},
 		{"an absent agent", checkedServer(up, absentAgent), is{}, nil},
-		{"a late agent", checkedServer(up, lateAgent), is{}, problemNames{model.ProblemCheckBroken}},
+		{"a late agent", checkedServer(up, lateAgent), is{}, problemNames{problem.CheckBroken}},
 		{"a late agent of a drained server", checkedServer(draining, lateAgent), is{KeptOut: true}, nil},
-		{"a broken combiner", model.ServerView{Combined: &broken}, is{}, problemNames{model.ProblemCheckBroken}},
-		{"slow", checkedServer(up, slow), is{Degraded: true}, problemNames{model.ProblemServerDegraded}},
-		{"expiring", checkedServer(up, expiring), is{Degraded: true}, problemNames{model.ProblemCertificateExpiring}},
+		{"a broken combiner", model.ServerView{Combined: &broken}, is{}, problemNames{problem.CheckBroken}},
+		{"slow", checkedServer(up, slow), is{Degraded: true}, problemNames{problem.ServerDegraded}},
+		{"expiring", checkedServer(up, expiring), is{Degraded: true}, problemNames{problem.CertificateExpiring}},
 		{"slow and expiring", checkedServer(up, slow, expiring), is{Degraded: true},
-			problemNames{model.ProblemCertificateExpiring, model.ProblemServerDegraded}},
-		{"full", doubted(up, model.DoubtBusy), is{Serving: true}, problemNames{model.ProblemServerFull}},
-		{"a lost agent", doubted(up, model.DoubtAgent), is{}, problemNames{model.ProblemServerDoubted}},
-		{"a stale list", doubted(up, model.DoubtStale), is{}, problemNames{model.ProblemServerDoubted}},
+			problemNames{problem.CertificateExpiring, problem.ServerDegraded}},
+		{"full", doubted(up, model.DoubtBusy), is{Serving: true}, problemNames{problem.ServerFull}},
+		{"a lost agent", doubted(up, model.DoubtAgent), is{}, problemNames{problem.ServerDoubted}},
+		{"a stale list", doubted(up, model.DoubtStale), is{}, problemNames{problem.ServerDoubted}},
 		{"doubted and down", doubted(down, model.DoubtStale), is{}, nil},
-		{"a full standby", checkedServer(down, busy), is{Standby: true}, problemNames{model.ProblemServerDegraded}},
+		{"a full standby", checkedServer(down, busy), is{Standby: true}, problemNames{problem.ServerDegraded}},
 		{"a standby", checkedServer(down), is{Standby: true}, nil},
 	}
 	for _, tt := range tests {
@@ -73,8 +73,8 @@ func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 
 func TestAProblemThatTheChecksCannotSeeIsUndecided(t *testing.T) {
 	failed := checks.Result{Outcome: checks.Fail}
-	impairments := problemNames{model.ProblemServerDegraded, model.ProblemCertificateExpiring}
-	all := append(problemNames{model.ProblemServerDown}, impairments...)
+	impairments := problemNames{problem.ServerDegraded, problem.CertificateExpiring}
+	all := append(problemNames{problem.ServerDown}, impairments...)
 	tests := []struct {
 		name       string
 		srv        model.ServerView
@@ -87,7 +87,7 @@ func TestAProblemThatTheChecksCannotSeeIsUndecided(t *testing.T) {
 		{"beginning to fail", checkedServer(up, failed), model.Assessment{}, impairments},
 		{"drained", checkedServer(draining), model.Assessment{KeptOut: true}, all},
 		{"starting", checkedServer(down), model.Assessment{Starting: true}, all},
-		{"unknown", checkedServer(health.StateUnknown), model.Assessment{}, all},
+		{"unknown", checkedServer(model.StateUnknown), model.Assessment{}, all},
 	}
 	for _, tt := range tests {
 		s := ServiceStatus{Settled: true}
@@ -105,15 +105,15 @@ func TestAProblemThatTheChecksCannotSeeIsUndecided(t *testing.T) {
 func TestAReportedProblemEndsWithItsServer(t *testing.T) {
 	v, srv := healthyView()
 	addr := srv.Destination.Addr.String()
-	problems := []model.Problem{{Part: "of the service"}, {Addr: addr}, {Addr: tabletest.RIP(2).String()}}
+	problems := []problem.Problem{{Part: "of the service"}, {Addr: addr}, {Addr: ipvstest.RIP(2).String()}}
 
 	s := Reading{View: v, Problems: problems}.Status()
 
-	expect(t, "the problems", s.Reported, []model.Problem{problems[0], {Addr: addr, Server: "web1"}})
+	expect(t, "the problems", s.Reported, []problem.Problem{problems[0], {Addr: addr, Server: "web1"}})
 }
 
 func TestAProblemIsAlsoInItsReleasedField(t *testing.T) {
 	var s Status
-	s.SetOpen(model.ProblemIf(model.ProblemStateUnwritable, "disk full"))
+	s.SetOpen(problem.If(problem.StateUnwritable, "disk full"))
 	expect(t, "the state problem", s.State, "disk full")
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine/vrrp"
+	"luavs/engine/ha/vrrp"
 )
 
 const twoPolicies = `{"state":"full","policies":[{"services":[{"name":"a"},{"name":"\"services\":["}],"name":"p","later":{"services":1}},

@@ -1,8 +1,8 @@
 package status
 
 import (
-	"luavs/engine/internal/why"
 	"luavs/engine/model"
+	"luavs/engine/model/reason"
 )
 
 // A Reason is one rule that makes a server anything else than up and in rotation at its declared weight, or that has
@@ -14,7 +14,7 @@ type Reason struct {
 }
 
 // addReasons appends to Why. It drops a reason that repeats the previous one, as several checks may have one result.
-func (s *ServerStatus) addReasons(all ...why.Reason) {
+func (s *ServerStatus) addReasons(all ...reason.Reason) {
 	for _, r := range all {
 		isRepeated := len(s.Why) > 0 && s.Why[len(s.Why)-1] == Reason(r)
 		if !isRepeated {

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"luavs/engine/model"
-	"luavs/engine/schedule"
+	"luavs/engine/model/problem"
+	"luavs/internal/clock/schedule"
 )
 
 const (
@@ -69,23 +70,23 @@ func marksOf(srv *model.ServerView) []model.Mark {
 	return append([]model.Mark{srv.Mark}, srv.OtherMarks...)
 }
 
-func stoppedRoll(m model.Mark) model.Problem {
-	p := model.NewProblem(model.ProblemRollStopped, cmp.Or(m.Why, "a roll stopped at this server"))
+func stoppedRoll(m model.Mark) problem.Problem {
+	p := problem.New(problem.RollStopped, cmp.Or(m.Why, "a roll stopped at this server"))
 	p.Since = m.Since
 	return p
 }
 
 // interruptedJob sets no beginning, because the drain of a job is older than its interruption.
-func interruptedJob(m model.Mark) model.Problem {
-	p := model.NewProblem(model.ProblemRollStopped, "the roll stopped at this server: "+m.RollStopped)
+func interruptedJob(m model.Mark) problem.Problem {
+	p := problem.New(problem.RollStopped, "the roll stopped at this server: "+m.RollStopped)
 	if !m.Expires.IsZero() {
 		p.Advice = "Check its update, and run the job again. Its drain expires after the roll's timeout."
 	}
 	return p
 }
 
-func killedRoll(m model.Mark, srv *model.ServerView) model.Problem {
-	p := model.NewProblem(model.ProblemRollStopped, "a roll has exceeded its time limits at this server, and was probably killed")
+func killedRoll(m model.Mark, srv *model.ServerView) problem.Problem {
+	p := problem.New(problem.RollStopped, "a roll has exceeded its time limits at this server, and was probably killed")
 	p.Advice = fmt.Sprintf("Check its release, and end the drain with: luavs resume --owner %s %v", m.Owner.Name(), srv.Destination.Addr)
 	return p.About(m.Owner.Name())
 }

@@ -5,9 +5,8 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
+	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
-	"luavs/engine/share"
 )
 
 // ServerStatus is the state of a real server. Fields without a comment show those of the same names in [model.ServerView].
@@ -21,12 +20,12 @@ type ServerStatus struct {
 	Weight int `json:"weight"`
 	Serves int `json:"effective_weight"`
 
-	State  health.State `json:"state"`
-	Since  time.Time    `json:"since"`
-	Reason string       `json:"reason"`
-	Health health.State `json:"health"`
-	Mark   *model.Mark  `json:"mark,omitempty"`
-	Force  *Force       `json:"force,omitempty"`
+	State  model.State `json:"state"`
+	Since  time.Time   `json:"since"`
+	Reason string      `json:"reason"`
+	Health model.State `json:"health"`
+	Mark   *model.Mark `json:"mark,omitempty"`
+	Force  *Force      `json:"force,omitempty"`
 
 	// Why lists the rules that apply to the server: first to its state, then to its weight, then to its rotation. It is
 	// empty if the server is simply up and in rotation at its declared weight.
@@ -44,7 +43,7 @@ type ServerStatus struct {
 	Returned   time.Time     `json:"returned,omitzero"`
 
 	// ClusterDrain is the progress of the Mark on the directors that share it, or nil without a Mark or share.
-	ClusterDrain *share.DrainProgress `json:"cluster_drain,omitempty"`
+	ClusterDrain *cluster.DrainProgress `json:"cluster_drain,omitempty"`
 
 	// Tags are those with which the server was declared, added or listed.
 	Tags map[string]any `json:"tags,omitempty"`
@@ -96,8 +95,8 @@ type Force struct {
 
 // CheckStatus is the state of one check on a server.
 type CheckStatus struct {
-	Check string       `json:"check"`
-	State health.State `json:"state"`
+	Check string      `json:"check"`
+	State model.State `json:"state"`
 
 	// Port is the port that the check tests. It is zero unless that differs from the server's.
 	Port uint16 `json:"port,omitempty"`
@@ -126,7 +125,7 @@ type CheckStatus struct {
 	Falling bool `json:"falling,omitempty"`
 
 	// Votes are the results of the directors that run this check for a cluster.
-	Votes []health.Opinion `json:"votes,omitempty"`
+	Votes []model.Opinion `json:"votes,omitempty"`
 
 	// DisplayName is the label of the check if that differs from Check.
 	DisplayName string `json:"label,omitempty"`
@@ -196,7 +195,7 @@ func checkStatus(c model.CheckView) CheckStatus {
 		Last:     c.Recent.String(),
 		Next:     c.Next,
 		Retrying: c.Retrying,
-		Falling:  c.State == health.StateUp && c.Streak > 0 && c.Last.Outcome == checks.Fail,
+		Falling:  c.State == model.StateUp && c.Streak > 0 && c.Last.Outcome == checks.Fail,
 	}
 	if c.Votes != nil {
 		s.Votes = c.Votes.Opinions()

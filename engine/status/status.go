@@ -3,17 +3,18 @@ package status
 import (
 	"time"
 
-	"luavs/engine/checkpath"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/health/datapath"
 	"luavs/engine/model"
-	"luavs/engine/share"
-	"luavs/engine/vrrp"
+	"luavs/engine/model/problem"
 )
 
 // Status is the state of a director and all its policies. Its JSON form is what luavs status --json prints.
 type Status struct {
 	// Policies are sorted by name. Paths has the figures of the data-path checks, which all policies share.
-	Policies []PolicyStatus        `json:"policies"`
-	Paths    checkpath.PathFigures `json:"paths"`
+	Policies []PolicyStatus       `json:"policies"`
+	Paths    datapath.PathFigures `json:"paths"`
 
 	// These repeat some of Open as text. In this order, they say which policy files were
 	// rejected, why the state cannot be saved, which saved state was lost, and which TLS files cannot be used.
@@ -23,8 +24,8 @@ type Status struct {
 	TLSProblems []string `json:"tls_problems,omitempty"`
 
 	// VIPs has the state of each vrrp, and Share that of the pair or cluster. The daemon fills them in.
-	VIPs  []vrrp.Status `json:"vips,omitempty"`
-	Share *share.Status `json:"share,omitempty"`
+	VIPs  []vrrp.Status   `json:"vips,omitempty"`
+	Share *cluster.Status `json:"share,omitempty"`
 
 	// OnlyVIPs is true if the director has VIPs, but no virtual server, so that its clients use a local service.
 	OnlyVIPs bool `json:"only_vips,omitempty"`
@@ -37,11 +38,11 @@ type Status struct {
 	Precedents []Precedent `json:"precedents,omitempty"`
 
 	// Open has the problems that are not about one virtual server. Set it with [Status.SetOpen].
-	Open []model.Problem `json:"open_problems,omitempty"`
+	Open []problem.Problem `json:"open_problems,omitempty"`
 
 	// Reported has the problems that the daemon and the loops report. The rest of Open follows from Findings, VIPs
 	// and Share.
-	Reported []model.Problem `json:"-"`
+	Reported []problem.Problem `json:"-"`
 
 	// Director is the name of this director in its cluster.
 	Director string `json:"-"`
@@ -83,8 +84,8 @@ type PolicyStatus struct {
 	// Removed is true if the policy's file is gone, and its virtual servers are being removed.
 	Removed bool `json:"removed,omitempty"`
 
-	Figures  Figures         `json:"figures"`
-	Services []ServiceStatus `json:"services"`
+	Figures  model.PolicyStats `json:"figures"`
+	Services []ServiceStatus   `json:"services"`
 
 	// Usage is nil if the policy has no code.
 	Usage *model.Usage `json:"usage,omitempty"`
@@ -119,10 +120,10 @@ type PolicyStatus struct {
 	Pauses []PauseStatus `json:"pauses,omitempty"`
 
 	// Undecided lists the problems that cannot be evaluated now, so that their absence does not resolve them.
-	Undecided []model.ProblemKey `json:"-"`
+	Undecided []problem.Key `json:"-"`
 
 	// OnceJobs is as in [model.ProblemList].
-	OnceJobs map[model.ProblemKey]time.Time `json:"-"`
+	OnceJobs map[problem.Key]time.Time `json:"-"`
 
 	// Interrupted has up to 20 jobs, handlers and remedies, or tasks of them, that were cut off in the last minute.
 	Interrupted []model.Work `json:"interrupted,omitempty"`

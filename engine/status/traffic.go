@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"luavs/engine/model"
-	"luavs/engine/plan"
+	"luavs/engine/model/problem"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
 
 // Stats are what the kernel has counted since a service or a server came into its table, and rates per
@@ -97,8 +98,8 @@ type Reading struct {
 	History History
 	Differs []plan.Step // what the kernel lacks
 
-	Problems []model.Problem // that only the loop knows of
-	Silence  model.Silence
+	Problems []problem.Problem // that only the loop knows of
+	Silence  problem.Silence
 	Critical bool // see [model.Service.Critical]
 
 	PinnedTo netip.AddrPort // see [ServiceStatus.PinnedTo]; zero: none

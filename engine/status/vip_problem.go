@@ -3,12 +3,12 @@ package status
 import (
 	"slices"
 
-	"luavs/engine/model"
-	"luavs/engine/vrrp"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/model/problem"
 )
 
 // ShowVIP sets [ServiceStatus.BackupOf] and [ServiceStatus.VIPProblem] by the director's VIPs and open problems.
-func (s *ServiceStatus) ShowVIP(vips []vrrp.Status, ofDirector []model.Problem) {
+func (s *ServiceStatus) ShowVIP(vips []vrrp.Status, ofDirector []problem.Problem) {
 	s.ShowBackup(vips)
 	if s.Monitor || s.Leaving {
 		return
@@ -20,8 +20,8 @@ func (s *ServiceStatus) ShowVIP(vips []vrrp.Status, ofDirector []model.Problem) 
 	}
 }
 
-func (s *ServiceStatus) lacksVIPBy(p model.Problem, vips []vrrp.Status) bool {
-	if p.Name != model.ProblemNoMaster && p.Name != model.ProblemVIPUnconfirmed {
+func (s *ServiceStatus) lacksVIPBy(p problem.Problem, vips []vrrp.Status) bool {
+	if p.Name != problem.NoMaster && p.Name != problem.VIPUnconfirmed {
 		return false
 	}
 	if p.VIPName == "" {

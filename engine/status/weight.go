@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
-	"luavs/engine/internal/why"
-	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/engine/model/reason"
 )
 
 // A WeightOverride describes the command that has replaced the declared weight of a server.
@@ -41,7 +40,7 @@ func (s *ServiceStatus) showWeights(v *model.ServiceView) {
 }
 
 // weightReasons returns the part of [ServerStatus.Why] that concerns the weight. The override may be nil.
-func weightReasons(v *model.ServiceView, srv *model.ServerView, override *WeightOverride) (all why.List) {
+func weightReasons(v *model.ServiceView, srv *model.ServerView, override *WeightOverride) (all reason.List) {
 	for _, a := range adjustments(v, srv, override) {
 		if a.result != "" {
 			a.Text = a.result + "; " + a.Text
@@ -49,7 +48,7 @@ func weightReasons(v *model.ServiceView, srv *model.ServerView, override *Weight
 		all.Add(a.Reason)
 	}
 	if srv.Configured == 0 && srv.Declared == 0 {
-		all.Add(why.ZeroWeight)
+		all.Add(reason.ZeroWeight)
 	}
 	return all
 }
@@ -58,7 +57,7 @@ func weightReasons(v *model.ServiceView, srv *model.ServerView, override *Weight
 func (o *WeightOverride) text() string {
 	text := "set by " + cmp.Or(o.By, "a command")
 	if o.By == "" && o.Owner == model.OwnerPolicy {
-		text = "set by " + journal.ByPolicy
+		text = "set by " + history.ByPolicy
 	}
 	if !o.Expires.IsZero() {
 		text += " until " + o.Expires.Local().Format(time.DateTime+" MST")
@@ -71,7 +70,7 @@ func (o *WeightOverride) text() string {
 
 // An adjustment is a rule that changes a weight.
 type adjustment struct {
-	why.Reason
+	reason.Reason
 
 	// result is what a check has reported with its advice, unless another reason of the server says that.
 	result string
@@ -79,11 +78,11 @@ type adjustment struct {
 
 // adjustments lists what changes the weight of a server, in the order in which it applies. The override may be nil.
 func adjustments(v *model.ServiceView, srv *model.ServerView, override *WeightOverride) (all []adjustment) {
-	add := func(r why.Reason) { all = append(all, adjustment{Reason: r}) }
+	add := func(r reason.Reason) { all = append(all, adjustment{Reason: r}) }
 	if override != nil {
-		add(why.SetWeight.With(fmt.Sprintf("weight %d instead of %d, %s", srv.Configured, srv.Declared, override.text())))
+		add(reason.SetWeight.With(fmt.Sprintf("weight %d instead of %d, %s", srv.Configured, srv.Declared, override.text())))
 	}
-	if srv.State != health.StateUp {
+	if srv.State != model.StateUp {
 		return all
 	}
 
@@ -91,7 +90,7 @@ func adjustments(v *model.ServiceView, srv *model.ServerView, override *WeightOv
 		if advice.Kind == checks.NoAdvice || srv.Destination.Weight == srv.Configured {
 			return
 		}
-		a := adjustment{Reason: why.CheckWeight.With(fmt.Sprintf("%v from %s", advice, from))}
+		a := adjustment{Reason: reason.CheckWeight.With(fmt.Sprintf("%v from %s", advice, from))}
 		if last.Outcome == checks.Pass {
 			a.result = last.Reason
 		}
@@ -104,11 +103,11 @@ func adjustments(v *model.ServiceView, srv *model.ServerView, override *WeightOv
 		addAdvice(srv.Combined.Advice, "the combine function", *srv.Combined)
 	}
 	if srv.InSlowStart {
-		add(why.SlowStart)
+		add(reason.SlowStart)
 	}
 	choice := v.Basis.LastGood.Choice(srv.Destination.Addr)
 	if choice.Selected && choice.ReturnedWeight() != choice.Weight {
-		add(why.PolicyWeight.With(fmt.Sprintf("weight %d from the policy function", choice.ReturnedWeight())))
+		add(reason.PolicyWeight.With(fmt.Sprintf("weight %d from the policy function", choice.ReturnedWeight())))
 	}
 	return all
 }

@@ -5,15 +5,14 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
-	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/model/history"
 )
 
 func TestTheReasonOfAWeightNamesItsCommand(t *testing.T) {
 	tests := map[string]model.Command{
 		"a command":                           {},
-		journal.ByPolicy:                      {Owner: model.OwnerPolicy},
+		history.ByPolicy:                      {Owner: model.OwnerPolicy},
 		"maria: leak":                         {By: "maria", Why: "leak"},
 		"maria until 2026-03-01 13:00:00 UTC": {By: "maria", For: time.Hour},
 	}
@@ -28,7 +27,7 @@ func TestTheReasonOfAWeightNamesItsCommand(t *testing.T) {
 func TestTheReasonOfAWeightNamesOnlyWhatChangesIt(t *testing.T) {
 	advice := checks.Advice{Kind: checks.SetWeight, Value: 5}
 	tests := []struct {
-		state             health.State
+		state             model.State
 		advised, returned int
 		want              string
 	}{

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

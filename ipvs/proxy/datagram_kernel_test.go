@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 const firstNarrowPort, lastNarrowPort = 40000, 40199

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/servertest"
-	"luavs/ipvs/ipvstest"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/internal/testkit/servertest"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 func TestKernelAResetReachesTheClientOfAVIPThatIsGone(t *testing.T) {

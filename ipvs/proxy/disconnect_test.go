@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

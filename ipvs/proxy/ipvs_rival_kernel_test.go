@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 func TestKernelAServiceInIPVSIsReportedWithItsCure(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
-	"luavs/ipvs/ipvstest"
 )
 
 // addIP gives the machine an IP until the test ends.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/checktest"
+	"luavs/internal/testkit/checktest"
 )
 
 func sendUrgentByte(t *testing.T, c *net.TCPConn) {

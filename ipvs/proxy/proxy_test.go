@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

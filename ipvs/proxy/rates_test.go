@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

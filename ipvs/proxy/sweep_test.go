@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 )
 
 // longText is more than a socket takes whose owner does not read, and less than the proxy's sockets take on top of that.

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/checktest"
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/checktest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 	"luavs/luaapi/importer/haproxy"
 )
 
-func testMachine(t *testing.T) *draft.Machine {
-	m := &draft.Machine{}
+func testMachine(t *testing.T) *emit.Machine {
+	m := &emit.Machine{}
 	err := errors.Join(m.AddAddress("10.0.0.1"), m.AddHost("DB1.invalid=192.168.0.7"), m.AddEnv("PORT=81"), m.AddEnv("OPTS=check port 9"))
 	if err != nil {
 		t.Fatal(err)
@@ -20,7 +20,7 @@ func testMachine(t *testing.T) *draft.Machine {
 }
 
 // flat returns a policy on one line, without comments.
-func flat(p *draft.Policy) string {
+func flat(p *emit.Policy) string {
 	var words []string
 	for line := range strings.Lines(p.Text()) {
 		if !strings.HasPrefix(strings.TrimSpace(line), "--") {
@@ -144,9 +144,9 @@ func TestGivenHostNames(t *testing.T) {
 		"ldirectord": "virtual=10.0.0.1:80\n\treal=db1.invalid:80 masq\n",
 		"ipvsadm":    "-A -t 10.0.0.1:80\n-a -t 10.0.0.1:80 -r db1.invalid:80 -m\n",
 	} {
-		chosen, _ := choose(name, []draft.File{{}})
-		p := &draft.Policy{}
-		err := chosen.read(p, []draft.File{{Path: "f", Text: text}}, Options{Machine: testMachine(t)})
+		chosen, _ := choose(name, []emit.File{{}})
+		p := &emit.Policy{}
+		err := chosen.read(p, []emit.File{{Path: "f", Text: text}}, Options{Machine: testMachine(t)})
 		if err != nil || !strings.Contains(p.Text(), `real_server "192.168.0.7:80"`) {
 			t.Errorf("%s: %v\n%s", name, err, p.Text())
 		}
@@ -154,7 +154,7 @@ func TestGivenHostNames(t *testing.T) {
 }
 
 func TestMachineRejectsBadFlags(t *testing.T) {
-	m := &draft.Machine{}
+	m := &emit.Machine{}
 	for i, err := range []error{m.AddAddress("0.0.0.0"), m.AddAddress("10.0.0.1:80"), m.AddHost("a"), m.AddHost("=10.0.0.1"), m.AddEnv("A")} {
 		if err == nil {
 			t.Errorf("value %d is accepted", i)

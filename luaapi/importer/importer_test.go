@@ -12,16 +12,16 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/checks/servertest"
-	"luavs/luaapi/importer/draft"
+	"luavs/internal/testkit/servertest"
+	"luavs/luaapi/importer/emit"
 	"luavs/luaapi/importer/haproxy"
 	"luavs/luaapi/importer/ipvsadm"
 	"luavs/luaapi/importer/ldirectord"
-	"luavs/luaapi/syntax"
+	"luavs/luaapi/lua/compile"
 )
 
 // importHAProxy converts the files of a machine of which nothing is known.
-var importHAProxy = haproxy.ImportFrom(&draft.Machine{})
+var importHAProxy = haproxy.ImportFrom(&emit.Machine{})
 
 var update = flag.Bool("update", false, "write the policies in testdata again")
 
@@ -89,12 +89,12 @@ func TestSavedOnWindows(t *testing.T) {
 	}
 }
 
-type reader func(*draft.Policy, []draft.File, draft.Resolver) error
+type reader func(*emit.Policy, []emit.File, emit.Resolver) error
 
 // withoutNames imports a text on a machine that resolves no name.
-func withoutNames(read reader, text string) (*draft.Policy, error) {
-	p := &draft.Policy{}
-	return p, read(p, []draft.File{{Path: "f", Text: text}}, func(string) ([]netip.Addr, error) { return nil, errors.New("no such host") })
+func withoutNames(read reader, text string) (*emit.Policy, error) {
+	p := &emit.Policy{}
+	return p, read(p, []emit.File{{Path: "f", Text: text}}, func(string) ([]netip.Addr, error) { return nil, errors.New("no such host") })
 }
 
 func TestWhatNeedsADecision(t *testing.T) {
@@ -177,7 +177,7 @@ func TestExtendedALargeSiteIsImported(t *testing.T) {
 		if got := strings.Count(p.Text(), "real_server "); got != services*servers || !p.Complete() {
 			t.Errorf("%.20s: %d real servers; %q", text, got, p.Report())
 		}
-		if _, err := syntax.Parse("policy.lua", []byte(p.Text())); err != nil {
+		if _, err := compile.Parse("policy.lua", []byte(p.Text())); err != nil {
 			t.Error(err)
 		}
 	}
@@ -194,7 +194,7 @@ func FuzzImport(f *testing.F) {
 			if err != nil || len(p.Text()) > 1<<16 { // long lists compile slowly
 				continue
 			}
-			if _, err := syntax.Parse("policy.lua", []byte(p.Text())); err != nil {
+			if _, err := compile.Parse("policy.lua", []byte(p.Text())); err != nil {
 				t.Errorf("%v\n%s", err, p.Text())
 			}
 		}

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
-func importText(t *testing.T, text string) (*draft.Policy, error) {
+func importText(t *testing.T, text string) (*emit.Policy, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "pasted")
 	err := os.WriteFile(path, []byte(text), 0o644)

@@ -9,13 +9,13 @@ import (
 	"sync"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/control"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/policy"
 )
 
 // longPolicy reads its servers from farm.csv.
-const longPolicy = "../testdata/long/policy.lua"
+const longPolicy = "../policy/testdata/long/policy.lua"
 
 // longList returns a list of 2,000 services with 5 servers each. weight is that of the very first server.
 func longList(weight int) string {
@@ -60,10 +60,10 @@ func BenchmarkReloadManyFiles(b *testing.B) {
 // benchSet starts a Set for the policies of a directory. It does not call Run, so only the benchmark reloads.
 func benchSet(b *testing.B, dir string) *Set {
 	kernel := ipvs.NewMemory()
-	e := engine.New(kernel, discardLog)
+	e := control.New(kernel, discardLog)
 	var running sync.WaitGroup
 	running.Go(func() { e.Run(b.Context()) })
-	set := New([]string{dir}, e, luaapi.Options{Kernel: kernel, Log: discardLog})
+	set := New([]string{dir}, e, policy.Options{Kernel: kernel, Log: discardLog})
 	must(b, set.Start(b.Context()))
 	b.Cleanup(func() {
 		running.Wait()

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"testing"
 
-	"luavs/engine/logtest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestCallbacksFollowChanges(t *testing.T) {
-	var calls logtest.Text
+	var calls servertest.LogText
 	observed := twoFiles
 	observed.configure = func(s *Set) {
 		s.OnChange(func() { fmt.Fprint(&calls, "change ") })

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/model"
+	"luavs/engine/config"
 )
 
 func TestAReloadContinuesWhenItsCallerIsCanceled(t *testing.T) {
@@ -51,7 +51,7 @@ func TestTheNextReloadRemovesWhatACanceledOneDidNot(t *testing.T) {
 		cancelled, cancel := context.WithCancel(t.Context())
 		cancel()
 		b.engine.Hold()
-		must(t, b.engine.Load(t.Context(), model.Config{Name: b.path("b.lua")}))
+		must(t, b.engine.Load(t.Context(), config.Config{Name: b.path("b.lua")}))
 		expectCancellation(t, "Release", b.engine.Release(cancelled))
 		b.expectTableAfter(0, "1=1 2=1")
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/checktest"
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/internal/testkit/checktest"
 )
 
 // These tests run in real time, because a simulated policy reads no credential files.
@@ -46,7 +46,7 @@ func TestAFailedRenewalIsReported(t *testing.T) {
 				for range polls {
 					b.inRun(b.set.poll)
 				}
-				return model.EvidenceOf(b.set.OpenProblems(time.Now()), model.ProblemTLSFilesInvalid)
+				return problem.EvidenceOf(b.set.OpenProblems(time.Now()), problem.TLSFilesInvalid)
 			}
 			used := certificates.path("used")
 			mismatch := used + ".crt and " + used + ".key: certificate: tls: private key does not match public key"
@@ -115,16 +115,16 @@ func TestAClientCertificateExpires(t *testing.T) {
 	b := s.run(t)
 
 	expectProblems(t, b.problemsAt(now.Add(75*day)))
-	expectProblems(t, b.problemsAt(now.Add(77*day)), model.ProblemCertificateExpiring)
+	expectProblems(t, b.problemsAt(now.Add(77*day)), problem.CertificateExpiring)
 }
 
 func TestAStartDoesWithoutACredentialFileUnlessAnotherVersionCanRun(t *testing.T) {
 	for name, tt := range map[string]struct {
 		addition string
-		want     []model.ProblemName
+		want     []problem.Name
 	}{
-		"same text":    {"", []model.ProblemName{model.ProblemPrerequisiteMissing}},
-		"changed text": {"-- new", []model.ProblemName{model.ProblemPolicyRejected, model.ProblemPrerequisiteMissing}},
+		"same text":    {"", []problem.Name{problem.PrerequisiteMissing}},
+		"changed text": {"-- new", []problem.Name{problem.PolicyRejected, problem.PrerequisiteMissing}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, certificates := withCertificate(t, time.Now(), httpsCheck)

@@ -5,17 +5,17 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/checks/check"
-	"luavs/engine/model"
+	"luavs/engine/config"
+	"luavs/internal/textfmt"
 )
 
 // A changePlan decides which changed files can become active together. It has no side effects. Its maps are indexed by
 // path.
 type changePlan struct {
-	active map[string]model.Config
+	active map[string]config.Config
 
 	// next has the new configurations of the changed files. That of a removed file is the zero value.
-	next map[string]model.Config
+	next map[string]config.Config
 
 	// invalid has the paths with errors, and blocked the files that must wait until those are fixed.
 	invalid map[string]error
@@ -27,8 +27,8 @@ type changePlan struct {
 
 func newChangePlan() *changePlan {
 	return &changePlan{
-		active:  map[string]model.Config{},
-		next:    map[string]model.Config{},
+		active:  map[string]config.Config{},
+		next:    map[string]config.Config{},
 		invalid: map[string]error{},
 		blocked: map[string]error{},
 
@@ -64,7 +64,7 @@ func (c *changePlan) resolve() {
 }
 
 // result returns the configurations of all files, assuming that all of next becomes active.
-func (c *changePlan) result() map[string]model.Config {
+func (c *changePlan) result() map[string]config.Config {
 	all := maps.Clone(c.active)
 	maps.Copy(all, c.next)
 	return all
@@ -82,7 +82,7 @@ func (c *changePlan) block(file string, reason error) {
 
 // rejectLast rejects the last changed file, by name, for which validate fails. Of two files that conflict, the first
 // can therefore become active.
-func (c *changePlan) rejectLast(validate func(next model.Config) error) {
+func (c *changePlan) rejectLast(validate func(next config.Config) error) {
 	files := slices.Sorted(maps.Keys(c.next))
 	for _, file := range slices.Backward(files) {
 		if err := validate(c.next[file]); err != nil {
@@ -95,7 +95,7 @@ func (c *changePlan) rejectLast(validate func(next model.Config) error) {
 // blockPossibleMove blocks a file because what it drops may have moved to an invalid file. The change is described as
 // in "no longer declares X".
 func (c *changePlan) blockPossibleMove(file, change string) {
-	candidates := check.ShortList(slices.Sorted(maps.Keys(c.invalid)), 1, ", ")
+	candidates := textfmt.ShortList(slices.Sorted(maps.Keys(c.invalid)), 1, ", ")
 	c.block(file, fmt.Errorf("%s: %s, which may have moved to %s; waiting until that file is fixed or removed",
 		file, change, candidates))
 }

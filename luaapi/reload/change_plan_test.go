@@ -9,14 +9,15 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/config"
+	"luavs/engine/control"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
 // declares returns a config with a service 10.0.0.N:80 for each digit.
-func declares(name, digits string) model.Config {
-	c := model.Config{Name: name}
+func declares(name, digits string) config.Config {
+	c := config.Config{Name: name}
 	for _, n := range digits {
 		addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(n - '0')}), 80)
 		spec := ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.TCP, addr)}
@@ -41,7 +42,7 @@ func resolvedPlan(active, next string) *changePlan {
 		case "!":
 			plan.invalid[file] = errMistake
 		case "-":
-			plan.next[file] = model.Config{}
+			plan.next[file] = config.Config{}
 		default:
 			plan.next[file] = declares(file, digits)
 		}
@@ -120,7 +121,7 @@ func TestReasonsOfBlockedFiles(t *testing.T) {
 func TestAServiceOfAnotherFileIsAConflict(t *testing.T) {
 	err := resolvedPlan("a=1 b=2", "b=21").invalid["b"]
 
-	if !errors.Is(err, engine.ErrConflict) {
+	if !errors.Is(err, control.ErrConflict) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 }
@@ -136,7 +137,7 @@ func FuzzChangePlan(f *testing.F) {
 		if strings.Contains(next, "!") {
 			plan.invalid["!"] = errMistake
 		}
-		if engine.Conflicts(slices.Collect(maps.Values(plan.active))...) != nil {
+		if control.Conflicts(slices.Collect(maps.Values(plan.active))...) != nil {
 			return
 		}
 		changes := len(plan.next)
@@ -170,8 +171,8 @@ func countDeclarations(all configs) map[ipvs.ServiceKey]int {
 
 // configsFrom returns configs for up to three files. The bits of a byte of text are the services of
 // a file.
-func configsFrom(text string) map[string]model.Config {
-	all := map[string]model.Config{}
+func configsFrom(text string) map[string]config.Config {
+	all := map[string]config.Config{}
 	for i, name := range []string{"a", "b", "c"} {
 		if i >= len(text) {
 			break

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/checks/filewatch"
+	"luavs/internal/files/filewatch"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"luavs/luaapi/trust"
+	"luavs/internal/files/ownership"
 )
 
 // A scope says which files a reload loads.
@@ -66,7 +66,7 @@ func (s *Set) findRemoved(d *draft) {
 		if d.mayHave(file) {
 			continue
 		}
-		if err := trust.File(filepath.Dir(file)); err != nil {
+		if err := ownership.Check(filepath.Dir(file)); err != nil {
 			d.failed[file] = fmt.Errorf("policy %s: the file is missing, but %w", file, err)
 			continue
 		}

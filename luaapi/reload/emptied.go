@@ -11,7 +11,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/policy"
 )
 
 // refuseEmptying returns an error if a text file has lost all its text since the last good version, and so leaves a
@@ -48,7 +48,7 @@ func (s *Set) refuseBlankModule(next *Policy) error {
 
 // refusalOf returns the error for a version that has loaded, but must not become active until one of its files changes.
 func refusalOf(p *Policy, text string) error {
-	return &luaapi.Mistakes{List: []luaapi.Mistake{{File: p.src.path, Text: text}}, Files: p.Files()}
+	return &policy.Mistakes{List: []policy.Mistake{{File: p.src.path, Text: text}}, Files: p.Files()}
 }
 
 // isEmptyFile is false for a file that the version has not read or not found, whose text is nil.

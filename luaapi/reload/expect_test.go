@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
 var discardLog = slog.New(slog.DiscardHandler)
@@ -55,9 +55,9 @@ func expectCancellation(t testing.TB, what string, err error) {
 	}
 }
 
-func expectProblems(t testing.TB, got []model.Problem, want ...model.ProblemName) {
+func expectProblems(t testing.TB, got []problem.Problem, want ...problem.Name) {
 	t.Helper()
-	hasName := func(p model.Problem, name model.ProblemName) bool { return p.Name == name }
+	hasName := func(p problem.Problem, name problem.Name) bool { return p.Name == name }
 	if !slices.EqualFunc(got, want, hasName) {
 		t.Fatalf("the problems are %+v, want %v", got, want)
 	}

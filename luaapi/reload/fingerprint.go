@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"maps"
 
-	"luavs/luaapi/beside"
+	"luavs/internal/files/regularfile"
 )
 
 // A fingerprint has the checksum or the error of each path. It changes whenever a reload would find different files.
@@ -24,10 +24,10 @@ func (s *Set) fingerprintOf(found scan) fingerprint {
 	return byPath
 }
 
-func sumText(sum beside.Sum) string { return fmt.Sprintf("%x", sum) }
+func sumText(sum regularfile.Sum) string { return fmt.Sprintf("%x", sum) }
 
 // dependencies returns the files that policies have read, including those that could not become active.
-func (s *Set) dependencies() (files []beside.File) {
+func (s *Set) dependencies() (files []regularfile.FolderFile) {
 	for _, p := range s.active {
 		files = append(files, p.Files()...)
 	}

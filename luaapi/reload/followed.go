@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/luaapi/internal/follow"
+	"luavs/luaapi/policy/follow"
 )
 
 // followInterval is the shortest time between two reloads for data.follow. Of the values in between, the last counts.

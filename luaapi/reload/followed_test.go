@@ -9,8 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/model"
+	"luavs/engine/config"
+	"luavs/engine/model/problem"
+	"luavs/internal/testkit/servertest"
 )
 
 // An inventory serves a document for data.follow. Two documents are special.
@@ -62,7 +63,7 @@ func (inv *inventory) followedBy(policy string) setup {
 
 func (inv *inventory) connect(s *Set) {
 	s.options.World.HTTP = inv
-	s.options.World.Simulate = func(c model.Config) model.Config { return c }
+	s.options.World.Simulate = func(c config.Config) config.Config { return c }
 }
 
 // policy follows documents such as {"a": [1, 5]}: the service 10.0.0.1:80, with a server of weight 5.
@@ -79,7 +80,7 @@ func (b *testbed) awaitStaleData(want string) {
 	b.t.Helper()
 	b.await(func() error {
 		problems := b.active("web.lua").Config().Problems()
-		got := strings.Join(model.EvidenceOf(problems, model.ProblemDataStale), "\n")
+		got := strings.Join(problem.EvidenceOf(problems, problem.DataStale), "\n")
 		return servertest.Want(mentions(got, want), "the problems with data are %q, want %q", got, want)
 	})
 }

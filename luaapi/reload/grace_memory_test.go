@@ -9,8 +9,8 @@ import (
 	"time"
 	"weak"
 
-	"luavs/checks/servertest"
-	"luavs/luaapi/internal/work"
+	"luavs/internal/testkit/servertest"
+	"luavs/luaapi/bind/work"
 )
 
 func TestOldVersionsAreLimitedAndFreed(t *testing.T) {

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/config"
+	"luavs/engine/control"
 	"luavs/engine/model"
-	"luavs/engine/outlook"
+	"luavs/engine/status/summary"
 )
 
 const (
@@ -62,7 +63,7 @@ func withEditedPolicy(t *testing.T, option, code string, test func(*editedPolicy
 // pollWatchedFiles lets file.watch work in virtual time, which cannot use inotify.
 func pollWatchedFiles(s *Set) {
 	s.options.World.Root = "/"
-	s.options.World.Simulate = func(c model.Config) model.Config {
+	s.options.World.Simulate = func(c config.Config) config.Config {
 		for i := range c.Jobs {
 			c.Jobs[i].Files = nil
 		}
@@ -79,7 +80,7 @@ func (p *editedPolicy) edit() {
 }
 
 func (p *editedPolicy) runNightly() {
-	go p.engine.RunJob(p.t.Context(), engine.JobRequest{Name: "nightly"})
+	go p.engine.RunJob(p.t.Context(), control.JobRequest{Name: "nightly"})
 	pass(time.Second)
 }
 
@@ -270,7 +271,7 @@ func TestWhatEndsAnOldRun(t *testing.T) {
 		"a restart":            {func(p *editedPolicy) { p.reboot() }, "LuaVS was stopped"},
 		"reload --now":         {func(p *editedPolicy) { must(p.t, p.set.ReloadNow(p.t.Context())) }, ""},
 		"jobs --cancel": {func(p *editedPolicy) {
-			_, err := p.engine.CancelWork(p.t.Context(), engine.JobRequest{Name: "nightly"})
+			_, err := p.engine.CancelWork(p.t.Context(), control.JobRequest{Name: "nightly"})
 			must(p.t, err)
 		}, ""},
 		"a version without any grace": {func(p *editedPolicy) {
@@ -364,9 +365,9 @@ func TestTheStatusSaysWhatAStopWaitsFor(t *testing.T) {
 		go p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 		pass(time.Second)
 
-		verdict := new(outlook.Tally).Outlook(p.status())
+		verdict := new(summary.Tally).Outlook(p.status())
 		expect(p.t, "verdict", verdict.String(), "LuaVS is stopping. Waiting for job nightly")
-		expect(p.t, "condition", verdict.Condition, outlook.Well)
+		expect(p.t, "condition", verdict.Condition, summary.Well)
 	})
 }
 

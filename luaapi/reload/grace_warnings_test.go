@@ -3,7 +3,7 @@ package reload
 import (
 	"strings"
 
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
 // expectWarning checks that the problems of the policy's code contain a text, or that there are none if it is empty.
@@ -28,7 +28,7 @@ func (p *editedPolicy) expectLeftOut(wantDrained bool, want string) {
 			for _, srv := range s.Servers {
 				isDrained = isDrained || srv.Name == "b" && srv.Mark != nil
 			}
-			got += strings.Join(model.EvidenceOf(s.Open, model.ProblemServerLeftOut), "\n")
+			got += strings.Join(problem.EvidenceOf(s.Open, problem.ServerLeftOut), "\n")
 		}
 	}
 	expect(p.t, "b is drained", isDrained, wantDrained)

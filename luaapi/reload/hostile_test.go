@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/internal/testkit/servertest"
 )
 
 // The neighbor is a well-behaved policy beside a hostile one. It checks its servers in Lua. Single
@@ -52,7 +52,7 @@ func readHostile(t testing.TB, path string) (text string, want *regexp.Regexp) {
 
 func hostileFiles(t testing.TB) []string {
 	t.Helper()
-	paths, err := filepath.Glob("../testdata/hostile/*.lua")
+	paths, err := filepath.Glob("../policy/testdata/hostile/*.lua")
 	must(t, err)
 	if len(paths) < 10 {
 		t.Fatalf("found the hostile policies %q, want at least 10", paths)
@@ -88,7 +88,7 @@ func runBesideHostile(t testing.TB, path string, rounds int) status.PolicyStatus
 // awaitCheckedNeighbor returns the status of the neighbor once each of its servers has been checked.
 func (b *testbed) awaitCheckedNeighbor() (good status.PolicyStatus) {
 	b.t.Helper()
-	isUnchecked := func(srv status.ServerStatus) bool { return srv.State == health.StateUnknown }
+	isUnchecked := func(srv status.ServerStatus) bool { return srv.State == model.StateUnknown }
 	b.await(func() error {
 		policies := b.status().Policies
 		good = policies[len(policies)-1]
@@ -115,7 +115,7 @@ func TestNoPolicyHarmsAnother(t *testing.T) {
 			before := runtime.NumGoroutine()
 			p := runBesideHostile(t, path, rounds)
 			for _, srv := range p.Services[0].Servers {
-				if srv.State != health.StateUp {
+				if srv.State != model.StateUp {
 					t.Errorf("%s of the neighbor is %v (%s), want up", srv.Addr, srv.State, srv.Reason)
 				}
 			}

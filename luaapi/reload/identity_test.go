@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/model"
-	"luavs/luaapi/internal/continuity"
-	"luavs/luaapi/scripttest"
+	"luavs/engine/model/problem"
+	"luavs/engine/store/identity"
+	"luavs/internal/testkit/luatest"
+	"luavs/internal/testkit/servertest"
 )
 
 // A declarationKind describes a policy with several declarations of one kind. Only the one with the ID "subject" has
@@ -57,7 +57,7 @@ func remedyKind(fields string) declarationKind {
 // lineOf returns the position of the declaration with an index.
 func lineOf(index int) string { return fmt.Sprintf("web.lua:%d", index+2) }
 
-// declarationKinds must have a row for each [continuity.Kind].
+// declarationKinds must have a row for each [identity.Kind].
 var declarationKinds = map[string]declarationKind{
 	"remedy":           remedyKind(""),
 	"remedy with once": remedyKind("once = true, "),
@@ -89,7 +89,7 @@ var declarationKinds = map[string]declarationKind{
 		declaration: `on("down", function() assert(ID ~= "subject", "it broke") end)`,
 		want:        "it broke",
 		observe: func(b *testbed, index int) string {
-			failures := strings.Join(model.FailuresOf(b.active("web.lua").Config().Problems()), "\n")
+			failures := strings.Join(problem.FailuresOf(b.active("web.lua").Config().Problems()), "\n")
 			_, failure, _ := strings.Cut(failures, lineOf(index)+" failed")
 			return failure
 		},
@@ -153,7 +153,7 @@ func editAnother(random *rand.Rand, ids []string, newID string) []string {
 
 func TestEditingAnotherDeclarationChangesNothingAboutThisOne(t *testing.T) {
 	servertest.Slow(t)
-	for kind := range continuity.Kinds {
+	for kind := range identity.Kinds {
 		if _, isTested := declarationKinds[kind.String()]; !isTested {
 			t.Errorf("declarationKinds has no row for the kind %q", kind)
 		}
@@ -171,7 +171,7 @@ func (k declarationKind) survivesEdits(t *testing.T, seed uint64) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	hasSameCode := seed%2 == 1
 	ids := []string{"first", "subject", "last"}
-	initial := setup{files: files{"web.lua": k.policy(ids, hasSameCode)}, savesState: true, allow: scripttest.Everything}
+	initial := setup{files: files{"web.lua": k.policy(ids, hasSameCode)}, savesState: true, allow: luatest.Everything}
 	initial.simulate(t, func(t *testing.T, b *testbed) {
 		pass(reactionTime + k.firstRun)
 		for step := 0; step < edits && !t.Failed(); step++ {

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/luaapi/internal/follow"
+	"luavs/luaapi/policy/follow"
 )
 
 func TestAnInboxSignalsChangesAtMostOnceASecond(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/docs"
 	"luavs/engine/model"
+	"luavs/internal/testkit/doctest"
 )
 
 func TestWhichInterruptionsAreWarnings(t *testing.T) {
@@ -160,7 +160,7 @@ func TestAFailureThatIsHandledAgainAfterAStartLeavesNoWarning(t *testing.T) {
 }
 
 func TestTheHandlerOfTheGuideReactsOnceToAFailure(t *testing.T) {
-	code := strings.Replace(docs.Snippet(t, "guide.md", "once"), "log.warn(", `step "ticket" log.warn(`, 1)
+	code := strings.Replace(doctest.Snippet(t, "guide.md", "once"), "log.warn(", `step "ticket" log.warn(`, 1)
 	withEditedPolicy(t, withGrace, code, func(p *editedPolicy) {
 		p.breakServer()
 		p.reboot()

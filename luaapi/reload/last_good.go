@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine"
-	"luavs/engine/model"
-	"luavs/engine/state"
-	"luavs/luaapi/internal/credentials"
-	"luavs/luaapi/internal/follow"
+	"luavs/engine/config"
+	"luavs/engine/control"
+	"luavs/engine/store"
+	"luavs/luaapi/bind/settings"
+	"luavs/luaapi/policy/follow"
 )
 
 // recallLastGood reads the last good versions that an earlier run has saved.
@@ -29,7 +29,7 @@ func (s *Set) recallLastGood() {
 }
 
 // savedSource is the inverse of [source.saveTo].
-func savedSource(file string, v state.Version) source {
+func savedSource(file string, v store.Version) source {
 	src := source{path: file, text: v.Text, sum: sha256.Sum256(v.Text), files: v.Files, since: v.Since}
 	if src.files == nil {
 		// A saved version must never read files from the disk.
@@ -52,7 +52,7 @@ func (s *Set) loadLastGood(ctx context.Context, d *draft) {
 		return
 	}
 	loaded := configsOf(d.loaded)
-	hasErrors := len(d.failed) > 0 || engine.Conflicts(loaded...) != nil || model.RequireOnce(loaded...) != nil
+	hasErrors := len(d.failed) > 0 || control.Conflicts(loaded...) != nil || config.RequireOnce(loaded...) != nil
 	if !hasErrors {
 		return
 	}
@@ -67,7 +67,7 @@ func (s *Set) restore(ctx context.Context, d *draft, saved source) {
 	p, err := s.loadSaved(ctx, d, saved)
 	if err == nil {
 		accepted := slices.Concat(configsOf(s.active), configsOf(d.lastGood))
-		err = engine.Conflicts(append(accepted, p.Config())...)
+		err = control.Conflicts(append(accepted, p.Config())...)
 	}
 	switch {
 	case err == nil:
@@ -110,16 +110,16 @@ func (s *Set) loadSaved(ctx context.Context, d *draft, saved source) (*Policy, e
 
 // credentialsFor returns the list that says which credential files the current text of a file may do without. A start
 // excuses all, unless a different last good version could run instead.
-func (s *Set) credentialsFor(src source) *credentials.List {
+func (s *Set) credentialsFor(src source) *settings.Credentials {
 	if active := s.active[src.path]; active != nil {
-		return credentials.Succeeding(active.src.credentials)
+		return settings.CredentialsSucceeding(active.src.credentials)
 	}
 	last, isSaved := s.lastGood[src.path]
 	hasAlternative := isSaved && !last.isOnDisk(src)
 	if s.isStarting && !hasAlternative {
-		return credentials.ExcusingAll()
+		return settings.CredentialsExcusingAll()
 	}
-	return credentials.Succeeding(nil)
+	return settings.CredentialsSucceeding(nil)
 }
 
 // saveLastGood dates the version of a policy that has just become active, and saves it for later runs.
@@ -145,17 +145,17 @@ func (s *Set) saveLastGood(p *Policy) {
 }
 
 // saveTo replaces the saved version of a file. Even if that fails, the older version is deleted.
-func (s source) saveTo(store *state.Store) error {
+func (s source) saveTo(saved *store.Store) error {
 	if s.files == nil {
-		store.KeepVersion(s.path, nil)
+		saved.KeepVersion(s.path, nil)
 		return errors.New("the files that it reads are too large together")
 	}
-	version := &state.Version{Text: s.text, Files: s.files, Since: s.since}
+	version := &store.Version{Text: s.text, Files: s.files, Since: s.since}
 	if len(s.followed) > 0 {
 		// Marshal cannot fail, because the values were validated as JSON when they arrived.
 		version.Followed, _ = json.Marshal(s.followed)
 	}
-	return store.KeepVersion(s.path, version)
+	return saved.KeepVersion(s.path, version)
 }
 
 // forgetRemoved deletes what is saved for files that no longer exist. It does nothing while a path cannot be read,

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks/secret"
-	"luavs/engine/state"
+	"luavs/engine/store"
+	"luavs/internal/secret"
 )
 
 const (
@@ -22,7 +22,7 @@ const (
 // A lineage recognises a policy file under a new name, so that its stored values can follow it, and keeps the values of
 // a deleted file for a while. Only the goroutine of Run uses it.
 type lineage struct {
-	store *state.Store
+	store *store.Store
 	log   *slog.Logger
 
 	// files has the files that are active, and the deleted ones whose values are kept.
@@ -39,7 +39,7 @@ type knownFile struct {
 }
 
 // newLineage returns the lineage that an earlier run has saved.
-func newLineage(store *state.Store, log *slog.Logger) *lineage {
+func newLineage(store *store.Store, log *slog.Logger) *lineage {
 	l := &lineage{store: store, log: log, files: map[string]knownFile{}}
 	for file, text := range store.Records(lineageOwner).Recall() {
 		var known knownFile

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/state"
+	"luavs/engine/store"
 )
 
 // remembering declares a server of weight 1, or of weight 9 if it has the stored value of an earlier version.
@@ -106,9 +106,9 @@ func TestStoredValuesOutlastADeletionDuringAnUpgrade(t *testing.T) {
 func TestTheSavedFormOfALineageIsReadWhole(t *testing.T) {
 	const text = `virtual_server "10.0.0.1:80" {}`
 	f := newFolder(t, nil)
-	must(t, os.CopyFS(f.dir, os.DirFS("../../engine/state/testdata/v0.13-lineage")))
+	must(t, os.CopyFS(f.dir, os.DirFS("../../engine/store/testdata/v0.13-lineage")))
 	f.chmod("state.db", 0o600)
-	store, err := state.Open(f.dir, discardLog)
+	store, err := store.Open(f.dir, discardLog)
 	must(t, err)
 	// The context is cancelled by then, so Run only closes the store.
 	t.Cleanup(func() { store.Run(t.Context()) })

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"luavs/luaapi"
-	"luavs/luaapi/beside"
+	"luavs/internal/files/regularfile"
+	"luavs/luaapi/policy"
 )
 
 const (
@@ -46,7 +46,7 @@ type loads struct {
 // those that it read before.
 type loadKey struct {
 	path          string
-	sum           beside.Sum
+	sum           regularfile.Sum
 	hasSavedFiles bool
 
 	// wasActive tells the files of a last good version from those of a snapshot.
@@ -159,11 +159,11 @@ func (l *loads) start(ctx context.Context, src source) *runningLoad {
 // explainTimeout turns the error of a load that ran out of time into an error in its file, which is then rejected like
 // any other. If the load has found errors itself, those are more precise.
 func explainTimeout(src source, err error) error {
-	if _, hasMistakes := errors.AsType[*luaapi.Mistakes](err); hasMistakes {
+	if _, hasMistakes := errors.AsType[*policy.Mistakes](err); hasMistakes {
 		return err
 	}
 	text := fmt.Sprintf("has not loaded within %v: look for an endless loop", src.timeout())
-	return &luaapi.Mistakes{List: []luaapi.Mistake{{File: src.path, Text: text}}}
+	return &policy.Mistakes{List: []policy.Mistake{{File: src.path, Text: text}}}
 }
 
 func (l *loads) isRunning(src source) bool { return l.running[src.key()] != nil }
@@ -201,8 +201,8 @@ func (l *loads) abandonUnwanted(closePolicy func(*Policy)) {
 
 // isOutdated reports whether an input of a finished load has changed since it was read.
 func (r *runningLoad) isOutdated(current source) bool {
-	if mistakes, isRejected := errors.AsType[*luaapi.Mistakes](r.err); isRejected {
-		return !current.followed.Current(r.src.followed) || slices.ContainsFunc(mistakes.Files, beside.File.Changed)
+	if mistakes, isRejected := errors.AsType[*policy.Mistakes](r.err); isRejected {
+		return !current.followed.Current(r.src.followed) || slices.ContainsFunc(mistakes.Files, regularfile.FolderFile.Changed)
 	}
 	return r.err == nil && !r.policy.isCurrent(current)
 }

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/logtest"
-	"luavs/luaapi"
+	"luavs/internal/testkit/servertest"
+	"luavs/luaapi/policy"
 )
 
 // loadSlowly takes as long as the first word of a file says, unless it is cancelled.
@@ -95,7 +95,7 @@ func TestALoadThatNeverEndsIsAMistake(t *testing.T) {
 
 		expect(t, "time until the result", time.Since(began), loadTimeout)
 		expectError(t, err, "a.lua: has not loaded within 30s")
-		_, isMistake := errors.AsType[*luaapi.Mistakes](err)
+		_, isMistake := errors.AsType[*policy.Mistakes](err)
 		expect(t, "counts as an error in the file", isMistake, true)
 	})
 }
@@ -103,7 +103,7 @@ func TestALoadThatNeverEndsIsAMistake(t *testing.T) {
 // The loads of files that have changed since are cancelled, and their policies are closed.
 func TestUnwantedLoadsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var closed logtest.Text
+		var closed servertest.LogText
 		closePolicy := func(p *Policy) { fmt.Fprint(&closed, p.src.path) }
 		l := newLoads(loadSlowly)
 		l.get(t.Context(), slowSource("endless", time.Hour))

@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"regexp"
 
+	"luavs/internal/files/ownership"
+	"luavs/internal/files/regularfile"
 	"luavs/ipvs"
-	"luavs/luaapi/beside"
-	"luavs/luaapi/trust"
 )
 
 // loadMerged lets a start keep the deleted files that may have been merged into a rejected one. It adds their last good
@@ -69,13 +69,13 @@ func (s *Set) deletedBeforeStart(found scan) (deleted []source) {
 // would distrust the deletion, as after a move of the whole directory, because no reload could remove the file again.
 func wasDeleted(file string) bool {
 	_, err := os.Lstat(file)
-	return errors.Is(err, fs.ErrNotExist) && trust.File(filepath.Dir(file)) == nil
+	return errors.Is(err, fs.ErrNotExist) && ownership.Check(filepath.Dir(file)) == nil
 }
 
 // editedText returns the text of a policy, followed by the files that it has read and that differ from its last good
 // version. Nothing can have moved into the others.
 func (s *Set) editedText(d *draft, policy string) []byte {
-	var read []beside.File
+	var read []regularfile.FolderFile
 	if rejected := s.rejected[policy]; rejected != nil {
 		read = rejected.files
 	} else if p := d.loaded[policy]; p != nil {
@@ -83,7 +83,7 @@ func (s *Set) editedText(d *draft, policy string) []byte {
 	}
 
 	texts := [][]byte{d.sources[policy].text}
-	folder := beside.Of(policy)
+	folder := regularfile.FolderOf(policy)
 	for _, file := range read {
 		// A file that cannot be found or read has no text.
 		name, _ := filepath.Rel(filepath.Dir(policy), file.Path())

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestAStartKeepsADeletedFileThatARejectedOneNames(t *testing.T) {

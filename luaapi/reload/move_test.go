@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
-	"luavs/engine/health"
+	"luavs/engine/control"
+	"luavs/engine/model"
 )
 
 // threeServices has two virtual servers in m.lua, and one in n.lua.
@@ -15,12 +15,12 @@ var threeServices = setup{files: files{"m.lua": service(1, 1) + service(2, 1), "
 // command gives a command for the only server of a service.
 func (b *testbed) command(verb, vip string) {
 	b.t.Helper()
-	_, err := b.engine.Order(b.t.Context(), engine.Order{Do: verb, Server: "192.168.0.1", Service: vip})
+	_, err := b.engine.Order(b.t.Context(), control.Order{Do: verb, Server: "192.168.0.1", Service: vip})
 	must(b.t, err)
 }
 
 // stateOf returns the state of the only server of a service.
-func (b *testbed) stateOf(vip string) health.State {
+func (b *testbed) stateOf(vip string) model.State {
 	b.t.Helper()
 	for _, p := range b.status().Policies {
 		for _, s := range p.Services {
@@ -30,7 +30,7 @@ func (b *testbed) stateOf(vip string) health.State {
 		}
 	}
 	b.t.Fatalf("the status has no service %s", vip)
-	return health.StateUnknown
+	return model.StateUnknown
 }
 
 // The services and their servers stay in the kernel, and a server in maintenance stays in maintenance.
@@ -47,7 +47,7 @@ func TestVirtualServersMoveBetweenFiles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			threeServices.simulate(t, func(t *testing.T, b *testbed) {
-				b.command(engine.DoMaintenance, "10.0.0.1:80")
+				b.command(control.DoMaintenance, "10.0.0.1:80")
 				b.awaitTable("2=1 3=1")
 				b.logged.Take()
 
@@ -58,7 +58,7 @@ func TestVirtualServersMoveBetweenFiles(t *testing.T) {
 				b.awaitTable("2=1 3=1")
 				b.expectLogged(kernelUpdate, 0)
 				b.expectLogged(anyError, 0)
-				b.command(engine.DoResume, "10.0.0.1:80")
+				b.command(control.DoResume, "10.0.0.1:80")
 				b.awaitTable("1=1 2=1 3=1")
 			})
 		})
@@ -68,7 +68,7 @@ func TestVirtualServersMoveBetweenFiles(t *testing.T) {
 // Here a change of the files starts the reload, not the operator.
 func TestVirtualServersMoveInARing(t *testing.T) {
 	twoFiles.with(files{"c.lua": service(3, 1)}).simulate(t, func(t *testing.T, b *testbed) {
-		b.command(engine.DoMaintenance, "10.0.0.3:80")
+		b.command(control.DoMaintenance, "10.0.0.3:80")
 		b.awaitTable("1=1 2=1")
 		for _, next := range [][]int{{2, 3, 1}, {3, 1, 2}, {1, 2, 3}} {
 			b.logged.Take()
@@ -79,7 +79,7 @@ func TestVirtualServersMoveInARing(t *testing.T) {
 			b.expectLogged("policy applied", 3)
 			b.expectLogged(kernelUpdate, 0)
 			b.expectLogged(anyError, 0)
-			expect(t, "state of the server in maintenance", b.stateOf("10.0.0.3:80"), health.StateMaintenance)
+			expect(t, "state of the server in maintenance", b.stateOf("10.0.0.3:80"), model.StateMaintenance)
 		}
 	})
 }

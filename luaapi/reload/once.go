@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/engine/model"
+	"luavs/engine/config"
 )
 
 // rejectJobWithoutOnce rejects an edited file with a cron job that needs the option once. A last good version goes on
@@ -13,7 +13,7 @@ func (c *changePlan) rejectJobWithoutOnce() {
 	if !hasOtherDirectors(c.result()) {
 		return
 	}
-	c.rejectLast(func(next model.Config) error {
+	c.rejectLast(func(next config.Config) error {
 		if c.unedited[next.Name] {
 			return nil
 		}
@@ -28,18 +28,18 @@ func (c *changePlan) rejectFirstPeers() {
 		return
 	}
 	all := c.result()
-	c.rejectLast(func(next model.Config) error {
+	c.rejectLast(func(next config.Config) error {
 		if !next.HasOtherDirectors() {
 			return nil
 		}
-		var configs []model.Config
+		var configs []config.Config
 		for _, file := range slices.Sorted(maps.Keys(all)) {
 			configs = append(configs, all[file])
 		}
-		return model.RequireOnce(configs...)
+		return config.RequireOnce(configs...)
 	})
 }
 
-func hasOtherDirectors(byFile map[string]model.Config) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(byFile)), model.Config.HasOtherDirectors)
+func hasOtherDirectors(byFile map[string]config.Config) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(byFile)), config.Config.HasOtherDirectors)
 }

@@ -4,18 +4,19 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/config"
+	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
-	"luavs/engine/state"
-	"luavs/engine/vrrp"
+	"luavs/engine/store"
 )
 
 func TestWhichFileIsRejectedForAJobWithoutOnce(t *testing.T) {
 	var (
-		job      = model.Config{Name: "job", Jobs: []model.Job{{Tracking: &model.Tracking{LacksOnceAt: "job:1"}}}}
-		fixed    = model.Config{Name: "job", Jobs: []model.Job{{Tracking: &model.Tracking{}}}}
-		pair     = model.Config{Name: "vips", VIPs: []vrrp.Spec{{Name: "web", Policy: "vips", ID: 51}}}
-		announce = model.Config{Name: "vips", VIPs: []vrrp.Spec{{Name: "web", Policy: "vips"}}}
-		flagged  = model.Config{Name: "job", Jobs: job.Jobs, IsSharedByFlag: true}
+		job      = config.Config{Name: "job", Jobs: []model.Job{{Tracking: &model.Tracking{LacksOnceAt: "job:1"}}}}
+		fixed    = config.Config{Name: "job", Jobs: []model.Job{{Tracking: &model.Tracking{}}}}
+		pair     = config.Config{Name: "vips", VIPs: []vrrp.Spec{{Name: "web", Policy: "vips", ID: 51}}}
+		announce = config.Config{Name: "vips", VIPs: []vrrp.Spec{{Name: "web", Policy: "vips"}}}
+		flagged  = config.Config{Name: "job", Jobs: job.Jobs, IsSharedByFlag: true}
 	)
 	for name, tt := range map[string]struct {
 		active, next configs
@@ -48,7 +49,7 @@ func TestALastGoodVersionWithoutOnceRunsUntilItIsEdited(t *testing.T) {
 		const wait = 10 * time.Second
 		b.awaitTable("9=1")
 		// No release but an earlier one would save this text.
-		must(t, b.store.KeepVersion(b.path("web.lua"), &state.Version{Text: []byte(policy), Since: time.Now()}))
+		must(t, b.store.KeepVersion(b.path("web.lua"), &store.Version{Text: []byte(policy), Since: time.Now()}))
 		b.stop()
 		b.write("web.lua", policy)
 

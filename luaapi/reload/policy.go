@@ -8,18 +8,18 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/model"
-	"luavs/luaapi"
-	"luavs/luaapi/beside"
-	"luavs/luaapi/internal/credentials"
-	"luavs/luaapi/internal/work"
-	"luavs/luaapi/trust"
-	"luavs/luaapi/vm"
+	"luavs/engine/config"
+	"luavs/internal/files/ownership"
+	"luavs/internal/files/regularfile"
+	"luavs/luaapi/bind/settings"
+	"luavs/luaapi/bind/work"
+	"luavs/luaapi/lua/vm"
+	"luavs/luaapi/policy"
 )
 
 // A Policy is a loaded policy with its source text.
 type Policy struct {
-	*luaapi.Policy
+	*policy.Policy
 	src      source
 	loadedAt time.Time
 
@@ -35,7 +35,7 @@ type Policy struct {
 
 // Load loads the policies in files and directories without activating them. It returns the errors of all files
 // together, and also the policies that have none. The caller must close those.
-func Load(ctx context.Context, paths []string, o luaapi.Options) ([]*Policy, error) {
+func Load(ctx context.Context, paths []string, o policy.Options) ([]*Policy, error) {
 	files, failed := findFiles(paths)
 	errs := slices.Collect(maps.Values(failed))
 	var policies []*Policy
@@ -51,7 +51,7 @@ func Load(ctx context.Context, paths []string, o luaapi.Options) ([]*Policy, err
 }
 
 // loadFile loads a policy that will not become active, so it does not matter who can write its files.
-func loadFile(ctx context.Context, file string, o luaapi.Options) (*Policy, error) {
+func loadFile(ctx context.Context, file string, o policy.Options) (*Policy, error) {
 	src, err := readSource(file, nil)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func loadFile(ctx context.Context, file string, o luaapi.Options) (*Policy, erro
 func (s *Set) load(ctx context.Context, src source) (*Policy, error) {
 	p := &Policy{src: src}
 	o := src.addTo(s.options)
-	o.Folder.Vet(trust.Opened)
+	o.Folder.Vet(ownership.CheckOpened)
 	o.Full = func(reason error) { s.overMemory.add(p, reason) }
 	o.Following.Receive = s.inbox.receiver(src.path)
 	if err := p.load(ctx, o); err != nil {
@@ -78,9 +78,9 @@ func (s *Set) load(ctx context.Context, src source) (*Policy, error) {
 }
 
 // addTo returns options that give a load the inputs of this version.
-func (s source) addTo(o luaapi.Options) luaapi.Options {
-	o.Credentials = cmp.Or(s.credentials, credentials.Succeeding(nil))
-	o.Folder = beside.Saved(s.path, s.files)
+func (s source) addTo(o policy.Options) policy.Options {
+	o.Credentials = cmp.Or(s.credentials, settings.CredentialsSucceeding(nil))
+	o.Folder = regularfile.SavedFolder(s.path, s.files)
 	o.Following.Values = s.followed
 	if s.isProven {
 		o.VM.LoadBudget = provenFactor * vm.DefaultLoadBudget
@@ -89,8 +89,8 @@ func (s source) addTo(o luaapi.Options) luaapi.Options {
 }
 
 // load runs the policy's text, and records in its source which inputs it has used.
-func (p *Policy) load(ctx context.Context, o luaapi.Options) error {
-	loaded, err := luaapi.Load(ctx, p.src.path, p.src.text, o)
+func (p *Policy) load(ctx context.Context, o policy.Options) error {
+	loaded, err := policy.Load(ctx, p.src.path, p.src.text, o)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (p *Policy) work() *work.Registry { return p.Config().Work.(*work.Registry)
 
 // CredentialFiles returns the files with passwords, tokens, keys and certificates that the policy declares. They are
 // known only if this package has loaded it.
-func (p *Policy) CredentialFiles() []credentials.File {
+func (p *Policy) CredentialFiles() []settings.CredentialFile {
 	if p.src.credentials == nil {
 		return nil
 	}
@@ -122,12 +122,12 @@ func (p *Policy) isCurrent(current source) bool {
 	if isFromSnapshot {
 		return p.src.hasFilesOf(current)
 	}
-	return !slices.ContainsFunc(p.Files(), beside.File.Changed)
+	return !slices.ContainsFunc(p.Files(), regularfile.FolderFile.Changed)
 }
 
 // configsOf returns the configurations of policies, in any order.
-func configsOf(policies map[string]*Policy) []model.Config {
-	all := make([]model.Config, 0, len(policies))
+func configsOf(policies map[string]*Policy) []config.Config {
+	all := make([]config.Config, 0, len(policies))
 	for _, p := range policies {
 		all = append(all, p.Config())
 	}

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/luaapi"
-	"luavs/luaapi/vm"
+	"luavs/internal/testkit/servertest"
+	"luavs/luaapi/lua/vm"
+	"luavs/luaapi/policy"
 )
 
 func TestLoadReturnsTheGoodPoliciesAndAllErrors(t *testing.T) {
@@ -17,7 +17,7 @@ func TestLoadReturnsTheGoodPoliciesAndAllErrors(t *testing.T) {
 	// A policy that will not become active may be writable by anyone.
 	f.chmod("good.lua", 0o666)
 
-	policies, err := Load(t.Context(), f.pathsOf(".", "none.lua"), luaapi.Options{Log: discardLog})
+	policies, err := Load(t.Context(), f.pathsOf(".", "none.lua"), policy.Options{Log: discardLog})
 
 	expectError(t, err, "broken.lua:1", "empty.lua", "none.lua")
 	var names []string
@@ -32,7 +32,7 @@ func TestAProvenVersionHasMoreTimeToLoad(t *testing.T) {
 	proven := source{}.proven()
 
 	expect(t, "timeout", proven.timeout(), 5*time.Minute)
-	expect(t, "budget", proven.addTo(luaapi.Options{}).VM.LoadBudget, 10*vm.DefaultLoadBudget)
+	expect(t, "budget", proven.addTo(policy.Options{}).VM.LoadBudget, 10*vm.DefaultLoadBudget)
 }
 
 // Nothing may refer to a replaced policy, whatever its code was doing.

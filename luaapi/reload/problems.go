@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks/check"
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
 )
 
 // polledFacts are what [Set.OpenProblems] needs to know of the active policies. They never change once published.
@@ -15,16 +15,16 @@ type polledFacts struct {
 	// certificates has the client certificates, by path.
 	certificates map[string]*x509.Certificate
 
-	problems []model.Problem
+	problems []problem.Problem
 }
 
 // OpenProblems returns what is wrong with the policy files and their certificates. It does not wait for a running
 // reload.
-func (s *Set) OpenProblems(now time.Time) []model.Problem {
+func (s *Set) OpenProblems(now time.Time) []problem.Problem {
 	all := s.rejectionProblems()
 	for _, text := range s.certificates.current() {
 		evidence := "keeping the previous certificates: " + text
-		all = append(all, model.NewProblem(model.ProblemTLSFilesInvalid, evidence).About(evidence))
+		all = append(all, problem.New(problem.TLSFilesInvalid, evidence).About(evidence))
 	}
 	if facts := s.polledFacts.Load(); facts != nil {
 		all = append(all, facts.problems...)
@@ -36,10 +36,10 @@ func (s *Set) OpenProblems(now time.Time) []model.Problem {
 // Problems returns the reasons why the current texts of files are not active, sorted. It does not wait for a running
 // reload.
 func (s *Set) Problems() []string {
-	return model.EvidenceOf(s.rejectionProblems(), model.ProblemPolicyRejected)
+	return problem.EvidenceOf(s.rejectionProblems(), problem.PolicyRejected)
 }
 
-func (s *Set) rejectionProblems() []model.Problem {
+func (s *Set) rejectionProblems() []problem.Problem {
 	if all := s.problems.Load(); all != nil {
 		return slices.Clone(*all)
 	}
@@ -54,26 +54,26 @@ func (s *Set) pollFacts() {
 		maps.Copy(facts.certificates, p.OwnCertificates())
 		if err := s.saveErrors[file]; err != nil {
 			evidence := "a restart cannot fall back on this version: " + err.Error()
-			facts.add(file, model.NewProblem(model.ProblemPolicyUnsaved, evidence))
+			facts.add(file, problem.New(problem.PolicyUnsaved, evidence))
 		}
 		for _, err := range p.src.credentials.Problems() {
-			evidence := check.OneLine(err.Error())
-			facts.add(file, model.NewProblem(model.ProblemPrerequisiteMissing, evidence).About(evidence))
+			evidence := textfmt.OneLine(err.Error())
+			facts.add(file, problem.New(problem.PrerequisiteMissing, evidence).About(evidence))
 		}
 	}
 	s.polledFacts.Store(facts)
 }
 
-func (f *polledFacts) add(file string, problem model.Problem) {
+func (f *polledFacts) add(file string, problem problem.Problem) {
 	problem.Policy = file
 	f.problems = append(f.problems, problem)
 }
 
-func (f *polledFacts) expiryProblems(now time.Time) (all []model.Problem) {
+func (f *polledFacts) expiryProblems(now time.Time) (all []problem.Problem) {
 	for _, path := range slices.Sorted(maps.Keys(f.certificates)) {
 		c := f.certificates[path]
 		subject := "the certificate " + path
-		problems := model.ExpiryProblems(model.ProblemCertificateExpiring, subject, c.NotBefore, c.NotAfter, now)
+		problems := problem.ExpiryProblems(problem.CertificateExpiring, subject, c.NotBefore, c.NotAfter, now)
 		all = append(all, problems...)
 	}
 	return all

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
 func TestEachRejectedPolicyIsAProblem(t *testing.T) {
@@ -15,7 +15,7 @@ func TestEachRejectedPolicyIsAProblem(t *testing.T) {
 
 		b.awaitProblems("common.lua", "common.lua")
 		problems := b.problemsAt(time.Now())
-		expectProblems(t, problems, model.ProblemPolicyRejected, model.ProblemPolicyRejected)
+		expectProblems(t, problems, problem.PolicyRejected, problem.PolicyRejected)
 		if problems[0].Key() == problems[1].Key() {
 			t.Errorf("got %+v, want different keys, so that neither hides the other", problems)
 		}

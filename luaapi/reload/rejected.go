@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"luavs/luaapi"
-	"luavs/luaapi/beside"
-	"luavs/luaapi/internal/follow"
+	"luavs/internal/files/regularfile"
+	"luavs/luaapi/policy"
+	"luavs/luaapi/policy/follow"
 )
 
 // retryAfter is when a rejected file is loaded again although it is unchanged. It may need something else, such as a
@@ -17,8 +17,8 @@ const retryAfter = time.Minute
 // A rejectedFile records a load that found errors, so that it is not repeated at every reload.
 type rejectedFile struct {
 	// These are the inputs of the load: the policy's text, the files that it read, and the values of data.follow.
-	sum      beside.Sum
-	files    []beside.File
+	sum      regularfile.Sum
+	files    []regularfile.FolderFile
 	followed follow.Values
 
 	err error
@@ -27,7 +27,7 @@ type rejectedFile struct {
 
 // updateRejection records the result of a load. One that is slow or was cancelled is no rejection.
 func (s *Set) updateRejection(src source, err error) {
-	mistakes, isRejected := errors.AsType[*luaapi.Mistakes](err)
+	mistakes, isRejected := errors.AsType[*policy.Mistakes](err)
 	if !isRejected {
 		delete(s.rejected, src.path)
 		return
@@ -46,7 +46,7 @@ func (r *rejectedFile) isUnchanged(current source) bool {
 	if !r.hasValuesOf(current) || r.sum != current.sum {
 		return false
 	}
-	return !slices.ContainsFunc(r.files, beside.File.Changed)
+	return !slices.ContainsFunc(r.files, regularfile.FolderFile.Changed)
 }
 
 // hasValuesOf reports whether the values of data.follow are as they were at the rejection. It is false if r is nil.

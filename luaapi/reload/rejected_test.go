@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/luaapi/beside"
+	"luavs/internal/files/regularfile"
 )
 
 func TestARejectedFileIsLoadedOnce(t *testing.T) {
@@ -49,14 +49,14 @@ func TestARejectedFileIsLoadedOnce(t *testing.T) {
 
 func TestWhenARejectionStands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		current := source{sum: beside.Sum{1}}
+		current := source{sum: regularfile.Sum{1}}
 		for name, tt := range map[string]struct {
 			rejected *rejectedFile
 			want     bool
 		}{
 			"not rejected":     {nil, false},
 			"the same file":    {&rejectedFile{sum: current.sum, at: time.Now()}, true},
-			"a changed file":   {&rejectedFile{sum: beside.Sum{2}, at: time.Now()}, false},
+			"a changed file":   {&rejectedFile{sum: regularfile.Sum{2}, at: time.Now()}, false},
 			"before the retry": {&rejectedFile{sum: current.sum, at: time.Now().Add(time.Second - retryAfter)}, true},
 			"at the retry":     {&rejectedFile{sum: current.sum, at: time.Now().Add(-retryAfter)}, false},
 		} {

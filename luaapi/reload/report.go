@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/engine/journal"
-	"luavs/engine/model"
-	"luavs/luaapi/beside"
+	"luavs/engine/model/history"
+	"luavs/engine/model/problem"
+	"luavs/internal/files/regularfile"
 )
 
 // A failure is the reason why the content of a path is not active.
@@ -22,13 +22,13 @@ type failure struct {
 	hasActive bool
 
 	// sum identifies that content. It is zero if the path could not be read.
-	sum beside.Sum
+	sum regularfile.Sum
 
 	// isSlow is true if the file is only still loading.
 	isSlow bool
 
 	// files are those that the content has read, if it has loaded. A change of one may end a conflict.
-	files []beside.File
+	files []regularfile.FolderFile
 }
 
 // hasFailed reports whether the last reload could not apply a path.
@@ -105,7 +105,7 @@ func (s *Set) logFailure(path string, err error) {
 		return
 	}
 	firstLine, _, _ := strings.Cut(err.Error(), "\n")
-	s.engine.Journal().Add(path, journal.Subject{}, journal.Refused, firstLine, "")
+	s.engine.Journal().Add(path, history.Subject{}, history.Refused, firstLine, "")
 
 	active := s.active[path]
 	for line := range strings.Lines(err.Error()) {
@@ -121,10 +121,10 @@ func (s *Set) logFailure(path string, err error) {
 
 // publishFailures updates the result of [Set.Problems].
 func (s *Set) publishFailures() {
-	problems := make([]model.Problem, 0, len(s.failed))
+	problems := make([]problem.Problem, 0, len(s.failed))
 	for path, failed := range s.failed {
-		problems = append(problems, model.NewProblem(model.ProblemPolicyRejected, failed.text).About(path))
+		problems = append(problems, problem.New(problem.PolicyRejected, failed.text).About(path))
 	}
-	slices.SortFunc(problems, func(a, b model.Problem) int { return strings.Compare(a.Evidence, b.Evidence) })
+	slices.SortFunc(problems, func(a, b problem.Problem) int { return strings.Compare(a.Evidence, b.Evidence) })
 	s.problems.Store(&problems)
 }

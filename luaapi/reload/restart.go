@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/engine/feed"
+	"luavs/internal/feed"
 )
 
 // A policy that exceeds its memory limit is restarted immediately. If it does so again within stableAfter, the restart

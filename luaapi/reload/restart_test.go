@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/internal/testkit/servertest"
 )
 
 // greedy is a policy that exceeds its memory limit. Before that, it changes the weight of its server.
@@ -27,7 +27,7 @@ func (b *testbed) restartNote() string {
 	b.t.Helper()
 	current := b.status()
 	note := current.Policies[0].Restarted
-	problems := model.EvidenceOf(current.Open, model.ProblemPolicyRestarted)
+	problems := problem.EvidenceOf(current.Open, problem.PolicyRestarted)
 	if note != "" && !slices.Contains(problems, note) {
 		b.t.Errorf("the problems are %+v, want %q among them", current.Open, note)
 	}

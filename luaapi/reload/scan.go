@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"luavs/luaapi/beside"
-	"luavs/luaapi/trust"
+	"luavs/internal/files/ownership"
+	"luavs/internal/files/regularfile"
 )
 
 // A scan has the policy files as they were at one moment.
@@ -36,7 +36,7 @@ func (s *Set) readFiles() scan {
 	files, failed := findFiles(s.paths)
 	sources := make(map[string]source, len(files))
 	for _, file := range files {
-		src, err := readSource(file, trust.Opened)
+		src, err := readSource(file, ownership.CheckOpened)
 		if err != nil {
 			failed[file] = err
 			continue
@@ -58,7 +58,7 @@ func (s scan) mayHave(file string) bool {
 }
 
 // hasText reports whether any file has the text with the given checksum.
-func (s scan) hasText(sum beside.Sum) bool {
+func (s scan) hasText(sum regularfile.Sum) bool {
 	for _, src := range s.sources {
 		if src.sum == sum {
 			return true

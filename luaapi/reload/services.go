@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/checks/check"
-	"luavs/engine"
-	"luavs/engine/model"
+	"luavs/engine/config"
+	"luavs/engine/control"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -73,7 +73,7 @@ func (c *changePlan) checkOwners(file string, owners serviceOwners) (conflict, w
 			continue
 		}
 		if c.invalid[owner] == nil && c.blocked[owner] == nil {
-			conflict = errors.Join(conflict, engine.Conflict(file, key, owner))
+			conflict = errors.Join(conflict, control.Conflict(file, key, owner))
 			continue
 		}
 		reason := fmt.Errorf("%s: virtual server %v is still declared by policy %s; waiting until that file is fixed",
@@ -98,12 +98,12 @@ func (c *changePlan) blockDroppedServices() {
 		if next.Name == "" {
 			change = "was deleted and declared"
 		}
-		c.blockPossibleMove(file, change+" virtual server "+check.ShortList(dropped, 1, ", "))
+		c.blockPossibleMove(file, change+" virtual server "+textfmt.ShortList(dropped, 1, ", "))
 	}
 }
 
 // unowned returns the services of a configuration that belong to no file.
-func (o serviceOwners) unowned(config model.Config) (keys []ipvs.ServiceKey) {
+func (o serviceOwners) unowned(config config.Config) (keys []ipvs.ServiceKey) {
 	for _, service := range config.Services {
 		if key := service.Spec.ServiceKey; o[key] == "" {
 			keys = append(keys, key)

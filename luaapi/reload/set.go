@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"luavs/engine"
-	"luavs/engine/model"
-	"luavs/engine/state"
-	"luavs/luaapi"
+	"luavs/engine/control"
+	"luavs/engine/model/problem"
+	"luavs/engine/store"
+	"luavs/luaapi/policy"
 )
 
 // pollInterval is how often the files are compared even if no change was reported. Network file systems and some
@@ -20,8 +20,8 @@ const pollInterval = 5 * time.Second
 // A Set keeps the policies of files and directories active.
 type Set struct {
 	paths   []string
-	engine  *engine.Engine
-	options luaapi.Options
+	engine  *control.Engine
+	options policy.Options
 	log     *slog.Logger
 
 	// These settings do not change once Run has been called.
@@ -39,7 +39,7 @@ type Set struct {
 
 	// Run publishes these fields, so that a reader never waits for a reload.
 	certificates certificateReport
-	problems     atomic.Pointer[[]model.Problem]
+	problems     atomic.Pointer[[]problem.Problem]
 	polledFacts  atomic.Pointer[polledFacts]
 	activations  atomic.Uint64
 	rejections   atomic.Uint64
@@ -81,7 +81,7 @@ type runState struct {
 }
 
 // New returns a set for the policies in paths. It does not read them yet.
-func New(paths []string, e *engine.Engine, o luaapi.Options) *Set {
+func New(paths []string, e *control.Engine, o policy.Options) *Set {
 	s := &Set{
 		paths:        paths,
 		engine:       e,
@@ -99,7 +99,7 @@ func New(paths []string, e *engine.Engine, o luaapi.Options) *Set {
 		saveErrors: map[string]error{},
 		rejected:   map[string]*rejectedFile{},
 		loads:      newLoads(s.load),
-		lineage:    newLineage(cmp.Or(o.Store, state.Volatile()), o.Log),
+		lineage:    newLineage(cmp.Or(o.Store, store.Volatile()), o.Log),
 	}
 	if o.Share != nil {
 		s.certificates.ofFlags.Declare(o.Share.TLS)

@@ -6,18 +6,18 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/engine"
-	"luavs/engine/model"
+	"luavs/engine/config"
+	"luavs/engine/control"
 )
 
 // declareShare joins or leaves a group of directors, as the policies declare it once next is active. The flag --share
 // overrides them.
-func (s *Set) declareShare(ctx context.Context, next []model.Config) error {
+func (s *Set) declareShare(ctx context.Context, next []config.Config) error {
 	group := s.options.Group
 	if group == nil {
 		return nil
 	}
-	byFile := map[string]model.Config{}
+	byFile := map[string]config.Config{}
 	for _, config := range append(configsOf(s.active), next...) {
 		byFile[config.Name] = config
 	}
@@ -38,13 +38,13 @@ func (s *Set) declareShare(ctx context.Context, next []model.Config) error {
 // rejectSecondShare rejects a file that begins to call share although another one does.
 func (c *changePlan) rejectSecondShare() {
 	all := c.result()
-	c.rejectLast(func(next model.Config) error {
+	c.rejectLast(func(next config.Config) error {
 		beginsToShare := next.Share != nil && c.active[next.Name].Share == nil
 		if !beginsToShare {
 			return nil
 		}
 		for _, other := range all {
-			if err := engine.ShareConflict(next, other); err != nil {
+			if err := control.ShareConflict(next, other); err != nil {
 				return err
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
 // expectMissing waits until leases have expired, and checks which directors count as crashed.
@@ -42,13 +42,13 @@ func TestAClusterReportsItsProblems(t *testing.T) {
 	onSite(t, 3, sharedWeb, func(s *site) {
 		s.respond("0:[1-5]", "timeout")
 		s.expectOnlyTable(20*time.Second, allSix)
-		s.lb[0].expectProblemsAfter(0, model.ProblemClusterDisagrees, model.ProblemCutOff)
-		s.lb[1].expectProblemsAfter(0, model.ProblemClusterDisagrees)
+		s.lb[0].expectProblemsAfter(0, problem.ClusterDisagrees, problem.CutOff)
+		s.lb[1].expectProblemsAfter(0, problem.ClusterDisagrees)
 
 		s.respond("*", healthy)
 		s.etcd.Cut("0", true)
 		s.expectOnlyTable(30*time.Second, allSix)
-		s.lb[0].expectProblemsAfter(0, model.ProblemClusterUnreachable)
-		s.lb[1].expectProblemsAfter(0, model.ProblemDirectorGone)
+		s.lb[0].expectProblemsAfter(0, problem.ClusterUnreachable)
+		s.lb[1].expectProblemsAfter(0, problem.DirectorGone)
 	})
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
-	"luavs/engine/share"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
 	"luavs/engine/status"
 	"luavs/ipvs"
 )
@@ -36,7 +36,7 @@ func (d *director) firstServiceAfter(wait time.Duration) status.ServiceStatus {
 	return all.Policies[0].Services[0]
 }
 
-func (d *director) expectProgress(got *share.DrainProgress, pending, unknown string) {
+func (d *director) expectProgress(got *cluster.DrainProgress, pending, unknown string) {
 	d.Helper()
 	if got == nil {
 		d.Fatalf("director %s shows no progress", d.name)
@@ -119,7 +119,7 @@ func TestShareDrainDoesNotWaitForADirectorWithoutTheServer(t *testing.T) {
 	})
 }
 
-var closeWeb = engine.Order{Do: engine.DoClose, Service: "10.0.0.1:80", Deadline: "1h"}
+var closeWeb = control.Order{Do: control.DoClose, Service: "10.0.0.1:80", Deadline: "1h"}
 
 func TestShareClosureWaitsForAServerThatOnlyAnotherDirectorHas(t *testing.T) {
 	onSite(t, 2, uncheckedWeb, func(s *site) {
@@ -140,7 +140,7 @@ func TestShareClosureIgnoresTheReportOnAnEarlierClosure(t *testing.T) {
 		s.lb[0].expectDrainOfClosure(5*time.Second, "", "")
 
 		s.etcd.Cut("1", true)
-		s.lb[0].command(engine.Order{Do: engine.DoReopen, Service: closeWeb.Service})
+		s.lb[0].command(control.Order{Do: control.DoReopen, Service: closeWeb.Service})
 		s.lb[0].command(closeWeb)
 		s.lb[0].expectDrainOfClosure(3*time.Second, "1", "")
 	})

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // These tests simulate an hour, which is slow under the race detector.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/internal/testkit/servertest"
 )
 
 // These tests simulate up to an hour, which is slow under the race detector. Shorter tests of drains,
@@ -196,7 +196,7 @@ func TestADirectorThatStaysStoppedIsAProblem(t *testing.T) {
 				s.lb[0].expectProblemsAfter(14 * time.Minute)
 
 				s.lb[0].restart()
-				s.lb[0].expectProblemsAfter(2*time.Minute, model.ProblemDirectorStopped)
+				s.lb[0].expectProblemsAfter(2*time.Minute, problem.DirectorStopped)
 
 				s.lb[1].start()
 				s.lb[0].expectProblemsAfter(30 * time.Second)
@@ -209,7 +209,7 @@ func TestAClusterCanForgetAStoppedDirector(t *testing.T) {
 	servertest.Slow(t)
 	onSite(t, 3, idleWeb, func(s *site) {
 		s.lb[2].stop()
-		s.lb[0].expectProblemsAfter(16*time.Minute, model.ProblemDirectorStopped)
+		s.lb[0].expectProblemsAfter(16*time.Minute, problem.DirectorStopped)
 
 		s.lb[1].group.ForgetDirector("2")
 		s.lb[0].expectProblemsAfter(30 * time.Second)

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine"
+	"luavs/engine/control"
+	"luavs/internal/testkit/servertest"
 )
 
 // manyServers is the number of servers that changeMany changes. Sent one by one within their budget, their weights
@@ -26,7 +26,7 @@ func (d *director) changeMany(statement string) {
 		  spawn(function() %s end)
 		end`, manyServers, statement)
 
-	result, err := d.set.engine.Eval(d.Context(), engine.EvalRequest{Code: code}, nil)
+	result, err := d.set.engine.Eval(d.Context(), control.EvalRequest{Code: code}, nil)
 	must(d, err)
 	if result.Error != "" {
 		d.Fatal(result.Error)

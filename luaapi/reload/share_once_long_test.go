@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine"
-	"luavs/engine/share"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
+	"luavs/internal/testkit/servertest"
 )
 
 // These tests simulate many minutes. TestShareRunsAHandlerOnce and those in share_charge_test.go run under the race
@@ -65,7 +65,7 @@ func TestShareSaysThatARemedyWaitsForEtcd(t *testing.T) {
 		s.respond("*:1", "refused")
 		s.expectActions(time.Minute, "")
 		for _, d := range s.lb {
-			d.expectReport("has a remedy pending: " + share.ErrAlone.Error())
+			d.expectReport("has a remedy pending: " + cluster.ErrAlone.Error())
 		}
 
 		s.etcd.Stop(false)
@@ -105,7 +105,7 @@ func TestShareTellsARemedyOfTheGraceOfAnotherDirectorsDrain(t *testing.T) {
 	onSite(t, 2, firstCheckedWeb+`on("down", remedy { once = false, max = 1, function() did "ran" end })`, func(s *site) {
 		s.expectTables(5*time.Second, allSix)
 
-		s.lb[0].command(engine.Order{Do: engine.DoDrain, Server: address(1), Grace: "5m"})
+		s.lb[0].command(control.Order{Do: control.DoDrain, Server: address(1), Grace: "5m"})
 		s.respond("*:1", "refused")
 		s.expectActions(time.Minute, "")
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/share"
+	"luavs/engine/ha/cluster"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestPeersReviveNothingAfterAWeek(t *testing.T) {
@@ -29,7 +29,7 @@ func TestPeersReviveNothingAfterAWeek(t *testing.T) {
 		time.Sleep(7 * day)
 		s.lb[0].start()
 		time.Sleep(untilDeletionsAreForgotten)
-		key := share.Key{Topic: "tcp 10.0.0.1:80", Name: "10.1.0.1:80/mark/operator"}
+		key := cluster.Key{Topic: "tcp 10.0.0.1:80", Name: "10.1.0.1:80/mark/operator"}
 		if r, known := s.lb[0].group.Orders.Get(key); known {
 			s.Fatalf("the resume is still known, so this proves nothing: %+v", r)
 		}
@@ -84,7 +84,7 @@ func TestPeersBoundTheChangesOfComputedWeights(t *testing.T) {
 		if writes := s.lb[0].group.Status().Writes; writes < 100 || writes > 400 {
 			s.Fatalf("%d of 900 weights were sent, want 100 to 400", writes)
 		}
-		s.lb[0].expectPeer(share.PeerBehind)
+		s.lb[0].expectPeer(cluster.PeerBehind)
 
 		s.lb[0].drain(4)
 		time.Sleep(200 * time.Millisecond)

@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
-	"luavs/engine/model"
-	"luavs/engine/share"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/model/problem"
 )
 
 // expectPeer checks the state of the director's only peer, and its problems.
-func (d *director) expectPeer(want share.PeerState, problems ...model.ProblemName) {
+func (d *director) expectPeer(want cluster.PeerState, problems ...problem.Name) {
 	d.Helper()
 	s := d.group.Status()
 	if len(s.Peers) != 1 || s.Peers[0].State != want {
@@ -31,14 +31,14 @@ func TestPeersShareCommandsWithOwnersAndExpiry(t *testing.T) {
 		s.lb[0].drain(1)
 		s.lb[1].setWeight(2, 5)
 		s.lb[0].add(7)
-		s.lb[0].command(engine.Order{Do: engine.DoMaintenance, Server: "10.1.0.3", For: "1m"})
-		s.lb[1].command(engine.Order{Do: engine.DoDrain, Server: "10.1.0.1", Owner: "deploy"})
+		s.lb[0].command(control.Order{Do: control.DoMaintenance, Server: "10.1.0.3", For: "1m"})
+		s.lb[1].command(control.Order{Do: control.DoDrain, Server: "10.1.0.1", Owner: "deploy"})
 		s.expectTables(5*time.Second, "2=5 4 5 6 7")
 		s.lb[1].expectReport("maria on 0")
-		s.lb[0].expectPeer(share.PeerAgrees)
-		s.lb[1].expectPeer(share.PeerAgrees)
+		s.lb[0].expectPeer(cluster.PeerAgrees)
+		s.lb[1].expectPeer(cluster.PeerAgrees)
 
-		s.lb[0].command(engine.Order{Do: engine.DoResume, Server: "10.1.0.1", Owner: "deploy"})
+		s.lb[0].command(control.Order{Do: control.DoResume, Server: "10.1.0.1", Owner: "deploy"})
 		s.expectTables(5*time.Second, "2=5 4 5 6 7")
 
 		s.lb[1].resume(1)
@@ -59,7 +59,7 @@ func TestPeersConfirmACommand(t *testing.T) {
 		s.lb[1].cut(true)
 		s.lb[0].drain(2)
 		time.Sleep(100 * time.Millisecond)
-		s.lb[0].expectPeer(share.PeerBehind)
+		s.lb[0].expectPeer(cluster.PeerBehind)
 		expect(s, "confirmed by a peer that is cut off", s.lb[0].group.Orders.Sync(s.Context()), false)
 	})
 }
@@ -117,7 +117,7 @@ func TestPeersReportWhoCannotBeReached(t *testing.T) {
 	onSite(t, 2, idlePair, func(s *site) {
 		s.lb[1].stop()
 		time.Sleep(20 * time.Second)
-		s.lb[0].expectPeer(share.PeerStopped)
+		s.lb[0].expectPeer(cluster.PeerStopped)
 
 		s.lb[1].useSecret("b")
 		s.lb[1].start()
@@ -125,17 +125,17 @@ func TestPeersReportWhoCannotBeReached(t *testing.T) {
 		s.lb[0].expectTable(20*time.Second, allSix)
 
 		for _, d := range s.lb {
-			d.expectPeer(share.PeerRejects, model.ProblemPeerUnreachable)
+			d.expectPeer(cluster.PeerRejects, problem.PeerUnreachable)
 			d.expectReport("a different secret")
 		}
 
 		s.lb[1].useSecret("a")
 		s.expectTables(5*time.Second, "2 3 4 5 6")
-		s.lb[0].expectPeer(share.PeerAgrees)
+		s.lb[0].expectPeer(cluster.PeerAgrees)
 
 		s.lb[1].kill()
 		time.Sleep(10 * time.Second)
-		s.lb[0].expectPeer(share.PeerUnreachable, model.ProblemPeerUnreachable)
+		s.lb[0].expectPeer(cluster.PeerUnreachable, problem.PeerUnreachable)
 		s.lb[0].expectReport("1 at 10.0.0.3:8849 cannot be reached: connection refused")
 
 		s.lb[0].load(edit(idlePair, "10.0.0.2", "10.0.0.9"))
@@ -182,7 +182,7 @@ func TestPeersTakeOverCommandsFromBeforeAndFromEtcd(t *testing.T) {
 
 func TestPeersClaimAKeyOnce(t *testing.T) {
 	onSite(t, 2, idlePair, func(s *site) {
-		key := share.Key{Topic: "a", Name: "\xff"}
+		key := cluster.Key{Topic: "a", Name: "\xff"}
 		claimed := make(chan bool)
 		for _, d := range s.lb {
 			go func() { claimed <- d.group.Values.Claim(s.Context(), key, time.Minute) }()
@@ -261,12 +261,12 @@ func TestPeersRememberACleanStop(t *testing.T) {
 		}
 		s.lb[1].stop()
 		restartFirst()
-		s.lb[0].expectPeer(share.PeerStopped)
+		s.lb[0].expectPeer(cluster.PeerStopped)
 
 		s.lb[1].start()
 		time.Sleep(5 * time.Second)
 		s.lb[1].kill()
 		restartFirst()
-		s.lb[0].expectPeer(share.PeerUnreachable, model.ProblemPeerUnreachable)
+		s.lb[0].expectPeer(cluster.PeerUnreachable, problem.PeerUnreachable)
 	})
 }

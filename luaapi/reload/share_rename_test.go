@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/state"
+	"luavs/engine/store"
 )
 
 // renameWhileStopped renames a policy file, and gives the directors time to agree before and afterwards.
@@ -18,7 +18,7 @@ func (d *director) renameWhileStopped(from, to string) {
 	time.Sleep(5 * time.Second)
 }
 
-func (d *director) values(file string) *state.Values {
+func (d *director) values(file string) *store.Values {
 	return d.set.options.Store.Values(d.folder.path(file))
 }
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/share"
-	"luavs/luaapi"
+	"luavs/engine/ha/cluster"
+	"luavs/luaapi/policy"
 )
 
 func TestShareAChangedCheckDoesNotOutvoteTheOldOne(t *testing.T) {
@@ -104,7 +104,7 @@ func fingerprintOf(t *testing.T, code string, x int) string {
 	f := newFolder(t, files{"m1.lua": "return function() return 1 end", "m2.lua": "return function() return 2 end"})
 	code = "local c, tags\n" + strings.ReplaceAll(code, "X", fmt.Sprint(x)) + `
 		virtual_server "10.0.0.1:80" { check = c, real_server "10.1.0.1:80" { tags = tags } }`
-	p, err := luaapi.Load(t.Context(), f.path("web.lua"), []byte(code), luaapi.Options{Group: new(share.Group)})
+	p, err := policy.Load(t.Context(), f.path("web.lua"), []byte(code), policy.Options{Group: new(cluster.Group)})
 	must(t, err)
 	defer p.Close(t.Context())
 	for _, s := range p.Config().Services {

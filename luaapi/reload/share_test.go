@@ -3,12 +3,12 @@ package reload
 import (
 	"testing"
 
-	"luavs/engine/model"
-	"luavs/engine/share"
+	"luavs/engine/config"
+	"luavs/engine/ha/cluster"
 )
 
 func TestOneFileDeclaresShare(t *testing.T) {
-	sharing := func(file string) model.Config { return model.Config{Name: file, Share: &share.Spec{}} }
+	sharing := func(file string) config.Config { return config.Config{Name: file, Share: &cluster.Spec{}} }
 	for name, tt := range map[string]struct {
 		next configs
 		want string

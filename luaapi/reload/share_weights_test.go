@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestShareBoundsTheWritesForWeights(t *testing.T) {

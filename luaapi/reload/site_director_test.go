@@ -15,11 +15,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
-	"luavs/engine/share"
-	"luavs/engine/state"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/store"
 	"luavs/ipvs"
-	"luavs/luaapi"
+	"luavs/luaapi/policy"
 )
 
 // operator is the author of commands.
@@ -37,7 +37,7 @@ type director struct {
 
 	// These fields are replaced at each start. cancel is nil while the director is stopped.
 	set     *Set
-	group   *share.Group
+	group   *cluster.Group
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
@@ -84,12 +84,12 @@ func (d *director) reload() error { return d.set.reload(d.Context(), allFiles) }
 
 func (d *director) start() {
 	log := slog.New(slog.NewTextHandler(d.Output(), nil)).With("on", d.name)
-	store, err := state.Open(d.folder.path("state"), log)
+	store, err := store.Open(d.folder.path("state"), log)
 	must(d, err)
-	e := engine.New(d, log)
+	e := control.New(d, log)
 	e.Rehearse()
 	e.UseKeeper(store)
-	d.group = share.New(share.Options{
+	d.group = cluster.New(cluster.Options{
 		Name:    d.name,
 		Log:     log,
 		Journal: e.Journal(),
@@ -98,7 +98,7 @@ func (d *director) start() {
 		Host:    d.network.Host(d.ip),
 	})
 	globals := map[string]lua.LGFunction{"probe": d.probe, "did": d.did}
-	d.set = New([]string{d.folder.dir}, e, luaapi.Options{Log: log, Store: store, Group: d.group, Globals: globals})
+	d.set = New([]string{d.folder.dir}, e, policy.Options{Log: log, Store: store, Group: d.group, Globals: globals})
 
 	ctx, cancel := context.WithCancel(context.Background())
 	d.cancel = cancel
@@ -148,7 +148,7 @@ func (d *director) cut(isCut bool) {
 func (d *director) deleteState() { must(d, os.RemoveAll(d.folder.path("state"))) }
 
 // command gives a command, which must succeed.
-func (d *director) command(o engine.Order) []engine.Ordered {
+func (d *director) command(o control.Order) []control.Ordered {
 	d.Helper()
 	changed, err := d.set.engine.Order(d.Context(), o)
 	if err != nil {
@@ -157,18 +157,18 @@ func (d *director) command(o engine.Order) []engine.Ordered {
 	return changed
 }
 
-func commandFor(verb string, server int) engine.Order {
-	return engine.Order{Do: verb, Server: address(server), By: operator}
+func commandFor(verb string, server int) control.Order {
+	return control.Order{Do: verb, Server: address(server), By: operator}
 }
 
-func (d *director) drain(server int)    { d.command(commandFor(engine.DoDrain, server)) }
-func (d *director) maintain(server int) { d.command(commandFor(engine.DoMaintenance, server)) }
-func (d *director) resume(server int)   { d.command(commandFor(engine.DoResume, server)) }
-func (d *director) add(server int)      { d.command(commandFor(engine.DoAdd, server)) }
-func (d *director) remove(server int)   { d.command(commandFor(engine.DoRemove, server)) }
+func (d *director) drain(server int)    { d.command(commandFor(control.DoDrain, server)) }
+func (d *director) maintain(server int) { d.command(commandFor(control.DoMaintenance, server)) }
+func (d *director) resume(server int)   { d.command(commandFor(control.DoResume, server)) }
+func (d *director) add(server int)      { d.command(commandFor(control.DoAdd, server)) }
+func (d *director) remove(server int)   { d.command(commandFor(control.DoRemove, server)) }
 
 func (d *director) setWeight(server, weight int) {
-	d.command(engine.Order{Do: engine.DoWeight, Server: address(server), Weight: &weight, By: operator})
+	d.command(control.Order{Do: control.DoWeight, Server: address(server), Weight: &weight, By: operator})
 }
 
 // probe returns what the function of a check does: whether it has passed, a reason, and a weight or a cause.

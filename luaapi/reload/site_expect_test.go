@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"luavs/engine/journal"
-	"luavs/engine/model"
-	"luavs/engine/outlook"
+	"luavs/engine/model/history"
+	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/summary"
 )
 
 // This file has what tests observe of a site. Each failure ends the test, because later steps build on earlier ones.
@@ -97,7 +97,7 @@ func (d *director) expectReport(want string) {
 	current, err := d.set.engine.Status(d.Context())
 	must(d, err)
 	got := fmt.Sprintf("%+v %v", d.group.Status(), current)
-	for _, entry := range d.set.engine.Journal().Find(journal.Query{}).Entries {
+	for _, entry := range d.set.engine.Journal().Find(history.Query{}).Entries {
 		got += "\n" + entry.Text()
 	}
 	if !strings.Contains(got, want) {
@@ -106,9 +106,9 @@ func (d *director) expectReport(want string) {
 }
 
 // expectProblemsAfter waits, and checks the problems that follow from the director's view of the others.
-func (d *director) expectProblemsAfter(wait time.Duration, want ...model.ProblemName) {
+func (d *director) expectProblemsAfter(wait time.Duration, want ...problem.Name) {
 	d.Helper()
 	time.Sleep(wait)
 	current := status.Status{Now: time.Now(), Policies: []status.PolicyStatus{{}}, Share: d.group.Status()}
-	expectProblems(d, outlook.DirectorProblems(current), want...)
+	expectProblems(d, summary.DirectorProblems(current), want...)
 }

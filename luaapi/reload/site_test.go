@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/share"
-	"luavs/engine/share/etcd"
-	"luavs/engine/share/sharetest"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/etcd"
+	"luavs/internal/testkit/etcdtest"
 )
 
 // A site is a number of directors with policies and saved state, in virtual time. Its policies have two functions that
@@ -22,8 +22,8 @@ type site struct {
 	lb []*director
 
 	// A cluster uses etcd, and a pair uses network.
-	etcd    *sharetest.Memory
-	network *sharetest.Network
+	etcd    *etcdtest.Memory
+	network *etcdtest.Network
 
 	// writeDelay is how much later than usual a director may make a write that is not urgent.
 	writeDelay time.Duration
@@ -46,7 +46,7 @@ const healthy = ""
 func onSite(t *testing.T, directors int, policy string, test func(*site)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &site{T: t, etcd: sharetest.NewMemory(), network: sharetest.NewNetwork()}
+		s := &site{T: t, etcd: etcdtest.NewMemory(), network: etcdtest.NewNetwork()}
 		// The last probes of peers must time out before virtual time ends.
 		defer time.Sleep(time.Minute)
 		for range directors {
@@ -118,9 +118,9 @@ func (s *site) forgetTables() {
 }
 
 // etcdClient connects to etcd as another program does.
-func (s *site) etcdClient() share.Store {
+func (s *site) etcdClient() cluster.Store {
 	s.Helper()
-	client, err := s.etcd.Dialer("other")(s.Context(), share.Connection{})
+	client, err := s.etcd.Dialer("other")(s.Context(), cluster.Connection{})
 	must(s, err)
 	return client
 }

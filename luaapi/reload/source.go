@@ -9,23 +9,22 @@ import (
 	"path/filepath"
 	"time"
 
-	"luavs/checks/regularfile"
-	"luavs/luaapi/beside"
-	"luavs/luaapi/internal/credentials"
-	"luavs/luaapi/internal/follow"
-	"luavs/luaapi/syntax"
+	"luavs/internal/files/regularfile"
+	"luavs/luaapi/bind/settings"
+	"luavs/luaapi/lua/compile"
+	"luavs/luaapi/policy/follow"
 )
 
 // maxFileSize limits a policy file, in bytes.
-const maxFileSize = syntax.MaxSize
+const maxFileSize = compile.MaxSize
 
 // A source is one version of a policy file: its text, and all other inputs of a load.
 type source struct {
 	path string
 	text []byte
-	sum  beside.Sum
+	sum  regularfile.Sum
 
-	// files has the contents of the files that the policy has read, as in [beside.Saved]. It is nil before the first
+	// files has the contents of the files that the policy has read, as in [regularfile.SavedFolder]. It is nil before the first
 	// load, and if they are too large to keep. A load then reads them from the disk.
 	files map[string][]byte
 
@@ -33,7 +32,7 @@ type source struct {
 	followed follow.Values
 
 	// credentials collects the credential files during a load, and says which may be unusable. If it is nil, none may.
-	credentials *credentials.List
+	credentials *settings.Credentials
 
 	// since is when this version first became active, or zero if it has not.
 	since time.Time
@@ -97,7 +96,7 @@ func isSameContent(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.
 
 // isOnDisk reports whether a saved version has the current text, and the files that it has read are unchanged.
 func (s source) isOnDisk(current source) bool {
-	folder := beside.Of(s.path)
+	folder := regularfile.FolderOf(s.path)
 	for name, saved := range s.files {
 		// A file that cannot be read has no text, here as in the saved version.
 		text, _ := folder.Read(name)
@@ -112,6 +111,6 @@ func (s source) isOnDisk(current source) bool {
 // neither a busy machine nor a broken credential file may reject it.
 func (s source) proven() source {
 	s.isProven = true
-	s.credentials = credentials.ExcusingAll()
+	s.credentials = settings.CredentialsExcusingAll()
 	return s
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/internal/testkit/servertest"
 )
 
 // Tests that read saved versions must not be parallel: a process has one encryption key, which each store replaces.
@@ -219,7 +219,7 @@ func TestPoliciesThatAreTooLargeAreNotSaved(t *testing.T) {
 		b.write("names.txt", strings.Join(names, "\n"))
 
 		b.awaitLogged(`level=WARN msg="policy is too large to be saved`)
-		expectProblems(t, b.problemsAt(time.Now()), model.ProblemPolicyUnsaved)
+		expectProblems(t, b.problemsAt(time.Now()), problem.PolicyUnsaved)
 
 		b.stop()
 		b.write("b.lua", syntaxError)

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // withSlowLoads is twoFiles, but its policies may use [takes]. A load cannot sleep, so print does that for it.

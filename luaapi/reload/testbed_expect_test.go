@@ -7,9 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks/servertest"
-	"luavs/engine/model"
+	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/internal/testkit/servertest"
 )
 
 // This file has what tests observe of a testbed.
@@ -51,7 +51,7 @@ func (b *testbed) active(file string) (p *Policy) {
 func (b *testbed) storedNames(file string) []string { return b.store.Values(b.path(file)).Names("") }
 
 // problemsAt polls, and returns the problems that the set would have at a time.
-func (b *testbed) problemsAt(now time.Time) []model.Problem {
+func (b *testbed) problemsAt(now time.Time) []problem.Problem {
 	b.inRun(b.set.pollFacts)
 	return b.set.OpenProblems(now)
 }

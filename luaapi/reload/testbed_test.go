@@ -11,12 +11,12 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"luavs/engine"
-	"luavs/engine/logtest"
-	"luavs/engine/state"
+	"luavs/engine/control"
+	"luavs/engine/store"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
-	"luavs/luaapi"
-	"luavs/luaapi/host"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/policy"
 )
 
 // service returns a policy for the virtual server 10.0.0.n:80, with one server of the given weight.
@@ -65,12 +65,12 @@ type testbed struct {
 	*folder
 	stateDir    string
 	isSimulated bool
-	logged      logtest.Text
+	logged      servertest.LogText
 	kernel      *ipvs.Memory
 
 	// These fields are replaced at each start. cancel makes Run return, and does not wait for that.
-	store   *state.Store
-	engine  *engine.Engine
+	store   *store.Store
+	engine  *control.Engine
 	set     *Set
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -160,17 +160,17 @@ func (b *testbed) tryStart() error {
 // assemble creates the store, the engine and the Set.
 func (b *testbed) assemble() {
 	log := slog.New(slog.NewTextHandler(&b.logged, nil))
-	b.engine = engine.New(b.kernel, log)
-	b.store = state.Volatile()
+	b.engine = control.New(b.kernel, log)
+	b.store = store.Volatile()
 	if b.savesState {
-		store, err := state.Open(b.stateDir, log)
+		store, err := store.Open(b.stateDir, log)
 		must(b.t, err)
 		b.store = store
 		b.engine.UseKeeper(store)
 		b.engine.UseJobKeeper(store.Records("jobs"))
 	}
 
-	options := luaapi.Options{Kernel: b.kernel, Log: log, Print: b.print, Store: b.store, Allow: b.allow}
+	options := policy.Options{Kernel: b.kernel, Log: log, Print: b.print, Store: b.store, Allow: b.allow}
 	b.set = New(b.pathsOf(b.paths...), b.engine, options)
 	if b.isSimulated {
 		b.engine.Rehearse()
@@ -227,7 +227,7 @@ func (b *testbed) inRun(f func()) {
 // eval runs Lua code in a policy.
 func (b *testbed) eval(file, code string) {
 	b.t.Helper()
-	result, err := b.engine.Eval(b.t.Context(), engine.EvalRequest{Policy: file, Code: code}, nil)
+	result, err := b.engine.Eval(b.t.Context(), control.EvalRequest{Policy: file, Code: code}, nil)
 	must(b.t, err)
 	expect(b.t, "error of "+code, result.Error, "")
 }

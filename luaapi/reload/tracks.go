@@ -1,6 +1,6 @@
 package reload
 
-import "luavs/engine/model"
+import "luavs/engine/config"
 
 // A trackKey identifies a check that a vrrp tracks, in whichever file it is declared.
 type trackKey struct {
@@ -8,14 +8,14 @@ type trackKey struct {
 	isWeightAdvised bool
 }
 
-func trackKeyOf(t model.Track) trackKey {
+func trackKeyOf(t config.Track) trackKey {
 	return trackKey{vrrp: t.Of, name: t.Server.Name, isWeightAdvised: t.WeightAdvised}
 }
 
 // passOnTracks lets the tracks of new policies start from the state that they have in the active ones. The engine does
 // that within one file; this covers a vrrp that moves to another.
 func (s *Set) passOnTracks(d *draft) {
-	states := map[trackKey]*model.TrackState{}
+	states := map[trackKey]*config.TrackState{}
 	for _, p := range s.active {
 		for _, track := range p.Config().Tracks {
 			states[trackKeyOf(track)] = track.State

@@ -5,17 +5,17 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/health"
-	"luavs/engine/vrrp"
-	"luavs/luaapi/scripttest"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
+	"luavs/internal/testkit/luatest"
 )
 
 func TestTracksMoveBetweenFiles(t *testing.T) {
 	const policy = `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10",
 		track = { { check.lua { function() %s end, timeout = "1h" }, name = "app", weight = -5 } } }`
-	s := setup{files: files{"a.lua": fmt.Sprintf(policy, `return false, "broken"`)}, allow: scripttest.Everything}
+	s := setup{files: files{"a.lua": fmt.Sprintf(policy, `return false, "broken"`)}, allow: luatest.Everything}
 	s.simulate(t, func(t *testing.T, b *testbed) {
-		want := []vrrp.Tracked{{Name: "app", State: health.StateDown, Reason: "broken", Weight: -5}}
+		want := []vrrp.Tracked{{Name: "app", State: model.StateDown, Reason: "broken", Weight: -5}}
 		pass(10 * time.Second)
 		expect(t, "tracks before the move", b.active("a.lua").Config().VIPs[0].Track(), want)
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"luavs/engine/logtest"
+	"luavs/internal/testkit/servertest"
 )
 
 // Only a daemon that runs as root rejects files that others can write. Any other can do no more than its user.
@@ -55,7 +55,7 @@ func TestADeletionByOthersIsRejected(t *testing.T) {
 
 // What a file does while it loads cannot be undone, so one that others can write must not run at all.
 func TestARequiredFileIsJudgedBeforeItRuns(t *testing.T) {
-	var printed logtest.Text
+	var printed servertest.LogText
 	s := oneFile.with(files{"farm.lua": "print 'farm runs' return 2", "list.txt": "3"})
 	s.print = func(line string) { fmt.Fprintln(&printed, line) }
 	s.simulate(t, func(t *testing.T, b *testbed) {

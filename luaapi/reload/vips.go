@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/engine"
-	"luavs/engine/model"
-	"luavs/engine/vrrp"
+	"luavs/engine/config"
+	"luavs/engine/control"
+	"luavs/engine/ha/vrrp"
 )
 
 // declareVIPs passes the vrrp declarations of the active policies on. This is one step for all files, so that a VIP
@@ -61,7 +61,7 @@ func (c *changePlan) vips() (all []vrrp.Spec) {
 // rejectVIPConflict rejects a file that declares a VIP of another one.
 func (c *changePlan) rejectVIPConflict() {
 	all := c.vips()
-	c.rejectLast(func(next model.Config) error { return engine.VIPConflict(next, all) })
+	c.rejectLast(func(next config.Config) error { return control.VIPConflict(next, all) })
 }
 
 // blockDroppedVIP blocks a file that drops a VIP which may have moved to an invalid file.

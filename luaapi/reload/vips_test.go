@@ -3,15 +3,15 @@ package reload
 import (
 	"testing"
 
-	"luavs/engine/model"
-	"luavs/engine/vrrp"
+	"luavs/engine/config"
+	"luavs/engine/ha/vrrp"
 )
 
 // configs has configurations by file.
-type configs = map[string]model.Config
+type configs = map[string]config.Config
 
-func withVIP(file string) model.Config {
-	return model.Config{Name: file, VIPs: []vrrp.Spec{{Name: "web", Policy: file}}}
+func withVIP(file string) config.Config {
+	return config.Config{Name: file, VIPs: []vrrp.Spec{{Name: "web", Policy: file}}}
 }
 
 func TestAVirtualAddressHasOneFile(t *testing.T) {

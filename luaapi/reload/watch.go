@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"luavs/checks/filewatch"
+	"luavs/internal/files/filewatch"
 )
 
 // watchedPaths returns the paths of the policies and of the files that they read.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // These tests use inotify, and therefore real time.

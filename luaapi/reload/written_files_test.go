@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
+	"luavs/internal/testkit/servertest"
 )
 
 // These tests cross the files of a policy with the ways to write them. Package engine does so for other watched files.

@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine/outlook"
-	"luavs/engine/vrrp"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/status/summary"
 )
 
 func TestOnlyAPipeCountsTheServersOfAFloatingIP(t *testing.T) {
 	s := screen{width: 80, height: 24}
-	s.view = outlook.View{Small: true, VIPs: []vrrp.Status{{Name: "web"}}, Outlook: outlook.Outlook{
-		Headline: outlook.Headline{Condition: outlook.Well, Title: "All is well", Text: "web1 holds 10.0.0.1"},
-		Directors: []outlook.DirectorLine{
+	s.view = summary.View{Small: true, VIPs: []vrrp.Status{{Name: "web"}}, Outlook: summary.Outlook{
+		Headline: summary.Headline{Condition: summary.Well, Title: "All is well", Text: "web1 holds 10.0.0.1"},
+		Directors: []summary.DirectorLine{
 			{Name: "web1", Role: vrrp.Master}, {Name: "web2", Role: vrrp.Backup}, {Name: "web3", Role: vrrp.Backup, Note: "nginx up"},
 		},
 	}}

@@ -8,20 +8,20 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/outlook"
+	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/summary"
 )
 
 func TestAStandbyLooksNeitherLiveNorDown(t *testing.T) {
 	s := screen{width: 80, height: 24}
 	s.view.Service = &status.ServiceStatus{Servers: []status.ServerStatus{
-		{Name: "live", State: health.StateUp, Serves: 5},
-		{Name: "spare", State: health.StateUp, Standby: true},
-		{Name: "replica", State: health.StateDown, Standby: true},
-		{Name: "dead", State: health.StateDown},
-		{Name: "unheard", State: health.StateUp, Serves: 7, Why: []status.Reason{{Rule: "isolation"}}},
+		{Name: "live", State: model.StateUp, Serves: 5},
+		{Name: "spare", State: model.StateUp, Standby: true},
+		{Name: "replica", State: model.StateDown, Standby: true},
+		{Name: "dead", State: model.StateDown},
+		{Name: "unheard", State: model.StateUp, Serves: 7, Why: []status.Reason{{Rule: "isolation"}}},
 	}}
 	s.view.Now = time.Now()
 	for i := range s.view.Service.Servers {
@@ -52,13 +52,13 @@ func longName(n int) string { return fmt.Sprintf("shop-%d.fra1.production.exampl
 func TestFailedServersComeFirstWithTheirWholeNames(t *testing.T) {
 	shop := &status.ServiceStatus{Name: "shop"}
 	for n := range 120 {
-		shop.Servers = append(shop.Servers, status.ServerStatus{Name: longName(n), Addr: fmt.Sprintf("10.1.0.%d:80", n), State: health.StateUp})
+		shop.Servers = append(shop.Servers, status.ServerStatus{Name: longName(n), Addr: fmt.Sprintf("10.1.0.%d:80", n), State: model.StateUp})
 	}
-	shop.Servers[50].State = health.StateMaintenance
+	shop.Servers[50].State = model.StateMaintenance
 	shop.Servers[60].Degraded = true
-	shop.Servers[117].State, shop.Servers[117].Reason = health.StateDown, "refused"
+	shop.Servers[117].State, shop.Servers[117].Reason = model.StateDown, "refused"
 	for _, width := range []int{80, 120, 200} {
-		s := &screen{width: width, height: 24, view: outlook.View{Service: shop}}
+		s := &screen{width: width, height: 24, view: summary.View{Service: shop}}
 		drawn := drawnText(s)
 		rest := drawn
 		for _, want := range []string{"x " + longName(117), "refused", "! " + longName(60), "= " + longName(50), ". " + longName(0), ". " + longName(5)} {
@@ -77,9 +77,9 @@ func TestFailedServersComeFirstWithTheirWholeNames(t *testing.T) {
 }
 
 func TestLongNamesDoNotHideTheReason(t *testing.T) {
-	down := outlook.Trouble{State: health.StateDown, Names: []string{longName(1), longName(2), longName(3)}, Count: 7, Reason: "refused"}
-	row := outlook.Row{Name: "checkout.production.example.net", Service: "tcp 10.0.0.1:80", Troubles: []outlook.Trouble{down}}
-	drawn := drawnText(&screen{width: 80, height: 24, view: outlook.View{Rows: []outlook.Row{row}}})
+	down := summary.Trouble{State: model.StateDown, Names: []string{longName(1), longName(2), longName(3)}, Count: 7, Reason: "refused"}
+	row := summary.Row{Name: "checkout.production.example.net", Service: "tcp 10.0.0.1:80", Troubles: []summary.Trouble{down}}
+	drawn := drawnText(&screen{width: 80, height: 24, view: summary.View{Rows: []summary.Row{row}}})
 	for _, want := range []string{row.Name + " " + row.Service, "7 servers down for 0s: refused", longName(1) + " and 6 more"} {
 		if !strings.Contains(drawn, want) {
 			t.Errorf("want %q in\n%s", want, drawn)
@@ -89,7 +89,7 @@ func TestLongNamesDoNotHideTheReason(t *testing.T) {
 
 func TestTheLinesOfAProblemStayApart(t *testing.T) {
 	s := screen{width: 80, height: 24}
-	s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: model.Problem{Evidence: "a.lua:1: typo\nb.lua:2: typo"}}}
+	s.view.Outlook.Open = []summary.ProblemGroup{{Problem: problem.Problem{Evidence: "a.lua:1: typo\nb.lua:2: typo"}}}
 	if drawn, want := drawnText(&s), "a.lua:1: typo; b.lua:2: typo"; !strings.Contains(drawn, want) {
 		t.Errorf("want %q in\n%s", want, drawn)
 	}
@@ -98,9 +98,9 @@ func TestTheLinesOfAProblemStayApart(t *testing.T) {
 func TestASmallTerminalShowsWhatMatters(t *testing.T) {
 	s := screen{width: 80, height: 24}
 	s.view.Host, s.view.Director = "machine7", "lb1"
-	problem := model.Problem{Name: "job-failed", Evidence: strings.Repeat("failure ", 20), Advice: "Retry it."}
-	s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: problem}, {Problem: problem}}
-	s.view.Events = []outlook.Event{{
+	problem := problem.Problem{Name: "job-failed", Evidence: strings.Repeat("failure ", 20), Advice: "Retry it."}
+	s.view.Outlook.Open = []summary.ProblemGroup{{Problem: problem}, {Problem: problem}}
+	s.view.Events = []summary.Event{{
 		Text:  longName(1) + ", " + longName(2) + " in shop went down: connection refused",
 		Brief: longName(1) + " in shop and 1 more went down: connection refused",
 	}}
@@ -119,7 +119,7 @@ func TestASmallTerminalShowsWhatMatters(t *testing.T) {
 
 func TestALongPathDoesNotHideAProblem(t *testing.T) {
 	const path = "/etc/luavs/policies/production/site.lua"
-	problem := outlook.ProblemGroup{Problem: model.Problem{
+	problem := summary.ProblemGroup{Problem: problem.Problem{
 		Name: "function-failed", Policy: path, Evidence: "remedy at " + path + ":18 failed: " + path + ":21: ssh was refused",
 	}}
 	for count, want := range map[int]string{
@@ -127,7 +127,7 @@ func TestALongPathDoesNotHideAProblem(t *testing.T) {
 		3: "function-failed of site.lua: remedy at site.lua:18 failed:",
 	} {
 		s := screen{width: 80, height: 24}
-		s.view.Outlook.Open = slices.Repeat([]outlook.ProblemGroup{problem}, count)
+		s.view.Outlook.Open = slices.Repeat([]summary.ProblemGroup{problem}, count)
 
 		if drawn := drawnText(&s); !strings.Contains(drawn, want) {
 			t.Errorf("%d problems: got\n%s\nwant %q in it", count, drawn, want)
@@ -147,13 +147,13 @@ func TestAListSaysWhatDoesNotFit(t *testing.T) {
 	} {
 		shop := &status.ServiceStatus{Name: "shop"}
 		for n := range tt.up + tt.down {
-			server := status.ServerStatus{Name: longName(n), Addr: fmt.Sprintf("10.1.0.%d:80", n), State: health.StateUp}
+			server := status.ServerStatus{Name: longName(n), Addr: fmt.Sprintf("10.1.0.%d:80", n), State: model.StateUp}
 			if n < tt.down {
-				server.State = health.StateDown
+				server.State = model.StateDown
 			}
 			shop.Servers = append(shop.Servers, server)
 		}
-		s := &screen{width: 80, height: 24, view: outlook.View{Service: shop}}
+		s := &screen{width: 80, height: 24, view: summary.View{Service: shop}}
 
 		s.press(tt.key)
 
@@ -165,34 +165,34 @@ func TestAListSaysWhatDoesNotFit(t *testing.T) {
 
 func TestWhatTheScreenShows(t *testing.T) {
 	guest := status.MemberStatus{Addr: "sorry", Guest: true}
-	event := outlook.Event{At: time.Date(2026, time.March, 14, 3, 0, 0, 0, time.UTC), Did: "removed it"}
+	event := summary.Event{At: time.Date(2026, time.March, 14, 3, 0, 0, 0, time.UTC), Did: "removed it"}
 	for want, change := range map[string]func(*screen){
 		"No response from LuaVS": func(s *screen) { s.lost = errors.New("refused") },
 		"paused at":              func(s *screen) { s.held = true },
 		"3 directors":            func(s *screen) { s.view.Outlook.Share = "3 directors" },
 		"add a check":            func(s *screen) { s.view.Outlook.Hints = []string{"add a check"} },
 		"nightly is paused":      func(s *screen) { s.view.Outlook.Pauses = []string{"job nightly is paused"} },
-		"Saturday 14 March":      func(s *screen) { s.view.Events = []outlook.Event{event} },
-		"LuaVS: removed it":      func(s *screen) { s.view.Events = []outlook.Event{event} },
+		"Saturday 14 March":      func(s *screen) { s.view.Events = []summary.Event{event} },
+		"LuaVS: removed it":      func(s *screen) { s.view.Events = []summary.Event{event} },
 		"| WHAT HAPPENED":        func(s *screen) { s.width = sideFrom },
 		"search [web]":           func(s *screen) { typeKeys(s, "/web\r") },
 		"> sorry in rotation":    func(s *screen) { s.view.Service.Members = []status.MemberStatus{guest} },
-		"! no memory":            func(s *screen) { s.view.Service.Open = model.ProblemIf(model.ProblemDecisionProblem, "no memory") },
+		"! no memory":            func(s *screen) { s.view.Service.Open = problem.If(problem.DecisionProblem, "no memory") },
 		"by alice":               func(s *screen) { s.view.Service.Servers[0].Mark = &model.Mark{By: "alice"} },
 		"x : outage": func(s *screen) {
-			problem := model.Problem{Severity: model.Critical, Evidence: "outage"}
-			s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: problem}}
+			problem := problem.Problem{Severity: problem.Critical, Evidence: "outage"}
+			s.view.Outlook.Open = []summary.ProblemGroup{{Problem: problem}}
 		},
 		"and 2 more; see luavs status": func(s *screen) {
-			s.view.Outlook.Open = make([]outlook.ProblemGroup, maxProblems+2)
+			s.view.Outlook.Open = make([]summary.ProblemGroup, maxProblems+2)
 		},
-		"and 7 more": func(s *screen) { s.view = outlook.View{More: 7} },
+		"and 7 more": func(s *screen) { s.view = summary.View{More: 7} },
 		"It has no server.": func(s *screen) {
-			s.view = outlook.View{Rows: []outlook.Row{{Condition: outlook.Bad, Summary: "has no server"}}}
+			s.view = summary.View{Rows: []summary.Row{{Condition: summary.Bad, Summary: "has no server"}}}
 		},
 		"a.lua . web 0/0 0 0 0.0 . mail 0/0 0 0 0.0 b.lua": func(s *screen) {
-			rows := []outlook.Row{{Policy: "a.lua", Name: "web"}, {Policy: "a.lua", Name: "mail"}, {Policy: "b.lua"}}
-			s.view = outlook.View{Rows: rows}
+			rows := []summary.Row{{Policy: "a.lua", Name: "web"}, {Policy: "a.lua", Name: "mail"}, {Policy: "b.lua"}}
+			s.view = summary.View{Rows: rows}
 			s.press("g")
 		},
 	} {
@@ -210,22 +210,22 @@ func TestWhatTheScreenShows(t *testing.T) {
 
 func TestTheCauseOfAnOutageComesFirst(t *testing.T) {
 	const cause, note = "connection refused", "about the director"
-	unfit := model.Problem{Name: model.ProblemVIPUnfit, Severity: model.Warning, Evidence: note}
-	for name, addNote := range map[string]func(*outlook.Outlook){
-		"a warning": func(o *outlook.Outlook) { o.Open = append(o.Open, outlook.ProblemGroup{Problem: unfit}) },
-		"a hint":    func(o *outlook.Outlook) { o.Hints = []string{note} },
-		"a VIP":     func(o *outlook.Outlook) { o.VIPs = []string{note} },
-		"a peer":    func(o *outlook.Outlook) { o.Share = note },
-		"no note":   func(*outlook.Outlook) {},
+	unfit := problem.Problem{Name: problem.VIPUnfit, Severity: problem.Warning, Evidence: note}
+	for name, addNote := range map[string]func(*summary.Outlook){
+		"a warning": func(o *summary.Outlook) { o.Open = append(o.Open, summary.ProblemGroup{Problem: unfit}) },
+		"a hint":    func(o *summary.Outlook) { o.Hints = []string{note} },
+		"a VIP":     func(o *summary.Outlook) { o.VIPs = []string{note} },
+		"a peer":    func(o *summary.Outlook) { o.Share = note },
+		"no note":   func(*summary.Outlook) {},
 	} {
 		s := &screen{width: 80, height: 24}
-		down := outlook.Trouble{State: health.StateDown, Count: 2, Reason: cause}
-		s.view.Rows = []outlook.Row{{Condition: outlook.Bad, Troubles: []outlook.Trouble{down}}}
-		s.view.Outlook = outlook.Outlook{
-			Condition: outlook.Bad,
+		down := summary.Trouble{State: model.StateDown, Count: 2, Reason: cause}
+		s.view.Rows = []summary.Row{{Condition: summary.Bad, Troubles: []summary.Trouble{down}}}
+		s.view.Outlook = summary.Outlook{
+			Condition: summary.Bad,
 			Text:      cause,
-			Services:  map[outlook.Condition]int{outlook.Bad: 1},
-			Open:      []outlook.ProblemGroup{{Problem: model.Problem{Service: shopKey}}},
+			Services:  map[summary.Condition]int{summary.Bad: 1},
+			Open:      []summary.ProblemGroup{{Problem: problem.Problem{Service: shopKey}}},
 		}
 		addNote(&s.view.Outlook)
 
@@ -239,20 +239,20 @@ func TestTheCauseOfAnOutageComesFirst(t *testing.T) {
 }
 
 func TestFailOpenExplainsItselfOnlyWithoutAHealthyServer(t *testing.T) {
-	failed := status.ServerStatus{State: health.StateDown, Why: []status.Reason{
+	failed := status.ServerStatus{State: model.StateDown, Why: []status.Reason{
 		{Rule: "check-failed", Text: "refused"}, {Rule: "fail-open-verdict", Text: "not kept"},
 	}}
 	for name, c := range map[string]struct {
 		other       status.ServerStatus
 		isExplained bool
 	}{
-		"healthy":         {status.ServerStatus{State: health.StateUp, Serving: true}, false},
-		"at weight 0":     {status.ServerStatus{State: health.StateUp}, true},
-		"failing open":    {status.ServerStatus{State: health.StateDown, Serving: true, Failed: true}, true},
-		"forced and dead": {status.ServerStatus{State: health.StateUp, Serving: true, Failed: true, Force: &status.Force{}}, true},
+		"healthy":         {status.ServerStatus{State: model.StateUp, Serving: true}, false},
+		"at weight 0":     {status.ServerStatus{State: model.StateUp}, true},
+		"failing open":    {status.ServerStatus{State: model.StateDown, Serving: true, Failed: true}, true},
+		"forced and dead": {status.ServerStatus{State: model.StateUp, Serving: true, Failed: true, Force: &status.Force{}}, true},
 	} {
 		shop := &status.ServiceStatus{Name: "shop", Servers: []status.ServerStatus{failed, c.other}}
-		drawn := drawnText(&screen{width: 200, height: 24, view: outlook.View{Service: shop}})
+		drawn := drawnText(&screen{width: 200, height: 24, view: summary.View{Service: shop}})
 		if !strings.Contains(drawn, "refused") || strings.Contains(drawn, "not kept") != c.isExplained {
 			t.Errorf("beside a server that is %s, top shows:\n%s", name, drawn)
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"luavs/cmd/luavs/internal/terminal"
+	"luavs/cmd/luavs/terminal"
 )
 
 // A line is a text in one style.

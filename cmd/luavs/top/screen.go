@@ -6,17 +6,16 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"luavs/cmd/luavs/internal/urgency"
-	"luavs/engine"
-	"luavs/engine/outlook"
+	"luavs/engine/control"
 	"luavs/engine/status"
+	"luavs/engine/status/summary"
 )
 
 // A screen is a view of the daemon, and what the user does with it.
 type screen struct {
-	view          outlook.View
+	view          summary.View
 	lost          error // why the view is old
-	query         outlook.Query
+	query         summary.Query
 	width, height int
 	graphs        bool
 
@@ -36,7 +35,7 @@ type prompt struct {
 
 // An order is for a virtual server as the user saw it.
 type order struct {
-	engine.Order
+	control.Order
 	seen string
 }
 
@@ -51,7 +50,7 @@ func (s *screen) opened() *status.ServiceStatus {
 // choices returns what the user can choose, and the index of what is chosen.
 func (s *screen) choices() (keys []string, at int) {
 	if v := s.opened(); v != nil {
-		for _, srv := range urgency.WorstFirst(v.Servers) {
+		for _, srv := range summary.WorstFirst(v.Servers) {
 			keys = append(keys, srv.Addr)
 		}
 	} else {
@@ -115,7 +114,7 @@ func (s *screen) command(key string) {
 	case "g":
 		q.Sort = map[bool]string{false: "policy"}[q.Sort == "policy"]
 	case "d", "m", "r":
-		s.ask(map[string]string{"d": engine.DoDrain, "m": engine.DoMaintenance, "r": engine.DoResume}[key])
+		s.ask(map[string]string{"d": control.DoDrain, "m": control.DoMaintenance, "r": control.DoResume}[key])
 	case " ":
 		s.held = !s.held
 	case "?":
@@ -149,8 +148,8 @@ func (s *screen) ask(do string) {
 		return
 	}
 	_, at := s.choices()
-	srv := urgency.WorstFirst(v.Servers)[at]
-	o := &order{engine.Order{Do: do, Server: srv.Addr, Service: v.Service}, s.view.Seen}
+	srv := summary.WorstFirst(v.Servers)[at]
+	o := &order{control.Order{Do: do, Server: srv.Addr, Service: v.Service}, s.view.Seen}
 	serving := slices.DeleteFunc(slices.Clone(v.Members), func(m status.MemberStatus) bool { return m.Guest || m.Weight == 0 })
 	send := func(sure bool) {
 		if !sure {
@@ -161,7 +160,7 @@ func (s *screen) ask(do string) {
 	}
 	s.prompt = &prompt{question: "Reason for " + do + " of " + srv.Name + " in " + v.Name, done: func(why string) {
 		o.Why = why
-		if why != "" && len(serving) == 1 && serving[0].Addr == srv.Addr && do != engine.DoResume {
+		if why != "" && len(serving) == 1 && serving[0].Addr == srv.Addr && do != control.DoResume {
 			s.prompt = &prompt{question: "This is the last server in rotation. To confirm, type " + v.Name, done: func(name string) { send(name == v.Name) }}
 		} else {
 			send(why != "")

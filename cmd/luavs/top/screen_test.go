@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine/health"
-	"luavs/engine/outlook"
+	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/summary"
 )
 
 const shopKey = "tcp 10.0.0.1:80"
@@ -21,7 +21,7 @@ func typeKeys(s *screen, typed string) {
 
 // openShop returns a screen with the servers a and b, of which a is selected.
 func openShop(members ...status.MemberStatus) *screen {
-	servers := []status.ServerStatus{{Addr: "a", State: health.StateUp}, {Addr: "b", State: health.StateUp}}
+	servers := []status.ServerStatus{{Addr: "a", State: model.StateUp}, {Addr: "b", State: model.StateUp}}
 	s := &screen{width: 80, height: 24}
 	s.query.Service = shopKey
 	s.view.Service = &status.ServiceStatus{Name: "shop", Service: shopKey, Servers: servers, Members: members}
@@ -29,7 +29,7 @@ func openShop(members ...status.MemberStatus) *screen {
 }
 
 func TestKeysChangeTheQuery(t *testing.T) {
-	for typed, want := range map[string]outlook.Query{
+	for typed, want := range map[string]summary.Query{
 		"\r":              {Service: "first"},
 		"jjj\r":           {Service: "second"},
 		"j\x1b[A\r":       {Service: "first"},
@@ -43,7 +43,7 @@ func TestKeysChangeTheQuery(t *testing.T) {
 		"gg":              {},
 		"?t":              {},
 	} {
-		s := &screen{height: 24, view: outlook.View{Rows: []outlook.Row{{Service: "first"}, {Service: "second"}}}}
+		s := &screen{height: 24, view: summary.View{Rows: []summary.Row{{Service: "first"}, {Service: "second"}}}}
 
 		typeKeys(s, typed)
 
@@ -59,7 +59,7 @@ func TestScrollingNearTheEndAsksForMoreRows(t *testing.T) {
 		{rows: 20},
 		{rows: 100, more: 1},
 	} {
-		s := &screen{height: 24, view: outlook.View{Rows: make([]outlook.Row, tt.rows), More: tt.more}}
+		s := &screen{height: 24, view: summary.View{Rows: make([]summary.Row, tt.rows), More: tt.more}}
 
 		s.press("down")
 

@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"luavs/cmd/luavs/internal/terminal"
-	"luavs/cmd/luavs/internal/urgency"
-	"luavs/engine/outlook"
+	"luavs/cmd/luavs/terminal"
 	"luavs/engine/status"
+	"luavs/engine/status/summary"
 )
 
 // A serverLayout is the widths of the columns in the list of real servers. A column of width 0 is left out.
@@ -22,7 +21,7 @@ const (
 )
 
 // layOutServers gives the names all the width that they need. Addresses are shown if that leaves room for the reasons.
-func layOutServers(v *status.ServiceStatus, servers []outlook.ServerLine, domain outlook.Domain, now time.Time, columns int) serverLayout {
+func layOutServers(v *status.ServiceStatus, servers []summary.ServerLine, domain summary.Domain, now time.Time, columns int) serverLayout {
 	name, address, state := terminal.Width(v.Name), 0, terminal.Width("STATE")
 	for _, srv := range servers {
 		name, state = max(name, terminal.Width(domain.Trim(srv.Name))), max(state, terminal.Width(stateText(srv, now)))
@@ -51,22 +50,22 @@ func (l serverLayout) row(name, address, state string, weight, connections any, 
 // guestState stands for the state of a destination that is not among the real servers, such as a sorry server.
 const guestState = "in rotation"
 
-func stateText(l outlook.ServerLine, now time.Time) string {
+func stateText(l summary.ServerLine, now time.Time) string {
 	if l.Since.IsZero() {
 		return l.State
 	}
-	return l.State + " " + outlook.Age(now.Sub(l.Since))
+	return l.State + " " + summary.Age(now.Sub(l.Since))
 }
 
 // servers returns a heading and one line for each real server, with the details of the selected one.
 func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
 	domain := s.view.Outlook.Domain
 	sorted := *v
-	sorted.Servers = urgency.WorstFirst(v.Servers)
-	words := outlook.LinesOf(&sorted, s.view.Now)
+	sorted.Servers = summary.WorstFirst(v.Servers)
+	words := summary.LinesOf(&sorted, s.view.Now)
 	layout := layOutServers(v, words[:len(v.Servers)], domain, s.view.Now, columns)
 	all := []line{{text: "  " + layout.row(v.Name, "ADDRESS", "STATE", "WEIGHT", "CONNS", "REASON"), style: bold}}
-	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, columns)...)
+	all = append(all, serviceProblems("", summary.RowOf("", v).Problems, columns)...)
 	_, selected := s.choices()
 	lastReason := ""
 	for i, srv := range sorted.Servers {
@@ -105,7 +104,7 @@ func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
 func serverDetails(srv status.ServerStatus, stateAndReason string, columns int) []line {
 	all := line{text: "    " + srv.Addr + " " + stateAndReason}.wrapped(columns)
 	for _, c := range srv.Checks {
-		c = urgency.WithoutRoleFailure(c, srv)
+		c = summary.WithoutRoleFailure(c, srv)
 		all = append(all, line{text: fmt.Sprintf("    %s %s (%s)", c.Last, c.Reason, c.Label())}.wrapped(columns)...)
 	}
 	return all

@@ -14,15 +14,15 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
-	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
-	"luavs/engine/outlook"
+	"luavs/cmd/luavs/terminal"
+	"luavs/engine/control"
+	"luavs/engine/status/summary"
 )
 
 // A Daemon is what top shows.
 type Daemon interface {
-	View(context.Context, outlook.Query) (outlook.View, error)
-	Order(context.Context, engine.Order) ([]engine.Ordered, error)
+	View(context.Context, summary.Query) (summary.View, error)
+	Order(context.Context, control.Order) ([]control.Ordered, error)
 }
 
 const (
@@ -32,7 +32,7 @@ const (
 
 func newScreen(ctx context.Context, d Daemon, isTerminal bool) (*screen, error) {
 	locale := strings.ToLower(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG")))
-	query := outlook.Query{Limit: 100, Events: 50, NamesPeers: isTerminal}
+	query := summary.Query{Limit: 100, Events: 50, NamesPeers: isTerminal}
 	s := &screen{query: query, width: 120, height: 50, graphs: strings.Contains(locale, "utf")}
 	s.exchange(ctx, d)
 	return s, s.lost
@@ -60,10 +60,10 @@ func Once(ctx context.Context, d Daemon, w io.Writer) error {
 }
 
 // keepScriptWords removes the words that are only for people from a view, because scripts search the others in a pipe.
-func keepScriptWords(v *outlook.View) {
-	v.Small, v.Outlook.Headline = false, outlook.Headline{}
+func keepScriptWords(v *summary.View) {
+	v.Small, v.Outlook.Headline = false, summary.Headline{}
 	v.Outlook.Pair, v.Outlook.Directors = nil, nil
-	showAll := func(problems []outlook.ProblemGroup) {
+	showAll := func(problems []summary.ProblemGroup) {
 		for i := range problems {
 			problems[i].InLines = false
 		}

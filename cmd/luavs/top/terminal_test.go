@@ -10,28 +10,28 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
-	"luavs/engine/health"
-	"luavs/engine/journal"
-	"luavs/engine/outlook"
-	"luavs/engine/share"
+	"luavs/cmd/luavs/terminal"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
 	"luavs/engine/status"
-	"luavs/engine/vrrp"
+	"luavs/engine/status/summary"
 )
 
 // A fakeDaemon has a fixed view, and counts the commands that it gets.
 type fakeDaemon struct {
-	view              outlook.View
+	view              summary.View
 	viewErr, orderErr error
 	orders            int
 }
 
-func (d *fakeDaemon) View(context.Context, outlook.Query) (outlook.View, error) {
+func (d *fakeDaemon) View(context.Context, summary.Query) (summary.View, error) {
 	return d.view, d.viewErr
 }
 
-func (d *fakeDaemon) Order(context.Context, engine.Order) ([]engine.Ordered, error) {
+func (d *fakeDaemon) Order(context.Context, control.Order) ([]control.Ordered, error) {
 	d.orders++
 	return nil, d.orderErr
 }
@@ -45,7 +45,7 @@ func TestACommandIsSentOnlyForWhatTheUserSaw(t *testing.T) {
 		{fakeDaemon{}, 1, "q quit"},
 		{fakeDaemon{orderErr: errors.New("forbidden")}, 1, "forbidden"},
 		{fakeDaemon{viewErr: errors.New("refused")}, 0, "does not respond"},
-		{fakeDaemon{view: outlook.View{Seen: "other servers"}}, 0, "the servers changed"},
+		{fakeDaemon{view: summary.View{Seen: "other servers"}}, 0, "the servers changed"},
 	} {
 		s := openShop()
 		typeKeys(s, "ddisk\r")
@@ -93,10 +93,10 @@ func TestNoColorReplacesOnlyColours(t *testing.T) {
 }
 
 func TestOnlyATerminalGetsTheWordsOfTheStatus(t *testing.T) {
-	web2 := status.ServerStatus{Name: "web2", Addr: "b", State: health.StateDown, Reason: "refused"}
+	web2 := status.ServerStatus{Name: "web2", Addr: "b", State: model.StateDown, Reason: "refused"}
 	shop := status.ServiceStatus{
 		Name: "shop", Service: "tcp 10.0.0.1:80", Settled: true, Members: []status.MemberStatus{{Addr: "a", Weight: 1}},
-		Servers: []status.ServerStatus{{Name: "web1", Addr: "a", State: health.StateUp, Serving: true}, web2},
+		Servers: []status.ServerStatus{{Name: "web1", Addr: "a", State: model.StateUp, Serving: true}, web2},
 	}
 	site := status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{shop}}}}
 	for size, want := range map[string][]string{
@@ -120,10 +120,10 @@ func TestOnlyATerminalGetsTheNameOfAPeer(t *testing.T) {
 	peer := netip.MustParseAddrPort("10.0.0.3:8849")
 	site := status.Status{
 		VIPs:  []vrrp.Status{{Name: "site", ID: 1, State: vrrp.Backup, Reason: "10.0.0.3 is master"}},
-		Share: &share.Status{Name: "lb1", Peers: []share.Peer{{Name: "lb2", Address: peer}}},
+		Share: &cluster.Status{Name: "lb1", Peers: []cluster.Peer{{Name: "lb2", Address: peer}}},
 	}
-	event := journal.Entry{Kind: journal.Backup, Reason: "10.0.0.3 has a higher priority", Count: 1}
-	event.Subjects = []journal.Subject{{Name: "vrrp site"}}
+	event := history.Entry{Kind: history.Backup, Reason: "10.0.0.3 has a higher priority", Count: 1}
+	event.Subjects = []history.Subject{{Name: "vrrp site"}}
 	for size, want := range map[string][]string{
 		"120x40": {"lb2 has a higher priority"},
 		"pipe":   {"10.0.0.3 has a higher priority", "10.0.0.3 is master"},
@@ -131,7 +131,7 @@ func TestOnlyATerminalGetsTheNameOfAPeer(t *testing.T) {
 		t.Setenv(terminal.SizeVariable, size)
 		var out strings.Builder
 
-		err := Once(t.Context(), fixedSite{status: site, events: []journal.Entry{event}}, &out)
+		err := Once(t.Context(), fixedSite{status: site, events: []history.Entry{event}}, &out)
 
 		for _, text := range want {
 			if err != nil || !strings.Contains(out.String(), text) {
@@ -145,9 +145,9 @@ func TestOnlyATerminalGetsTheNameOfAPeer(t *testing.T) {
 type fixedSite struct {
 	Daemon
 	status status.Status
-	events []journal.Entry
+	events []history.Entry
 }
 
-func (d fixedSite) View(_ context.Context, q outlook.Query) (outlook.View, error) {
-	return outlook.Look(status.StreamOf(d.status), d.events, q)
+func (d fixedSite) View(_ context.Context, q summary.Query) (summary.View, error) {
+	return summary.Look(status.StreamOf(d.status), d.events, q)
 }

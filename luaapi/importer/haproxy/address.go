@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // portOffset matches an address whose port is relative to the one that the client used.
@@ -24,7 +24,7 @@ func (l *line) hostAndPort(clientPort uint16) (host string, port uint16, err err
 	text := withoutFamily(l.arg(l.firstOption() - 1))
 	m := portOffset.FindStringSubmatch(text)
 	if m == nil {
-		return draft.SplitPort(text, clientPort)
+		return emit.SplitPort(text, clientPort)
 	}
 	offset, _ := strconv.Atoi(m[2]) // the expression allows only numbers
 	sum := int(clientPort) + offset
@@ -52,11 +52,11 @@ func (b *backend) serverAddress(l *line, of ipvs.ServiceKey) (netip.AddrPort, er
 }
 
 // noteOtherFamily says that a virtual server needs the built-in proxy if it has servers of the other address family.
-func (b *backend) noteOtherFamily(s draft.Service) {
+func (b *backend) noteOtherFamily(s emit.Service) {
 	for _, server := range s.Servers {
 		if ipvs.FamilyOf(server.Addr.Addr()) != s.Family {
 			b.needProxy("forwarding between IPv4 and IPv6")
-			b.remarks.Note(server.At, draft.Changed, "server %s: forwarding between IPv4 and IPv6 needs --dataplane proxy", server.Name)
+			b.remarks.Note(server.At, emit.Changed, "server %s: forwarding between IPv4 and IPv6 needs --dataplane proxy", server.Name)
 		}
 	}
 }
@@ -86,14 +86,14 @@ func (b *backend) source(l *line, o options, family ipvs.Family) string {
 	name, port, err := l.hostAndPort(0)
 	switch {
 	case err != nil:
-		b.remarks.Note(l.at, draft.Impossible, "%s: %v", l.name, err)
+		b.remarks.Note(l.at, emit.Impossible, "%s: %v", l.name, err)
 	case name == "" || isIP(name) || portOffset.MatchString(l.arg(l.firstOption()-1)):
-		b.remarks.Note(l.at, draft.Impossible, "%s: expected a name in DNS and a fixed port; for servers that a program adds, use source.file", l.name)
+		b.remarks.Note(l.at, emit.Impossible, "%s: expected a name in DNS and a fixed port; for servers that a program adds, use source.file", l.name)
 	case l.name == "server":
-		b.remarks.Note(l.at, draft.Changed, "server %s: source.dns follows %s, and adds a server for each of its addresses", l.arg(0), name)
+		b.remarks.Note(l.at, emit.Changed, "server %s: source.dns follows %s, and adds a server for each of its addresses", l.arg(0), name)
 	}
 	b.noteAddressChoice(l, o, family)
-	var f draft.Fields
+	var f emit.Fields
 	f.Text("name", name)
 	switch {
 	case strings.HasPrefix(name, "_"):
@@ -136,11 +136,11 @@ func (b *backend) nameserver(o options) string {
 	const dnsPort = 53
 	all := s.all("nameserver")
 	if len(all) > 1 {
-		b.remarks.Note(all[1].at, draft.Changed, "nameserver: source.dns queries only the first one; remove its field resolver to query those in /etc/resolv.conf")
+		b.remarks.Note(all[1].at, emit.Changed, "nameserver: source.dns queries only the first one; remove its field resolver to query those in /etc/resolv.conf")
 	}
 	addr, err := b.resolve.Address(withoutFamily(all[0].arg(1)), ipvs.INET, dnsPort, all[0].at, &b.remarks)
 	if err != nil {
-		b.remarks.Note(all[0].at, draft.Impossible, "nameserver: %v", err)
+		b.remarks.Note(all[0].at, emit.Impossible, "nameserver: %v", err)
 	}
 	return addr.String()
 }

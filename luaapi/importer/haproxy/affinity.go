@@ -3,7 +3,7 @@ package haproxy
 import (
 	"slices"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // noteSeparateChoices tells where a client that had one server on several entrances of a backend may get several.
@@ -14,7 +14,7 @@ func (b *backend) noteSeparateChoices(entrances []entrance) {
 		return
 	}
 	if l := b.last("balance"); l.hashesSource() && b.hasOtherServersByPort(entrances) {
-		b.remarks.Note(l.at, draft.Impossible, "balance %s: each port is hashed separately, so a client may get several servers; "+
+		b.remarks.Note(l.at, emit.Impossible, "balance %s: each port is hashed separately, so a client may get several servers; "+
 			"accept that, or balance all ports with one fwmark (docs/how-to/common-setups.md)", l.arg(0))
 	}
 }
@@ -34,10 +34,10 @@ func (b *backend) noteSeparateTables(rule *line, entrances []entrance) {
 	}
 	switch {
 	case tiesPorts:
-		b.remarks.Note(rule.at, draft.Impossible, "stick on %s: each port chooses its server separately, so a client may get several; "+
+		b.remarks.Note(rule.at, emit.Impossible, "stick on %s: each port chooses its server separately, so a client may get several; "+
 			"accept that, or balance all ports with one fwmark (docs/how-to/common-setups.md)", sample)
 	case tiesAddresses:
-		b.remarks.Note(rule.at, draft.Changed, "stick on %s: each address chooses its server separately, so a client that uses several may get several servers", sample)
+		b.remarks.Note(rule.at, emit.Changed, "stick on %s: each address chooses its server separately, so a client that uses several may get several servers", sample)
 	}
 }
 

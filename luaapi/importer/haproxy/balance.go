@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/internal/keywords"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/importer/emit"
 )
 
 // An algorithm is the argument of the directive balance.
@@ -22,7 +22,7 @@ const (
 )
 
 // balance sets who gets the traffic of a virtual server, which has its servers.
-func (b *backend) balance(s *draft.Service, members []member, e entrance) {
+func (b *backend) balance(s *emit.Service, members []member, e entrance) {
 	members = withoutRepeats(members)
 	algo, stick := b.algorithm(), b.stickiness()
 	isSingle := algo == firstAvailable || stick == stickToOne
@@ -64,15 +64,15 @@ func (b *backend) algorithm() algorithm {
 	case algo == "random(2)":
 		return random
 	case l.hashesSource():
-		b.remarks.Note(l.at, draft.Changed, "balance %s: each client still keeps one server, but the hash function differs", algo)
+		b.remarks.Note(l.at, emit.Changed, "balance %s: each client still keeps one server, but the hash function differs", algo)
 		if factor := b.last("hash-balance-factor"); factor.name != "" && factor.arg(0) != "0" {
-			b.remarks.Note(factor.at, draft.Impossible, "hash-balance-factor: IPVS does not move clients away from a busy server; remove it, or use leastconn")
+			b.remarks.Note(factor.at, emit.Impossible, "hash-balance-factor: IPVS does not move clients away from a busy server; remove it, or use leastconn")
 		}
 		return sourceHash
 	case slices.Contains([]algorithm{roundRobin, staticRR, leastConn, random, firstAvailable}, algo):
 		return algo
 	}
-	b.remarks.Note(l.at, draft.Impossible, `balance %s: IPVS has no such scheduler; keep "wrr" to take turns, or use "mh" to hash the client's address`, algo)
+	b.remarks.Note(l.at, emit.Impossible, `balance %s: IPVS has no such scheduler; keep "wrr" to take turns, or use "mh" to hash the client's address`, algo)
 	return roundRobin
 }
 
@@ -83,7 +83,7 @@ func (l *line) hashesSource() bool {
 }
 
 func (a algorithm) scheduler() (string, ipvs.SchedFlags) {
-	name := cmp.Or(keywords.HAProxySchedulers[string(a)], keywords.HAProxySchedulers[string(roundRobin)])
+	name := cmp.Or(args.HAProxySchedulers[string(a)], args.HAProxySchedulers[string(roundRobin)])
 	if a == sourceHash {
 		return name, ipvs.SchedFlag1
 	}
@@ -108,10 +108,10 @@ func (b *backend) noteOrder(servers []member) {
 		}
 		m.id = cmp.Or(m.id, i+1)
 		if m.id < previous.id {
-			b.remarks.Note(m.at, draft.Impossible, "balance first: HAProxy prefers the lowest id; declare the real servers in that order")
+			b.remarks.Note(m.at, emit.Impossible, "balance first: HAProxy prefers the lowest id; declare the real servers in that order")
 		}
 		if previous.maxConn > 0 {
-			b.remarks.Note(previous.at, draft.Impossible, "balance first: clients beyond maxconn no longer overflow to the next server; "+
+			b.remarks.Note(previous.at, emit.Impossible, "balance first: clients beyond maxconn no longer overflow to the next server; "+
 				`accept that, or replace first with the scheduler "ovf" and the limits as weights`)
 		}
 		previous = m
@@ -119,7 +119,7 @@ func (b *backend) noteOrder(servers []member) {
 }
 
 // policyFields returns the options of policy.haproxy.
-func (b *backend) policyFields(members []member, algo algorithm, stick stickiness) (f draft.Fields) {
+func (b *backend) policyFields(members []member, algo algorithm, stick stickiness) (f emit.Fields) {
 	b.nameServers(&f, "backups", members, func(m member) bool { return m.backup })
 	hasStandIn := slices.ContainsFunc(members, func(m member) bool { return m.standsIn })
 	asksForAllBackups := !hasStandIn && b.last("option allbackups").name != "" && len(f) > 0
@@ -139,7 +139,7 @@ func (b *backend) policyFields(members []member, algo algorithm, stick stickines
 }
 
 // nameServers adds an option of policy.haproxy that names the members with a property, if there are any.
-func (b *backend) nameServers(f *draft.Fields, option string, members []member, has func(member) bool) {
+func (b *backend) nameServers(f *emit.Fields, option string, members []member, has func(member) bool) {
 	named := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return !has(m) })
 	template := slices.IndexFunc(named, member.isTemplate)
 	switch {
@@ -147,12 +147,12 @@ func (b *backend) nameServers(f *draft.Fields, option string, members []member, 
 	case len(named) == len(members):
 		f.Code(option, true)
 	case template >= 0:
-		b.remarks.Note(named[template].at, draft.Impossible, "%s of policy.haproxy cannot name discovered servers; declare them as real servers", option)
+		b.remarks.Note(named[template].at, emit.Impossible, "%s of policy.haproxy cannot name discovered servers; declare them as real servers", option)
 	default:
 		var addrs []string
 		for _, m := range named {
 			addrs = append(addrs, m.addr.String())
 		}
-		f.Code(option, draft.Texts(addrs...))
+		f.Code(option, emit.Texts(addrs...))
 	}
 }

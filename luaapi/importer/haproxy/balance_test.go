@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // importPair imports a backend with the directives and two servers, of which the first has the options.
-func importPair(t *testing.T, directives, options string) *draft.Policy {
+func importPair(t *testing.T, directives, options string) *emit.Policy {
 	t.Helper()
 	text := fmt.Sprintf("listen db\nbind 10.0.0.1:80\n%s\nserver a 192.168.0.1 check %s\nserver b 192.168.0.2 check\n", directives, options)
-	p := &draft.Policy{}
-	if err := importAlone(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+	p := &emit.Policy{}
+	if err := importAlone(p, []emit.File{{Path: "f", Text: text}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -53,8 +53,8 @@ func TestBalancingIsCarriedOver(t *testing.T) {
 func TestTheFrontendSetsTheTimeoutOfItsClients(t *testing.T) {
 	const text = "defaults\ntimeout client 30s\ntimeout server 8h\n" +
 		"frontend f\nbind 10.0.0.1:80\ntimeout client 2h\ndefault_backend db\nbackend db\nserver a 192.168.0.1\n"
-	p := &draft.Policy{}
-	if err := importAlone(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+	p := &emit.Policy{}
+	if err := importAlone(p, []emit.File{{Path: "f", Text: text}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if report := strings.Join(p.Report(), "\n"); !strings.Contains(report, "ipvsadm --set 7200 0 0") {
@@ -120,8 +120,8 @@ func TestABackendWithSeveralVirtualServersSaysThatTheyChooseSeparately(t *testin
 		{addresses + "balance source", "", "", false, false},
 	} {
 		text := fmt.Sprintf("listen db\nbind 10.0.0.1:80\n%s\nserver a 192.168.0.1%s\nserver b 192.168.0.2%[2]s%s\n", tt.directives, tt.serverPort, tt.after)
-		p := &draft.Policy{}
-		if err := importAlone(p, []draft.File{{Path: "f", Text: text}}, nil); err != nil {
+		p := &emit.Policy{}
+		if err := importAlone(p, []emit.File{{Path: "f", Text: text}}, nil); err != nil {
 			t.Fatal(err)
 		}
 		hasNote := strings.Contains(p.Text(), "separately")

@@ -9,8 +9,7 @@ import (
 	"strings"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/importer/internal/example"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxListeners bounds the addresses and ports of all bind lines, each of which becomes a virtual server.
@@ -35,14 +34,14 @@ func (s *section) binds() []*line {
 func (c *converter) listeners(s *section) (all []listener) {
 	for _, l := range s.binds() {
 		if l.err != nil {
-			s.remarks.Note(l.at, draft.Impossible, "bind: %v", l.err)
+			s.remarks.Note(l.at, emit.Impossible, "bind: %v", l.err)
 			continue
 		}
 		noteBindOptions(s, l)
 		for text := range strings.SplitSeq(l.arg(0), ",") {
 			found, err := c.bind(s, l, text)
 			if err != nil {
-				s.remarks.Note(l.at, draft.Impossible, "bind %s: %v", text, err)
+				s.remarks.Note(l.at, emit.Impossible, "bind %s: %v", text, err)
 			}
 			for _, next := range found {
 				if !slices.ContainsFunc(all, func(l listener) bool { return l.addr == next.addr }) {
@@ -62,14 +61,14 @@ func (c *converter) exampleListener(s *section) listener {
 	first, _, _ := strings.Cut(s.binds()[0].arg(0), ",")
 	host, port, _, err := splitPorts(withoutFamily(first))
 	if err != nil {
-		port = example.Port
+		port = emit.ExamplePort
 	}
 	family := ipvs.INET
 	if strings.Contains(host, ":") {
 		family = ipvs.INET6
 	}
 	addr := netip.AddrPortFrom(c.examples.Next(family), uint16(port))
-	s.remarks.Note(s.head.at, draft.Impossible, "%s %s has no address: correct its bind lines, or give one of their family with --address IP; "+
+	s.remarks.Note(s.head.at, emit.Impossible, "%s %s has no address: correct its bind lines, or give one of their family with --address IP; "+
 		"the policy has the example %v in its place", s.head.name, s.name(), addr)
 	return listener{addr: addr}
 }
@@ -79,9 +78,9 @@ func noteBindOptions(s *section, l *line) {
 	for _, option := range options {
 		switch {
 		case among(option, "ssl accept-proxy accept-netscaler-cip"):
-			s.remarks.Note(l.at, draft.Impossible, "bind %s: IPVS passes on what clients send, so the servers must speak TLS or the PROXY protocol themselves", option)
+			s.remarks.Note(l.at, emit.Impossible, "bind %s: IPVS passes on what clients send, so the servers must speak TLS or the PROXY protocol themselves", option)
 		case among(option, "interface namespace"):
-			s.remarks.Note(l.at, draft.Impossible, "bind %s: IPVS serves an address on all interfaces of its network namespace; restrict it in the firewall", option)
+			s.remarks.Note(l.at, emit.Impossible, "bind %s: IPVS serves an address on all interfaces of its network namespace; restrict it in the firewall", option)
 		}
 	}
 	dropped := slices.DeleteFunc(slices.Clone(options), func(option string) bool { return among(option, "v4v6 v6only") })
@@ -89,9 +88,9 @@ func noteBindOptions(s *section, l *line) {
 		return
 	}
 	text := strings.Join(dropped, " ")
-	level := draft.Changed
+	level := emit.Changed
 	if harmlessBindOptions.MatchString(text + " ") {
-		level = draft.LeftOut
+		level = emit.LeftOut
 	}
 	s.remarks.Note(l.at, level, "bind %s: left out, because a virtual server has no such options", text)
 }
@@ -121,7 +120,7 @@ func (c *converter) bind(s *section, l *line, text string) (all []listener, err 
 	}
 	for _, ip := range ips {
 		if ip.IsLoopback() {
-			s.remarks.Note(l.at, draft.Changed, "bind %s: IPVS cannot forward from a loopback address to other machines; run luavs with --dataplane proxy", text)
+			s.remarks.Note(l.at, emit.Changed, "bind %s: IPVS cannot forward from a loopback address to other machines; run luavs with --dataplane proxy", text)
 		}
 		for port := first; port <= last; port++ {
 			all = append(all, listener{netip.AddrPortFrom(ip, uint16(port)), wildcard})
@@ -134,7 +133,7 @@ func (c *converter) bind(s *section, l *line, text string) (all []listener, err 
 // default, that of IPv6 includes IPv4. If the user gave none, it is an example.
 func (c *converter) wildcardAddresses(s *section, l *line, text string, is6 bool) (ips []netip.Addr) {
 	if len(c.machine.Addresses) == 0 {
-		s.remarks.Note(l.at, draft.Impossible, "bind %s: IPVS needs one address: give the one that clients use with --address IP", text)
+		s.remarks.Note(l.at, emit.Impossible, "bind %s: IPVS needs one address: give the one that clients use with --address IP", text)
 		return []netip.Addr{netip.AddrFrom4([4]byte{192, 0, 2, 1})}
 	}
 	is4 := !is6 || !slices.Contains(l.args, "v6only") || slices.Contains(l.args, "v4v6")
@@ -146,7 +145,7 @@ func (c *converter) wildcardAddresses(s *section, l *line, text string, is6 bool
 		}
 	}
 	if !slices.ContainsFunc(ips, func(ip netip.Addr) bool { return ip.Is6() == is6 }) {
-		s.remarks.Note(l.at, draft.Changed, "bind %s: no --address is of this family; add one if clients use it", text)
+		s.remarks.Note(l.at, emit.Changed, "bind %s: no --address is of this family; add one if clients use it", text)
 	}
 	return ips
 }

@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // These checks of HAProxy read only the beginning of a response. check.tls and check.postgresql go further, and
@@ -13,7 +13,7 @@ import (
 
 // helloFields returns the conversation of option ssl-hello-chk: a ClientHello of SSL 3 (RFC 6101, 5.6.1.2), to which
 // the server may respond with a handshake or an alert.
-func helloFields() (f draft.Fields) {
+func helloFields() (f emit.Fields) {
 	const (
 		record, hello = "1603000031", "0100002d0300" // with their lengths
 		randomSize    = 32
@@ -26,7 +26,7 @@ func helloFields() (f draft.Fields) {
 
 // postgresFields returns the conversation of option pgsql-check: a StartupMessage without a database, to which the
 // server must respond with an authentication message. The database need not exist.
-func postgresFields(user string) (f draft.Fields) {
+func postgresFields(user string) (f emit.Fields) {
 	const lengthSize, version3 = 4, "\x00\x03\x00\x00"
 	body := version3 + "user\x00" + user + "\x00\x00"
 	message := append(binary.BigEndian.AppendUint32(nil, uint32(lengthSize+len(body))), body...)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // An entrance is an address whose clients go to one backend.
@@ -56,20 +56,20 @@ func (c *converter) entrance(s *section, l listener) entrance {
 	e.usual = c.follow(s, usual)
 	e.outage = c.follow(s, situation{addr: l.addr, asked: asked, up: noneUp})
 	if e.onlyOne && e.outage.backend != nil && e.outage.backend != e.usual.backend {
-		s.remarks.Note(s.head.at, draft.Impossible, "nbsrv: only_one would also count the servers of %s: write a policy function", e.outage.backend.name())
+		s.remarks.Note(s.head.at, emit.Impossible, "nbsrv: only_one would also count the servers of %s: write a policy function", e.outage.backend.name())
 	}
 	switch {
 	case e.usual.backend != nil:
 		delete(asked, e.usual.backend.name())
 		if len(asked) > 0 {
-			s.remarks.Note(s.head.at, draft.Impossible, "nbsrv: the clients of %s depend on the servers of another backend: write a policy function", e.usual.backend.name())
+			s.remarks.Note(s.head.at, emit.Impossible, "nbsrv: the clients of %s depend on the servers of another backend: write a policy function", e.usual.backend.name())
 		}
 	case e.usual.rule != nil && e.usual.rule.redirects():
-		s.remarks.Note(e.usual.rule.at, draft.Impossible, "%s: IPVS does not inspect requests; let the servers redirect, or keep HAProxy for %v", e.usual.rule.name, l.addr)
+		s.remarks.Note(e.usual.rule.at, emit.Impossible, "%s: IPVS does not inspect requests; let the servers redirect, or keep HAProxy for %v", e.usual.rule.name, l.addr)
 	case e.outage.backend != nil:
-		s.remarks.Note(s.head.at, draft.Impossible, "nbsrv: %v leads to a backend only during an outage: write a policy function", l.addr)
+		s.remarks.Note(s.head.at, emit.Impossible, "nbsrv: %v leads to a backend only during an outage: write a policy function", l.addr)
 	default:
-		s.remarks.Note(s.head.at, draft.Changed, "%v: left out, because it leads to no backend", l.addr)
+		s.remarks.Note(s.head.at, emit.Changed, "%v: left out, because it leads to no backend", l.addr)
 	}
 	return e
 }
@@ -102,7 +102,7 @@ func (c *converter) follow(s *section, at situation) outcome {
 	case rule.name == "" && s.is("frontend"):
 		return outcome{}
 	case target == nil:
-		s.remarks.Note(rule.at, draft.Impossible, "%s: the imported files have no backend %s", rule.name, rule.arg(0))
+		s.remarks.Note(rule.at, emit.Impossible, "%s: the imported files have no backend %s", rule.name, rule.arg(0))
 		return outcome{}
 	case target.disabled() || target.isPage():
 		return outcome{}
@@ -159,13 +159,13 @@ func (s *section) noteRule(l *line) {
 	l.noted = true
 	switch {
 	case l.servesMetrics():
-		s.remarks.Note(l.at, draft.Changed, "%s use-service: these requests now go to the servers; LuaVS has its own metrics", l.name)
+		s.remarks.Note(l.at, emit.Changed, "%s use-service: these requests now go to the servers; LuaVS has its own metrics", l.name)
 	case among(l.arg(0), "set-header add-header") && strings.HasPrefix(strings.ToLower(l.arg(1)), "x-forwarded-"):
-		s.remarks.Note(l.at, draft.Changed, "%s: %s", l.arg(1), lostForwardedHeader)
+		s.remarks.Note(l.at, emit.Changed, "%s: %s", l.arg(1), lostForwardedHeader)
 	case l.name == "use-server":
-		s.remarks.Note(l.at, draft.Impossible, "use-server: choose the server in a policy function, which can count the servers of a monitor, or with policy.primary")
+		s.remarks.Note(l.at, emit.Impossible, "use-server: choose the server in a policy function, which can count the servers of a monitor, or with policy.primary")
 	default:
-		s.remarks.Note(l.at, draft.Impossible, "%s: IPVS does not inspect requests; move this rule to the servers or the firewall, or keep HAProxy behind LuaVS", l.name)
+		s.remarks.Note(l.at, emit.Impossible, "%s: IPVS does not inspect requests; move this rule to the servers or the firewall, or keep HAProxy behind LuaVS", l.name)
 	}
 }
 

@@ -9,8 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/importer/internal/rolecheck"
+	"luavs/luaapi/importer/emit"
 )
 
 // A request is what an HTTP check sends.
@@ -20,9 +19,9 @@ type request struct {
 }
 
 // httpCheck returns the fields of check.http for the rules of one connection.
-func (b *backend) httpCheck(rules []*line, first bool, via route) (f draft.Fields) {
+func (b *backend) httpCheck(rules []*line, first bool, via route) (f emit.Fields) {
 	r := b.request(rules, first)
-	rolecheck.NotePatroni(&b.remarks, b.method.at, b.method.name, r.path, via.port)
+	emit.NotePatroni(&b.remarks, b.method.at, b.method.name, r.path, via.port)
 	var expects []*line
 	hasSent := false
 	for _, l := range rules {
@@ -45,9 +44,9 @@ func (b *backend) httpCheck(rules []*line, first bool, via route) (f draft.Field
 	f.Text("path", cmp.Or(r.path, "/"))
 	f.Text("version", cmp.Or(strings.TrimPrefix(r.version, "HTTP/"), "1.0"))
 	f.Text("host", r.host)
-	var headers draft.Fields
+	var headers emit.Fields
 	for _, name := range slices.Sorted(maps.Keys(r.headers)) {
-		headers.Code("["+draft.Quote(name)+"]", draft.Quote(r.headers[name]))
+		headers.Code("["+emit.Quote(name)+"]", emit.Quote(r.headers[name]))
 	}
 	if len(headers) > 0 {
 		f.Code("headers", headers)
@@ -126,8 +125,8 @@ func (b *backend) readSend(r *request, l *line) {
 
 // httpExpectations returns the fields for expect rules. With any of them, HAProxy no longer wants a status
 // below 400.
-func (b *backend) httpExpectations(rules []*line) (f draft.Fields) {
-	var headers draft.Fields
+func (b *backend) httpExpectations(rules []*line) (f emit.Fields) {
+	var headers emit.Fields
 	rejected, set := map[int]bool{}, map[string]bool{}
 	for _, l := range rules {
 		match, patterns := b.expectation(l)
@@ -142,9 +141,9 @@ func (b *backend) httpExpectations(rules []*line) (f draft.Fields) {
 		case match == "rstring" && !set[match]:
 			f.Text("body_match", b.responsePattern(l, patterns[0]))
 		case plain == "hdr" && len(patterns) == 2 && patterns[0] == "name":
-			headers.Code("["+draft.Quote(patterns[1])+"]", !negated)
+			headers.Code("["+emit.Quote(patterns[1])+"]", !negated)
 		case match == "hdr" && len(patterns) == 4 && patterns[0] == "name" && patterns[2] == "value":
-			headers.Text("["+draft.Quote(patterns[1])+"]", patterns[3])
+			headers.Text("["+emit.Quote(patterns[1])+"]", patterns[3])
 		default:
 			b.cannot(l, "expect "+match)
 		}
@@ -201,7 +200,7 @@ func (b *backend) statusMatcher(l *line, match, pattern string) func(code int) b
 		first, err1 := strconv.Atoi(from)
 		last, err2 := strconv.Atoi(cmp.Or(to, from))
 		if err1 != nil || err2 != nil {
-			b.remarks.Note(l.at, draft.Impossible, "http-check expect status: expected codes such as 200,300-310, got %q", part)
+			b.remarks.Note(l.at, emit.Impossible, "http-check expect status: expected codes such as 200,300-310, got %q", part)
 		}
 		for code := first; code <= min(last, maxStatus); code++ {
 			listed[code] = true
@@ -212,7 +211,7 @@ func (b *backend) statusMatcher(l *line, match, pattern string) func(code int) b
 
 // acceptedStatus returns the value of the field status.
 func (b *backend) acceptedStatus(l *line, rejected map[int]bool) string {
-	var ranges draft.Fields
+	var ranges emit.Fields
 	for code := minStatus; code <= maxStatus; code++ {
 		first := code
 		for code <= maxStatus && !rejected[code] {
@@ -225,7 +224,7 @@ func (b *backend) acceptedStatus(l *line, rejected map[int]bool) string {
 		}
 	}
 	if len(ranges) == 0 {
-		b.remarks.Note(l.at, draft.Impossible, "http-check expect: no status from %d to %d passes: write the field status", minStatus, maxStatus)
+		b.remarks.Note(l.at, emit.Impossible, "http-check expect: no status from %d to %d passes: write the field status", minStatus, maxStatus)
 	}
 	return ranges.OneOrList()
 }

@@ -3,7 +3,7 @@ package haproxy
 import (
 	"slices"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // noQueue does not advise upper_threshold, which counts closed connections too, and refuses clients.
@@ -33,7 +33,7 @@ func (s *section) noteLimits() {
 		i := slices.IndexFunc(lostLimits, func(limit lostLimit) bool { return l.isIn(limit.names) })
 		if i >= 0 && l.arg(0) != "0" {
 			l.noted = true
-			s.remarks.Note(l.at, draft.Changed, "%s: %s", l.name, lostLimits[i].instead)
+			s.remarks.Note(l.at, emit.Changed, "%s: %s", l.name, lostLimits[i].instead)
 		}
 	}
 }

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // changesOf returns the report on a file in which | ends a line, without the line on what has no effect.
 func changesOf(t *testing.T, file string) string {
 	t.Helper()
-	p := &draft.Policy{}
-	err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+	p := &emit.Policy{}
+	err := importAlone(p, []emit.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 	if err != nil || !p.Complete() {
 		t.Fatalf("%s: want a complete policy, got %v\n%s", file, err, p.Text())
 	}

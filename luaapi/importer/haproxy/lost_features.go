@@ -3,7 +3,7 @@ package haproxy
 import (
 	"slices"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A lostFeature is a directive that changes no choice of a server, but whose loss clients, servers or operators notice.
@@ -50,6 +50,6 @@ var tlsLimits = []string{
 // noteTLSLimits is for a server whose check uses TLS. The check may fail an old server, or pass one that HAProxy fails.
 func noteTLSLimits(server options) {
 	for _, name := range tlsLimits {
-		server.note(name, draft.Changed, "left out; the check offers its own TLS versions and ciphers, and min_version sets the oldest version")
+		server.note(name, emit.Changed, "left out; the check offers its own TLS versions and ciphers, and min_version sets the oldest version")
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // Each row has a file in which a setting matters, and one in which HAProxy ignores it or LuaVS does the same.
@@ -57,8 +57,8 @@ func TestASettingIsReportedOnlyWhereItsLossHasAnEffect(t *testing.T) {
 
 func TestTheNotesOnLogsAndWeightsChangeNoCode(t *testing.T) {
 	codeOf := func(file string) string {
-		p := &draft.Policy{}
-		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+		p := &emit.Policy{}
+		err := importAlone(p, []emit.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,9 +75,9 @@ func TestTheNotesOnLogsAndWeightsChangeNoCode(t *testing.T) {
 
 func TestAServerOfTheOtherFamilyNeedsTheProxy(t *testing.T) {
 	const file = "listen web\nbind [fd00::1]:80\nserver a 192.168.0.1:80"
-	p := &draft.Policy{}
+	p := &emit.Policy{}
 
-	err := importAlone(p, []draft.File{{Path: "f", Text: file}}, resolve)
+	err := importAlone(p, []emit.File{{Path: "f", Text: file}}, resolve)
 
 	if err != nil || !p.Complete() || !p.Needs.Proxy || !strings.Contains(p.Text(), `real_server "192.168.0.1:80"`) {
 		t.Errorf("want a complete policy for the proxy, got %v, %+v\n%s", err, p.Needs, p.Text())

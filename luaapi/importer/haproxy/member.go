@@ -5,12 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A member is what the options of a server, or of a server-template, say about its share of the traffic.
 type member struct {
-	at                  draft.Position
+	at                  emit.Position
 	addr                netip.AddrPort // not valid for a template
 	id, weight, maxConn int
 	slowStart           time.Duration
@@ -25,7 +25,7 @@ type member struct {
 
 func (m member) isTemplate() bool { return !m.addr.IsValid() }
 
-func readMember(at draft.Position, addr netip.AddrPort, o options) member {
+func readMember(at emit.Position, addr netip.AddrPort, o options) member {
 	m := member{
 		at: at, addr: addr,
 		id: o.number("id"), weight: weight(o), maxConn: o.number("maxconn"),
@@ -37,10 +37,10 @@ func readMember(at draft.Position, addr netip.AddrPort, o options) member {
 		shutsDown:        o.text("on-marked-down") == "shutdown-sessions",
 		shutsDownBackups: o.text("on-marked-up") == "shutdown-backup-sessions",
 	}
-	o.note("cookie", draft.LeftOut, "left out; IPVS does not inspect cookies")
+	o.note("cookie", emit.LeftOut, "left out; IPVS does not inspect cookies")
 	for _, name := range []string{"maxconn", "minconn", "maxqueue"} {
 		if o.text(name) != "0" {
-			o.note(name, draft.Changed, noQueue)
+			o.note(name, emit.Changed, noQueue)
 		}
 	}
 	return m
@@ -52,7 +52,7 @@ func weight(o options) int {
 		n = o.number("weight")
 	}
 	if o.has("disabled") {
-		o.note("disabled", draft.Changed, "the server has weight 0; give it a weight to enable it")
+		o.note("disabled", emit.Changed, "the server has weight 0; give it a weight to enable it")
 		return 0
 	}
 	return n
@@ -64,12 +64,12 @@ func observes(o options) bool {
 	case mode == "" || mode == "none" || !o.has("check"):
 		return false
 	case mode == "layer4":
-		o.note("observe", draft.Changed, "failed connections trigger a check, which suspends the server if it fails; the last server in rotation waits for fall")
+		o.note("observe", emit.Changed, "failed connections trigger a check, which suspends the server if it fails; the last server in rotation waits for fall")
 	default:
-		o.note("observe", draft.Impossible, "IPVS sees failed connections, but no HTTP errors; let the health check detect those")
+		o.note("observe", emit.Impossible, "IPVS sees failed connections, but no HTTP errors; let the health check detect those")
 	}
 	for _, name := range []string{"error-limit", "on-error"} {
-		o.note(name, draft.Changed, "left out; observe has its own thresholds")
+		o.note(name, emit.Changed, "left out; observe has its own thresholds")
 	}
 	return true
 }
@@ -89,7 +89,7 @@ func withoutRepeats(members []member) (unique []member) {
 // Weights are integers, so a ramp needs large ones: if one is below coarseWeight, all grow by weightScale.
 const coarseWeight, weightScale = 10, 100
 
-func setSlowStart(s *draft.Service, members []member) {
+func setSlowStart(s *emit.Service, members []member) {
 	template := slices.IndexFunc(members, member.isTemplate)
 	if template >= 0 {
 		s.Fields.Duration("slow_start", members[template].slowStart)
@@ -121,11 +121,11 @@ func (b *backend) noteTemplates(members []member, isSingle bool) {
 		switch {
 		case !m.isTemplate():
 		case isSingle || m.backup:
-			b.remarks.Note(m.at, draft.Impossible, "the order of the servers matters here, and discovery has none; declare them as real servers, or use --resolve NAME=IP")
+			b.remarks.Note(m.at, emit.Impossible, "the order of the servers matters here, and discovery has none; declare them as real servers, or use --resolve NAME=IP")
 		case m.weight != 1 && weightMatters:
-			b.remarks.Note(m.at, draft.Impossible, "discovered servers get weight 1, not %d; adjust the weights", m.weight)
+			b.remarks.Note(m.at, emit.Impossible, "discovered servers get weight 1, not %d; adjust the weights", m.weight)
 		case m.slowStart > 0:
-			b.remarks.Note(m.at, draft.Changed, "slowstart: it takes effect only if the source gives the servers weights above 1")
+			b.remarks.Note(m.at, emit.Changed, "slowstart: it takes effect only if the source gives the servers weights above 1")
 		}
 	}
 }

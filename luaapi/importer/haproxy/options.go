@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/internal/keywords"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxOptions bounds the options that a line inherits.
@@ -18,21 +18,21 @@ const maxOptions = 200
 type options struct {
 	byName  map[string]option
 	used    map[string]bool
-	remarks *draft.Remarks
+	remarks *emit.Remarks
 }
 
 type option struct {
-	at    draft.Position
+	at    emit.Position
 	value string // "yes" or "no" if it takes none
 }
 
 // with returns the options with those of another line, which win.
-func (o options) with(at draft.Position, words []string) options {
+func (o options) with(at emit.Position, words []string) options {
 	next := options{map[string]option{}, map[string]bool{}, o.remarks}
 	maps.Copy(next.byName, o.byName)
 	for i := 0; i < len(words); i++ {
 		name, value := words[i], "yes"
-		if keywords.HAProxyServerValues.Has(name) && i+1 < len(words) {
+		if args.HAProxyServerValues.Has(name) && i+1 < len(words) {
 			i++
 			value = words[i]
 		} else if plain, negated := strings.CutPrefix(name, "no-"); negated {
@@ -42,7 +42,7 @@ func (o options) with(at draft.Position, words []string) options {
 		}
 		next.byName[name] = (option{at, value})
 		if len(next.byName) > maxOptions {
-			o.remarks.Note(at, draft.Impossible, "more than %d options", maxOptions)
+			o.remarks.Note(at, emit.Impossible, "more than %d options", maxOptions)
 			return o
 		}
 	}
@@ -60,7 +60,7 @@ func (o options) has(name string) bool { return o.text(name) != "" && o.text(nam
 func (o options) number(name string) int {
 	n, err := strconv.ParseUint(o.text(name), 10, 31)
 	if err != nil {
-		o.note(name, draft.Impossible, "expected a number")
+		o.note(name, emit.Impossible, "expected a number")
 		return 0
 	}
 	return int(n)
@@ -72,7 +72,7 @@ func (o options) duration(name string) time.Duration {
 
 // duration returns a time, which is in milliseconds if it has no unit, or 0 for "". Like HAProxy, it rounds up to
 // whole milliseconds.
-func duration(at draft.Position, text string, remarks *draft.Remarks) time.Duration {
+func duration(at emit.Position, text string, remarks *emit.Remarks) time.Duration {
 	digits := strings.TrimRight(text, "umshd")
 	n, err := strconv.ParseUint(digits, 10, 31)
 	unit := map[string]time.Duration{
@@ -80,14 +80,14 @@ func duration(at draft.Position, text string, remarks *draft.Remarks) time.Durat
 	}[text[len(digits):]]
 	isValid := err == nil && unit != 0
 	if text != "" && !isValid {
-		remarks.Note(at, draft.Impossible, "expected a duration such as 2s, got %q", text)
+		remarks.Note(at, emit.Impossible, "expected a duration such as 2s, got %q", text)
 	}
 	exact := time.Duration(n) * unit
 	return (exact + time.Millisecond - 1).Truncate(time.Millisecond)
 }
 
 // note adds a note if the option is set.
-func (o options) note(name string, level draft.Level, text string) {
+func (o options) note(name string, level emit.Level, text string) {
 	if o.has(name) {
 		o.remarks.Note(o.byName[name].at, level, "%s: %s", name, text)
 	}
@@ -105,10 +105,10 @@ func (o options) noteUnused() {
 	for _, name := range slices.Sorted(maps.Keys(o.byName)) {
 		switch {
 		case o.used[name]:
-		case keywords.HAProxyServerValues.Has(name), among(name, harmlessFlags):
-			o.note(name, draft.LeftOut, "left out; it has no effect here")
+		case args.HAProxyServerValues.Has(name), among(name, harmlessFlags):
+			o.note(name, emit.LeftOut, "left out; it has no effect here")
 		default:
-			o.note(name, draft.Changed, unknownOption)
+			o.note(name, emit.Changed, unknownOption)
 		}
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"slices"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // responsePattern returns the expression for expect rstring. HAProxy fails an empty body or response even if that matches.
@@ -16,7 +16,7 @@ func (b *backend) responsePattern(l *line, pattern string) string {
 	case matchesAnyText(expression):
 		return anyCharacter
 	default:
-		b.remarks.Note(l.at, draft.Impossible,
+		b.remarks.Note(l.at, emit.Impossible,
 			"expect rstring %s: matches an empty response, which HAProxy fails; make it require a character, as with + for *", pattern)
 	}
 	return expression

@@ -7,20 +7,19 @@ import (
 	"slices"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/importer/internal/example"
+	"luavs/luaapi/importer/emit"
 )
 
 // A converter has what all backends need.
 type converter struct {
-	resolve             draft.Resolver
-	machine             *draft.Machine
-	needs               *draft.Needs
+	resolve             emit.Resolver
+	machine             *emit.Machine
+	needs               *emit.Needs
 	global              *section
 	backends, resolvers map[string]*section // by name
 	monitors            map[*section]bool   // the backends that get no clients
 	stranded            map[*section]bool   // see [converter.strandedBackends]
-	examples            example.Addresses
+	examples            emit.ExampleAddresses
 	listenerCount       int
 	bufferSize          int    // in bytes
 	proxyFeature        string // the first that needs the built-in proxy
@@ -42,8 +41,8 @@ type backend struct {
 
 // ImportFrom returns a function that converts the files of a certain machine. It writes a virtual server for each
 // address that leads to a backend, and a monitor for each other backend.
-func ImportFrom(m *draft.Machine) func(*draft.Policy, []draft.File, draft.Resolver) error {
-	return func(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
+func ImportFrom(m *emit.Machine) func(*emit.Policy, []emit.File, emit.Resolver) error {
+	return func(p *emit.Policy, files []emit.File, resolve emit.Resolver) error {
 		env := environment{}
 		maps.Copy(env, m.Env)
 		sections, err := readSections(files, env)
@@ -69,7 +68,7 @@ func byName(sections []*section, kinds string) map[string]*section {
 	return named
 }
 
-func (c *converter) write(p *draft.Policy, sections []*section) error {
+func (c *converter) write(p *emit.Policy, sections []*section) error {
 	entrances := c.entrances(sections)
 	standIns := standIns(entrances)
 	c.stranded = c.strandedBackends(sections)
@@ -105,7 +104,7 @@ func (c *converter) write(p *draft.Policy, sections []*section) error {
 		if first < 0 {
 			return errors.New("no backend has a server or a frontend, so there is nothing to balance")
 		}
-		p.Note(sections[first].head.at, draft.Impossible, "no frontend sends clients to a backend: import the file with the frontends too, or add a bind line")
+		p.Note(sections[first].head.at, emit.Impossible, "no frontend sends clients to a backend: import the file with the frontends too, or add a bind line")
 	}
 	if p.Needs.Proxy {
 		p.Advise("give luavs the flag --dataplane proxy, which %s needs (docs/migration/haproxy-pair.md)", c.proxyFeature)
@@ -120,7 +119,7 @@ func (c *converter) write(p *draft.Policy, sections []*section) error {
 // moveFrontendComments puts the comments of each frontend above the first virtual server that it becomes.
 func moveFrontendComments(sections []*section, entrances map[*section][]entrance) {
 	for _, s := range sections {
-		var comments draft.Remarks
+		var comments emit.Remarks
 		for _, e := range entrances[s] {
 			if e.frontend.is("frontend") {
 				comments = append(comments, e.frontend.takeComments()...)
@@ -131,7 +130,7 @@ func moveFrontendComments(sections []*section, entrances map[*section][]entrance
 }
 
 // writeComments writes comments as a paragraph of their own.
-func writeComments(p *draft.Policy, comments draft.Remarks) {
+func writeComments(p *emit.Policy, comments emit.Remarks) {
 	if len(comments) > 0 && p.Text() != "" {
 		p.Line("", "")
 	}
@@ -139,31 +138,31 @@ func writeComments(p *draft.Policy, comments draft.Remarks) {
 }
 
 // writeOthers tells what became of the sections that are neither virtual servers nor monitors.
-func (c *converter) writeOthers(p *draft.Policy, sections []*section, standIns map[*section]bool) {
+func (c *converter) writeOthers(p *emit.Policy, sections []*section, standIns map[*section]bool) {
 	p.Line("", "")
 	for _, s := range sections {
 		isProxy := s.is("frontend listen backend")
 		switch {
 		case isProxy && s.disabled():
-			s.remarks.Note(s.head.at, draft.LeftOut, "%s %s: left out; it is disabled", s.head.name, s.name())
+			s.remarks.Note(s.head.at, emit.LeftOut, "%s %s: left out; it is disabled", s.head.name, s.name())
 		case isProxy && c.servesOnlyPages(s):
-			s.remarks.Note(s.head.at, draft.Changed, "%s %s: left out; in place of HAProxy's own pages, use luavs status, the dashboard and the metrics", s.head.name, s.name())
+			s.remarks.Note(s.head.at, emit.Changed, "%s %s: left out; in place of HAProxy's own pages, use luavs status, the dashboard and the metrics", s.head.name, s.name())
 		case s.is("defaults frontend listen") || s.head.name == "" || standIns[s]:
 			s.noteUnused()
 		case isProxy:
-			s.remarks.Note(s.head.at, draft.LeftOut, "backend %s: left out; it has neither clients nor servers", s.name())
+			s.remarks.Note(s.head.at, emit.LeftOut, "backend %s: left out; it has neither clients nor servers", s.name())
 		case s.is("healthcheck"):
-			s.remarks.Note(s.head.at, draft.Changed, "healthcheck %s: left out; only the checks of backends are imported", s.name())
+			s.remarks.Note(s.head.at, emit.Changed, "healthcheck %s: left out; only the checks of backends are imported", s.name())
 			s.noteConditions()
 		case s.is("resolvers"):
 			s.noteResolvers()
 		case s.is("program"):
-			s.remarks.Note(s.head.at, draft.Changed, "program %s: LuaVS does not start it, so give it a service of its own", s.name())
+			s.remarks.Note(s.head.at, emit.Changed, "program %s: LuaVS does not start it, so give it a service of its own", s.name())
 			s.noteConditions()
 		case s.is("log-forward"):
-			s.remarks.Note(s.head.at, draft.Impossible, "log-forward: LuaVS does not relay logs; declare a virtual server for them, or keep HAProxy")
+			s.remarks.Note(s.head.at, emit.Impossible, "log-forward: LuaVS does not relay logs; declare a virtual server for them, or keep HAProxy")
 		default:
-			s.remarks.Note(s.head.at, draft.LeftOut, "%s: left out; these are settings of HAProxy itself", s.head.name)
+			s.remarks.Note(s.head.at, emit.LeftOut, "%s: left out; these are settings of HAProxy itself", s.head.name)
 			if s.is("global") {
 				s.noteLimits()
 			}
@@ -174,16 +173,16 @@ func (c *converter) writeOthers(p *draft.Policy, sections []*section, standIns m
 }
 
 // write writes the virtual servers of a backend.
-func (b *backend) write(p *draft.Policy, entrances []entrance) error {
+func (b *backend) write(p *emit.Policy, entrances []entrance) error {
 	if !b.hasServers() {
 		p.Advise("%s has no servers yet: add them with luavs add, or let them register themselves with source.serf (docs/reference/sources.md)", b.name())
 	}
 	if mode := b.last("mode"); mode.arg(0) == "http" {
-		b.remarks.Note(mode.at, draft.Changed, "mode http: all requests on a connection now go to the same server")
+		b.remarks.Note(mode.at, emit.Changed, "mode http: all requests on a connection now go to the same server")
 	}
 	b.noteSeparateChoices(entrances)
 	for _, e := range entrances {
-		s := draft.Service{At: b.head.at, Name: b.name()}
+		s := emit.Service{At: b.head.at, Name: b.name()}
 		if len(entrances) > 1 {
 			s.Name += " " + e.addr.String()
 		}

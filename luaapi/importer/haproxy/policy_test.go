@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // importAlone converts the files of a machine of which nothing is known.
-var importAlone = ImportFrom(&draft.Machine{})
+var importAlone = ImportFrom(&emit.Machine{})
 
 func resolve(name string) ([]netip.Addr, error) {
 	if name != "web1" {
@@ -31,13 +31,13 @@ var layout = regexp.MustCompile(`(\s|-- .*)+`)
 // importAll imports each row. Either all need a decision, or none does.
 func importAll(t *testing.T, needDecision bool, rows []row) {
 	t.Helper()
-	machine := &draft.Machine{
+	machine := &emit.Machine{
 		Addresses: []netip.Addr{netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("fd00::1")},
 		Env:       map[string]string{"PORT": "81"},
 	}
 	for _, r := range rows {
-		p := &draft.Policy{}
-		err := ImportFrom(machine)(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(r.file, "|", "\n")}}, resolve)
+		p := &emit.Policy{}
+		err := ImportFrom(machine)(p, []emit.File{{Path: "f", Text: strings.ReplaceAll(r.file, "|", "\n")}}, resolve)
 		code := strings.ReplaceAll(layout.ReplaceAllString(p.Text(), " "), ", }", " }")
 		if err != nil || p.Complete() == needDecision || !strings.Contains(code, r.want) {
 			t.Errorf("%s: want %s, got %v\n%s", r.file, r.want, err, code)
@@ -129,10 +129,10 @@ func TestAShortTimeoutCheckGetsANote(t *testing.T) {
 		"option httpchk|timeout connect 5s":                   "",
 		"timeout check 600|timeout connect 5s":                "",
 	} {
-		p := &draft.Policy{}
+		p := &emit.Policy{}
 		text := strings.ReplaceAll(web+directives+serverA+"check inter 3s", "|", "\n")
 
-		err := importAlone(p, []draft.File{{Path: "f", Text: text}}, resolve)
+		err := importAlone(p, []emit.File{{Path: "f", Text: text}}, resolve)
 
 		got := regexp.MustCompile(note + `\w+`).FindString(p.Text())
 		if err != nil || got != want {
@@ -270,9 +270,9 @@ func TestWhatBecomesOfAddressesThatLeaveDNS(t *testing.T) {
 		{"resolvers r|hold nx 5s" + web + followed, "every =", 0},
 		{holds, "hold nx: left out; source.dns keeps", 1},
 	} {
-		p := &draft.Policy{}
+		p := &emit.Policy{}
 
-		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(tt.file, "|", "\n")}}, resolve)
+		err := importAlone(p, []emit.File{{Path: "f", Text: strings.ReplaceAll(tt.file, "|", "\n")}}, resolve)
 
 		if got := strings.Count(p.Text(), tt.text); err != nil || got != tt.want {
 			t.Errorf("%s: got %s %d times and %v, want it %d times in\n%s", tt.file, tt.text, got, err, tt.want, p.Text())
@@ -346,18 +346,18 @@ func TestACheckPathWithAnUnknownVariableIsOnlyAWarning(t *testing.T) {
 		{"global|setenv PATH /bin" + backend + path, `env = { PATH = "/opt/bin:/bin" }`},
 	})
 
-	p := &draft.Policy{}
-	file := draft.File{Path: "f", Text: strings.ReplaceAll(backend+path, "|", "\n")}
-	err := importAlone(p, []draft.File{file}, resolve)
+	p := &emit.Policy{}
+	file := emit.File{Path: "f", Text: strings.ReplaceAll(backend+path, "|", "\n")}
+	err := importAlone(p, []emit.File{file}, resolve)
 	if err != nil || !strings.Contains(p.Text(), "PATH=VALUE") {
 		t.Errorf("want a note that asks for the variable, got %v\n%s", err, p.Text())
 	}
 }
 
 func TestDroppedOptionsOfBindAreNamed(t *testing.T) {
-	p := &draft.Policy{}
-	file := draft.File{Path: "f", Text: "listen web\nbind 10.0.0.1:80 v4v6 maxconn 10\nserver a 192.168.0.1"}
-	err := importAlone(p, []draft.File{file}, resolve)
+	p := &emit.Policy{}
+	file := emit.File{Path: "f", Text: "listen web\nbind 10.0.0.1:80 v4v6 maxconn 10\nserver a 192.168.0.1"}
+	err := importAlone(p, []emit.File{file}, resolve)
 	if err != nil || !p.Complete() || !strings.Contains(p.Text(), "bind maxconn 10:") {
 		t.Errorf("want a complete policy that names maxconn, got %v\n%s", err, p.Text())
 	}
@@ -375,10 +375,10 @@ func TestAnErrorCausesNoSecondLoss(t *testing.T) {
 
 func TestABackendBehindADecisionIsNotCalledUnused(t *testing.T) {
 	const backends = "default_backend web\nbackend web\nserver a 192.168.0.1:80\nbackend api\nserver b 192.168.0.2:80"
-	for rule, want := range map[string]draft.Level{"": draft.Explained, "use_backend api if { path_beg /api }": draft.Changed} {
-		p := &draft.Policy{}
-		err := importAlone(p, []draft.File{{Path: "f", Text: "frontend f\nbind 10.0.0.1:80\nmode http\n" + rule + "\n" + backends}}, resolve)
-		i := slices.IndexFunc(p.Notes, func(n draft.Note) bool { return strings.HasPrefix(n.Text, "backend api:") })
+	for rule, want := range map[string]emit.Level{"": emit.Explained, "use_backend api if { path_beg /api }": emit.Changed} {
+		p := &emit.Policy{}
+		err := importAlone(p, []emit.File{{Path: "f", Text: "frontend f\nbind 10.0.0.1:80\nmode http\n" + rule + "\n" + backends}}, resolve)
+		i := slices.IndexFunc(p.Notes, func(n emit.Note) bool { return strings.HasPrefix(n.Text, "backend api:") })
 		if err != nil || i < 0 || p.Notes[i].Level != want {
 			t.Errorf("%q: want level %d, got %v, %v", rule, want, p.Notes, err)
 		}
@@ -405,23 +405,23 @@ func TestAPatternNeverPassesAnEmptyBody(t *testing.T) {
 func TestOnlyAKnownOptionIsSaidToHaveNoEffect(t *testing.T) {
 	const section = "global|healthcheck leader|type httpchk GET /primary"
 	const connect = web + serverA + "check|option tcp-check|tcp-check connect "
-	for file, want := range map[string]draft.Level{
-		web + serverA + "tfo pool-max-conn 5":                draft.LeftOut,
-		web + serverA + "novelty":                            draft.Changed,
-		web + "option logasap" + serverA:                     draft.LeftOut,
-		web + "option novelty" + serverA:                     draft.Changed,
-		web + "bind 10.0.0.1:81 nice 9 tfo" + serverA:        draft.LeftOut,
-		web + "bind 10.0.0.1:81 nice 9 novelty" + serverA:    draft.Changed,
-		connect + "linger":                                   draft.LeftOut,
-		connect + "novelty":                                  draft.Changed,
-		section + web + serverA + "check":                    draft.Changed,
-		section + web + serverA + "check healthcheck leader": draft.Impossible,
-		section + "|defaults|default-server healthcheck leader" + web + serverA + "check": draft.Impossible,
+	for file, want := range map[string]emit.Level{
+		web + serverA + "tfo pool-max-conn 5":                emit.LeftOut,
+		web + serverA + "novelty":                            emit.Changed,
+		web + "option logasap" + serverA:                     emit.LeftOut,
+		web + "option novelty" + serverA:                     emit.Changed,
+		web + "bind 10.0.0.1:81 nice 9 tfo" + serverA:        emit.LeftOut,
+		web + "bind 10.0.0.1:81 nice 9 novelty" + serverA:    emit.Changed,
+		connect + "linger":                                   emit.LeftOut,
+		connect + "novelty":                                  emit.Changed,
+		section + web + serverA + "check":                    emit.Changed,
+		section + web + serverA + "check healthcheck leader": emit.Impossible,
+		section + "|defaults|default-server healthcheck leader" + web + serverA + "check": emit.Impossible,
 	} {
-		p := &draft.Policy{}
-		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+		p := &emit.Policy{}
+		err := importAlone(p, []emit.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 
-		got := draft.LeftOut
+		got := emit.LeftOut
 		for _, note := range p.Notes {
 			if !strings.HasPrefix(note.Text, "no timeout:") {
 				got = max(got, note.Level)
@@ -457,9 +457,9 @@ func TestTrackingAProgramNeedsADecisionUnlessItGetsTheSameAddress(t *testing.T) 
 func TestTheNoteForVerifyhostNamesTheCureForACommonName(t *testing.T) {
 	for options, want := range map[string]bool{"verifyhost a": true, "verifyhost a verify none": false, "": false} {
 		file := web + serverA + "check check-ssl ca-file /ca " + options
-		p := &draft.Policy{}
+		p := &emit.Policy{}
 
-		err := importAlone(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+		err := importAlone(p, []emit.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
 
 		got := strings.Contains(fmt.Sprint(p.Notes), "only a Common Name, set verify_name = false")
 		if err != nil || got != want || !p.Complete() {

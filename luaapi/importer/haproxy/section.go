@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A line is a directive of a section.
 type line struct {
-	at       draft.Position
+	at       emit.Position
 	name     string // "server"; with its second word for "option httpchk" and "timeout check"
 	args     []string
 	negated  bool // by "no"
-	comments draft.Remarks
+	comments emit.Remarks
 	err      error // why its words are not what HAProxy reads
 	used     bool
 	noted    bool // a rule or a limit has its note
@@ -34,7 +34,7 @@ type section struct {
 	defaults *section
 	lines    []*line
 	acls     map[string][]*line // by name
-	remarks  draft.Remarks
+	remarks  emit.Remarks
 }
 
 const sectionKinds = "global defaults frontend backend listen resolvers peers userlist mailers cache program ring " +
@@ -44,12 +44,12 @@ const sectionKinds = "global defaults frontend backend listen resolvers peers us
 const maxLines, maxDefaults = 300_000, 1000
 
 // readSections returns the sections of files that are read one after the other.
-func readSections(files []draft.File, env environment) ([]*section, error) {
+func readSections(files []emit.File, env environment) ([]*section, error) {
 	in := &section{head: &line{}}
 	all, defaults := []*section{in}, map[string]*section{} // "" is the last one
 	lines := map[bool]int{}                                // in defaults, and elsewhere
-	var comments draft.Remarks
-	for at, text := range draft.Lines(files...) {
+	var comments emit.Remarks
+	for at, text := range emit.Lines(files...) {
 		words, comment, err := split(text, env)
 		if len(words) == 0 {
 			comments.Comment(comment)
@@ -123,7 +123,7 @@ func (l *line) label(comment string) string {
 }
 
 // takeComments removes the comments of a section and of its lines, and returns them. Its notes stay.
-func (s *section) takeComments() draft.Remarks {
+func (s *section) takeComments() emit.Remarks {
 	all := s.head.comments.Take()
 	for _, l := range s.lines {
 		all = append(all, l.comments.Take()...)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // inherited returns the options of all default-server lines of defaults.
@@ -40,25 +40,25 @@ func (b *backend) servers() iter.Seq2[*line, options] {
 }
 
 // addServers adds the servers and sources of the backend to a virtual server.
-func (b *backend) addServers(s *draft.Service) (members []member) {
+func (b *backend) addServers(s *emit.Service) (members []member) {
 	if !b.hasServers() {
 		return []member{b.awaitServers(s)}
 	}
-	var sources draft.Fields
-	var orphaned draft.Fields // the checks of a server with an error
+	var sources emit.Fields
+	var orphaned emit.Fields // the checks of a server with an error
 	for l, o := range b.servers() {
 		var addr netip.AddrPort
 		if l.name == "server-template" || b.followsName(l, o) {
 			checks := b.checks(o)
 			if len(sources) > 0 && !slices.Equal(checks, s.Checks) {
-				b.remarks.Note(l.at, draft.Impossible, "%s %s: all servers from DNS get the same checks; give fixed addresses with --resolve NAME=IP", l.name, l.arg(0))
+				b.remarks.Note(l.at, emit.Impossible, "%s %s: all servers from DNS get the same checks; give fixed addresses with --resolve NAME=IP", l.name, l.arg(0))
 			}
 			sources = append(sources, b.source(l, o, s.Family))
-			s.Checks = append(draft.Fields{}, checks...) // never nil, which would take those of the first server
+			s.Checks = append(emit.Fields{}, checks...) // never nil, which would take those of the first server
 		} else {
 			server, err := b.server(l, o, s.ServiceKey)
 			if err != nil {
-				b.remarks.Note(l.at, draft.Impossible, "server %s: %v%s", l.arg(0), err, o.lostWithServer())
+				b.remarks.Note(l.at, emit.Impossible, "server %s: %v%s", l.arg(0), err, o.lostWithServer())
 				orphaned = b.checks(o)
 				continue
 			}
@@ -74,20 +74,20 @@ func (b *backend) addServers(s *draft.Service) (members []member) {
 
 // keepChecks gives a virtual server the checks of a server that an error has left out, so that it has them
 // once the user adds it. Sources have no checks of their own, so theirs come first.
-func keepChecks(s *draft.Service, checks draft.Fields) {
+func keepChecks(s *emit.Service, checks emit.Fields) {
 	if s.Checks == nil && len(checks) > 0 {
 		s.Checks = checks
 	}
 }
 
-func addSources(s *draft.Service, sources draft.Fields) {
+func addSources(s *emit.Service, sources emit.Fields) {
 	if len(sources) > 0 {
-		s.Fields.Code("servers_from", draft.Fields(slices.Compact(slices.Sorted(slices.Values(sources)))).OneOrList())
+		s.Fields.Code("servers_from", emit.Fields(slices.Compact(slices.Sorted(slices.Values(sources)))).OneOrList())
 	}
 }
 
 // awaitServers prepares a virtual server for servers that are added later, with the options of default-server.
-func (b *backend) awaitServers(s *draft.Service) member {
+func (b *backend) awaitServers(s *emit.Service) member {
 	o := b.inherited(b.defaults)
 	for _, l := range b.all("default-server") {
 		o = o.with(l.at, l.args)
@@ -99,7 +99,7 @@ func (b *backend) awaitServers(s *draft.Service) member {
 	return m
 }
 
-func (b *backend) server(l *line, o options, of ipvs.ServiceKey) (s draft.Server, err error) {
+func (b *backend) server(l *line, o options, of ipvs.ServiceKey) (s emit.Server, err error) {
 	s.Addr, err = b.serverAddress(l, of)
 	if err != nil {
 		return s, err

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // ipvsIdleTimeout is how long IPVS remembers an idle TCP connection by default. It applies to the whole director,
@@ -23,7 +23,7 @@ func (b *backend) noteIdleTimeout(frontend *section) {
 	}
 	l, idle := b.shortest(timeouts)
 	if idle == 0 {
-		b.remarks.Note(l.at, draft.Changed, "no timeout: IPVS forgets a connection that is idle for 15 minutes; use TCP keepalives, or ipvsadm --set; "+
+		b.remarks.Note(l.at, emit.Changed, "no timeout: IPVS forgets a connection that is idle for 15 minutes; use TCP keepalives, or ipvsadm --set; "+
 			"the built-in proxy needs neither")
 		return
 	}
@@ -33,7 +33,7 @@ func (b *backend) noteIdleTimeout(frontend *section) {
 		withIPVS = fmt.Sprintf("IPVS forgets a connection that is idle for 15 minutes, so use TCP keepalives, or run ipvsadm --set %d 0 0", seconds)
 	}
 	names := slices.DeleteFunc([]string{client.name, server.name, tunnel.name}, func(name string) bool { return name == "" })
-	b.remarks.Note(l.at, draft.Changed, "%s: %s; the built-in proxy closes idle connections only with ipvs.timeouts { tcp = %d }, "+
+	b.remarks.Note(l.at, emit.Changed, "%s: %s; the built-in proxy closes idle connections only with ipvs.timeouts { tcp = %d }, "+
 		"which applies to all virtual servers (docs/migration/haproxy.md)", strings.Join(names, ", "), withIPVS, seconds)
 }
 
@@ -57,9 +57,9 @@ func (b *backend) noteRetries() {
 	switch {
 	case retries.arg(0) == "0":
 	case redispatch.name != "":
-		b.remarks.Note(redispatch.at, draft.Changed, "option redispatch: IPVS does not retry on another server, so clients fail until a check notices; observe = true shortens that; %s", withProxy)
+		b.remarks.Note(redispatch.at, emit.Changed, "option redispatch: IPVS does not retry on another server, so clients fail until a check notices; observe = true shortens that; %s", withProxy)
 	case retries.name != "":
-		b.remarks.Note(retries.at, draft.Changed, "retries: IPVS does not retry; a client that is refused must connect again; %s", withProxy)
+		b.remarks.Note(retries.at, emit.Changed, "retries: IPVS does not retry; a client that is refused must connect again; %s", withProxy)
 	}
 }
 
@@ -68,18 +68,18 @@ const sourceDrain = "1h"
 
 // drainFormerAddresses keeps connections open when the name of their server gets another address, as HAProxy does.
 // The persistence of the virtual server must already be set.
-func (b *backend) drainFormerAddresses(s *draft.Service, members []member) {
+func (b *backend) drainFormerAddresses(s *emit.Service, members []member) {
 	first := slices.IndexFunc(members, member.isTemplate)
 	if first < 0 || !b.hasServers() {
 		return
 	}
 	if s.Persistence > 0 && !members[first].isChecked {
-		b.remarks.Note(members[first].at, draft.Changed, "connections to an address that leaves DNS are now cut at once, because without a "+
+		b.remarks.Note(members[first].at, emit.Changed, "connections to an address that leaves DNS are now cut at once, because without a "+
 			"health check, a drain would keep sticky clients on a dead server; to let them finish, add a check such as check.tcp {}, and set drain to %q", sourceDrain)
 		return
 	}
 	s.Fields.Text("drain", sourceDrain)
-	b.remarks.Note(members[first].at, draft.Changed, "connections to an address that leaves DNS are now cut after %s; raise drain if they last longer", sourceDrain)
+	b.remarks.Note(members[first].at, emit.Changed, "connections to an address that leaves DNS are now cut after %s; raise drain if they last longer", sourceDrain)
 
 	// An inherited drain time would keep the connections that shutdown-backup-sessions is meant to cut.
 	if slices.ContainsFunc(members, func(m member) bool { return m.shutsDownBackups }) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // stickiness is what the stick rules of a backend achieve.
@@ -27,21 +27,21 @@ func (b *backend) stickiness() stickiness {
 		return noSticking
 	}
 	if l := b.last("option persist"); l.name != "" {
-		b.remarks.Note(l.at, draft.Impossible, "option persist: clients of a server that is down now go to another one; remove the check to keep them there")
+		b.remarks.Note(l.at, emit.Impossible, "option persist: clients of a server that is down now go to another one; remove the check to keep them there")
 	}
 	at, sample := rules[0].at, rules[0].arg(1)
 	switch {
 	case !b.sticksOn(rules, sample):
-		b.remarks.Note(at, draft.Impossible, "stick: IPVS has no conditions, second keys or shared tables; set persistence to keep clients by address")
+		b.remarks.Note(at, emit.Impossible, "stick: IPVS has no conditions, second keys or shared tables; set persistence to keep clients by address")
 	case sample == "src" && b.tableOption("size") == "1":
-		b.remarks.Note(at, draft.Impossible, "stick on src: the table remembers only the last client; set persistence, or stick = true for one server")
+		b.remarks.Note(at, emit.Impossible, "stick on src: the table remembers only the last client; set persistence, or stick = true for one server")
 	case sample == "src":
 		return stickBySource
 	case constantSample.MatchString(sample):
 		b.noteSingleEntry()
 		return stickToOne
 	default:
-		b.remarks.Note(at, draft.Impossible, "stick on %s: IPVS does not inspect requests; set persistence to keep clients by address", sample)
+		b.remarks.Note(at, emit.Impossible, "stick on %s: IPVS does not inspect requests; set persistence to keep clients by address", sample)
 	}
 	return noSticking
 }
@@ -67,23 +67,23 @@ func (b *backend) tableOption(name string) string { return b.last("stick-table")
 func (b *backend) noteSingleEntry() {
 	at := b.last("stick-table").at
 	if b.tableOption("expire") != "" {
-		b.remarks.Note(at, draft.Changed, "stick-table expire: the server stays chosen even while there are no clients")
+		b.remarks.Note(at, emit.Changed, "stick-table expire: the server stays chosen even while there are no clients")
 	}
 	if b.tableOption("peers") != "" {
-		b.remarks.Note(at, draft.Changed, "stick-table peers: each director chooses by its own health checks")
+		b.remarks.Note(at, emit.Changed, "stick-table peers: each director chooses by its own health checks")
 	}
 }
 
 // weighForSticking makes policy.haproxy, which prefers the heaviest server as round robin does, choose as
 // the algorithm would.
-func (b *backend) weighForSticking(s *draft.Service, algo algorithm) {
+func (b *backend) weighForSticking(s *emit.Service, algo algorithm) {
 	switch algo {
 	case leastConn: // servers without connections are equal
 		for i := range s.Servers {
 			s.Servers[i].Weight = min(s.Servers[i].Weight, 1)
 		}
 	case sourceHash, random:
-		b.remarks.Note(b.last("balance").at, draft.Impossible,
+		b.remarks.Note(b.last("balance").at, emit.Impossible,
 			"balance %s: HAProxy chose the single server at random; declare the server that has the clients now first", algo)
 	}
 }
@@ -95,21 +95,21 @@ const longPersistence = 24 * time.Hour
 func (b *backend) persistence(members []member) time.Duration {
 	for _, m := range members {
 		if m.nonStick || m.shutsDownBackups {
-			b.remarks.Note(m.at, draft.Impossible, "non-stick, on-marked-up: persistence treats all servers alike; remove this option, or the persistence")
+			b.remarks.Note(m.at, emit.Impossible, "non-stick, on-marked-up: persistence treats all servers alike; remove this option, or the persistence")
 		}
 	}
 	if slices.ContainsFunc(members, func(m member) bool { return !m.shutsDown }) {
-		b.remarks.Note(b.last("stick").at, draft.Changed,
+		b.remarks.Note(b.last("stick").at, emit.Changed,
 			"stick on src: a server that is down loses its open connections, unless net.ipv4.vs.expire_quiescent_template is 1")
 	}
 	at := b.last("stick-table").at
 	if b.tableOption("peers") != "" {
-		b.remarks.Note(at, draft.Changed, "stick-table peers: start the sync daemon of IPVS, so that other directors know the clients; "+
+		b.remarks.Note(at, emit.Changed, "stick-table peers: start the sync daemon of IPVS, so that other directors know the clients; "+
 			`with the built-in proxy, use the scheduler "mh" instead`)
 	}
 	expire := duration(at, b.tableOption("expire"), &b.remarks)
 	if expire == 0 {
-		b.remarks.Note(at, draft.Changed, "stick-table: it has no expire; a client is forgotten after a day without connections")
+		b.remarks.Note(at, emit.Changed, "stick-table: it has no expire; a client is forgotten after a day without connections")
 		return longPersistence
 	}
 	return max(expire.Round(time.Second), time.Second)
@@ -120,8 +120,8 @@ func (b *backend) noteCookies() {
 	switch {
 	case l.name == "":
 	case b.speaksHTTP():
-		b.remarks.Note(l.at, draft.Impossible, `%s: IPVS does not inspect cookies; persistence = "30m" keeps clients with their server by address`, l.name)
+		b.remarks.Note(l.at, emit.Impossible, `%s: IPVS does not inspect cookies; persistence = "30m" keeps clients with their server by address`, l.name)
 	default:
-		b.remarks.Note(l.at, draft.LeftOut, "%s: left out; it has no effect in mode tcp", l.name)
+		b.remarks.Note(l.at, emit.LeftOut, "%s: left out; it has no effect in mode tcp", l.name)
 	}
 }

@@ -4,13 +4,12 @@ import (
 	"regexp"
 	"slices"
 
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/importer/internal/rolecheck"
+	"luavs/luaapi/importer/emit"
 )
 
 // tcpCheck returns the fields of check.tcp for send and expect rules.
-func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
-	var steps []draft.Fields
+func (b *backend) tcpCheck(rules []*line) (f emit.Fields) {
+	var steps []emit.Fields
 	var taken map[string]bool // the fields of the last step
 	var hexes []string        // that the last step expects
 	var hexAt int             // the index of the field that has them
@@ -19,7 +18,7 @@ func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
 		if expects {
 			match, patterns := b.expectation(l)
 			what, text = "expect "+match, patterns[0]
-			rolecheck.NoteRedis(&b.remarks, l.at, "tcp-check expect", text)
+			emit.NoteRedis(&b.remarks, l.at, "tcp-check expect", text)
 		}
 		field, ok := map[string]string{
 			"send": "send", "send-binary": "send_hex", "expect string": "expect", "expect rstring": "expect_match", "expect binary": "expect_hex",
@@ -45,7 +44,7 @@ func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
 			}
 			hexes = append(hexes, text)
 			hexAt = len(*step)
-			step.Code(field, draft.Texts(hexes...).OneOrList())
+			step.Code(field, emit.Texts(hexes...).OneOrList())
 			continue
 		}
 		if taken[field] {
@@ -58,7 +57,7 @@ func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
 	if len(steps) == 1 {
 		return steps[0]
 	}
-	var list draft.Fields
+	var list emit.Fields
 	for _, step := range steps {
 		list = append(list, step.String())
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxTracks bounds a chain of servers that track each other, which may be a circle.
@@ -15,7 +15,7 @@ const maxTracks = 8
 
 // trackedChecks returns the checks of the server that the option track names, aimed at that server.
 // They name no address if it is the tracker's own, so that all servers of a backend can share one check.
-func (b *backend) trackedChecks(tracker options, own netip.AddrPort) draft.Fields {
+func (b *backend) trackedChecks(tracker options, own netip.AddrPort) emit.Fields {
 	owner, o := b, tracker
 	for range maxTracks {
 		var l *line
@@ -32,13 +32,13 @@ func (b *backend) trackedChecks(tracker options, own netip.AddrPort) draft.Field
 		}
 		isSameServer := addr.Addr() == own.Addr() && cmp.Or(addr.Port(), own.Port()) == own.Port()
 		if owner.method.name == "option external-check" && !isSameServer {
-			tracker.note("track", draft.Impossible, "the program now gets the address and port of this server; make it test the tracked one")
+			tracker.note("track", emit.Impossible, "the program now gets the address and port of this server; make it test the tracked one")
 		}
 		checks := owner.checks(o.with(l.at, aimAt(o, addr, own.Addr())))
 		b.remarks = append(b.remarks, owner.remarks...)
 		return checks
 	}
-	tracker.note("track", draft.Impossible, "expected an enabled server with checks and a fixed address; give this server the check of the other one, with its addr and port")
+	tracker.note("track", emit.Impossible, "expected an enabled server with checks and a fixed address; give this server the check of the other one, with its addr and port")
 	return nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A preference is a use-server rule that depends only on which servers are up.
@@ -49,16 +49,16 @@ func (c *converter) preference(s *section, l *line) (p preference, ok bool) {
 }
 
 // preferredServers returns the option use_server of policy.haproxy.
-func (b *backend) preferredServers(s *draft.Service, stick stickiness) (list draft.Fields) {
+func (b *backend) preferredServers(s *emit.Service, stick stickiness) (list emit.Fields) {
 	for _, l := range b.all("use-server") {
 		p, ok := b.preference(b.section, l)
-		i := slices.IndexFunc(s.Servers, func(server draft.Server) bool { return server.Name == p.server })
+		i := slices.IndexFunc(s.Servers, func(server emit.Server) bool { return server.Name == p.server })
 		// HAProxy would send clients even to a server with weight 0.
 		if !ok || i < 0 || s.Servers[i].Weight == 0 || stick != noSticking {
 			b.noteRule(l)
 			continue
 		}
-		rule := draft.Texts(s.Servers[i].Addr.String())
+		rule := emit.Texts(s.Servers[i].Addr.String())
 		if p.counted != nil {
 			rule.Code("monitor", monitorVariable(p.counted))
 			rule.Code("at_least", p.atLeast)
@@ -68,11 +68,11 @@ func (b *backend) preferredServers(s *draft.Service, stick stickiness) (list dra
 	return list
 }
 
-func monitorVariable(s *section) string { return "monitors[" + draft.Quote(s.name()) + "]" }
+func monitorVariable(s *section) string { return "monitors[" + emit.Quote(s.name()) + "]" }
 
 // writeCounted writes the monitors whose servers the use-server rules count, and returns their sections.
 // They come first, because policies refer to them.
-func (c *converter) writeCounted(p *draft.Policy, sections []*section) (map[*section]bool, error) {
+func (c *converter) writeCounted(p *emit.Policy, sections []*section) (map[*section]bool, error) {
 	written := map[*section]bool{}
 	for _, s := range sections {
 		for _, l := range s.lines {
@@ -96,17 +96,17 @@ func (c *converter) writeCounted(p *draft.Policy, sections []*section) (map[*sec
 	return written, nil
 }
 
-func (b *backend) writeCountedMonitor(p *draft.Policy) error {
+func (b *backend) writeCountedMonitor(p *emit.Policy) error {
 	s := b.monitor()
 	if !b.countsAlike(s) {
-		s.Remarks.Note(b.head.at, draft.Impossible, "nbsrv(%s): use_server counts all servers that are up, with one check and without regard to weights or backups; "+
+		s.Remarks.Note(b.head.at, emit.Impossible, "nbsrv(%s): use_server counts all servers that are up, with one check and without regard to weights or backups; "+
 			"declare those that should count", b.name())
 	}
 	return p.AssignMonitor(monitorVariable(b.section), s)
 }
 
 // countsAlike reports whether nbsrv is the number of servers that are up in the backend's monitor.
-func (b *backend) countsAlike(monitor draft.Service) bool {
+func (b *backend) countsAlike(monitor emit.Service) bool {
 	declared := 0
 	for _, o := range b.servers() {
 		if weight(o) == 0 || o.has("backup") || o.has("agent-check") {

@@ -12,7 +12,7 @@ import (
 
 	"mvdan.cc/sh/v3/syntax"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 var (
@@ -78,7 +78,7 @@ func withoutSudo(words []string) []string {
 }
 
 // rule applies the arguments of ipvsadm to the table, or notes why it cannot.
-func (s *script) rule(at draft.Position, code string, args []string) outcome {
+func (s *script) rule(at emit.Position, code string, args []string) outcome {
 	words := separate(args)
 	isIgnored := s.table.ignore(at, code, words)
 	if isIgnored {
@@ -97,12 +97,12 @@ func (s *script) rule(at draft.Position, code string, args []string) outcome {
 		err = fmt.Errorf("because of %v, %w", cmp.Or(s.guard, s.rulesGuard), errNeedsShell)
 	default:
 		if isFirst && s.guard != nil {
-			s.table.remarks.Note(*s.guard, draft.Changed, "this condition decides whether the script adds its rules; the policy always has them")
+			s.table.remarks.Note(*s.guard, emit.Changed, "this condition decides whether the script adds its rules; the policy always has them")
 		}
 		err = s.table.apply(at, words)
 	}
 	if err != nil {
-		s.table.remarks.Note(at, draft.Impossible, "%s: %v", code, err)
+		s.table.remarks.Note(at, emit.Impossible, "%s: %v", code, err)
 		s.table.addBareService(at, words)
 	}
 	return succeeds
@@ -233,11 +233,11 @@ func (s *script) foreign(stmt *syntax.Stmt, name, args string) {
 	case name == "printf" && strings.HasPrefix(args, "-v"):
 		s.variables.forgetNamedIn(args)
 	}
-	s.table.remarks.Note(s.position(stmt), draft.Changed, "%s: %v", s.code(stmt), errNoRule)
+	s.table.remarks.Note(s.position(stmt), emit.Changed, "%s: %v", s.code(stmt), errNoRule)
 }
 
 func (s *script) refuse(n syntax.Node) {
-	s.table.remarks.Note(s.position(n), draft.Impossible, "%s: %v", s.code(n), errNeedsShell)
+	s.table.remarks.Note(s.position(n), emit.Impossible, "%s: %v", s.code(n), errNeedsShell)
 }
 
 // declare follows export, local and the like. Their options can change a value.

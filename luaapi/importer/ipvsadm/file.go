@@ -11,7 +11,7 @@ import (
 
 	"mvdan.cc/sh/v3/syntax"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxScriptBytes limits what is parsed in one piece, and so the memory of the parser.
@@ -34,11 +34,11 @@ func (r shallowReader) Read(p []byte) (int, error) {
 // A source is a text that is parsed in one piece, with the position of its first line.
 type source struct {
 	text  string
-	start draft.Position
+	start emit.Position
 }
 
-func (src source) position(n syntax.Node) draft.Position {
-	return draft.Position{File: src.start.File, Line: src.start.Line + int(n.Pos().Line()) - 1}
+func (src source) position(n syntax.Node) emit.Position {
+	return emit.Position{File: src.start.File, Line: src.start.Line + int(n.Pos().Line()) - 1}
 }
 
 // code returns the text of a node on one line.
@@ -70,18 +70,18 @@ var controlFlow = regexp.MustCompile(`^\s*(if|case|for|while|until|function)\s|<
 
 // readFile reads a script. Anything else is read line by line: a terminal session with the output of its commands, or
 // a very long list of rules.
-func (s *script) readFile(file draft.File) error {
+func (s *script) readFile(file emit.File) error {
 	if strings.HasSuffix(strings.TrimSpace(file.Text), `\`) {
 		return errors.New(`the last line ends with \: the file seems to be cut off`)
 	}
 	s.flow = flow{}
-	scriptErr := s.read(source{file.Text, draft.Position{File: file.Path, Line: 1}})
+	scriptErr := s.read(source{file.Text, emit.Position{File: file.Path, Line: 1}})
 	if scriptErr == nil {
 		return nil
 	}
 
 	var continued []string
-	for at, line := range draft.Lines(file) {
+	for at, line := range emit.Lines(file) {
 		continued = append(continued, line)
 		if strings.HasSuffix(line, `\`) {
 			continue
@@ -94,9 +94,9 @@ func (s *script) readFile(file draft.File) error {
 		switch {
 		case err == nil:
 		case controlFlow.MatchString(text) || looksLikeRule(text):
-			s.table.remarks.Note(at, draft.Impossible, "%s: %v (%v)", text, errNeedsShell, scriptErr)
+			s.table.remarks.Note(at, emit.Impossible, "%s: %v (%v)", text, errNeedsShell, scriptErr)
 		default:
-			s.table.remarks.Note(at, draft.Changed, "%s: %v", text, errNoRule)
+			s.table.remarks.Note(at, emit.Changed, "%s: %v", text, errNoRule)
 		}
 	}
 	return nil
@@ -136,7 +136,7 @@ func (s *script) followUncalledStart() {
 	if start == nil || !s.table.isUntouched() || slices.ContainsFunc(s.table.remarks, needsDecision) {
 		return
 	}
-	s.table.remarks.Note(s.position(start), draft.Changed, "the script adds no rule by itself, so the policy has those of its function start")
+	s.table.remarks.Note(s.position(start), emit.Changed, "the script adds no rule by itself, so the policy has those of its function start")
 	s.flow = flow{}
 	s.follow(start)
 }

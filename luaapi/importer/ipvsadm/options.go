@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // separate returns arguments with each option and each value as a word of its own: "-At", "-w3" and
@@ -33,7 +33,7 @@ func separate(arguments []string) (words []string) {
 
 // parse returns the change that arguments of ipvsadm make. They may have names of hosts and ports, and
 // leave ports out.
-func (c *converter) parse(at draft.Position, words []string) (ipvs.Change, error) {
+func (c *converter) parse(at emit.Position, words []string) (ipvs.Change, error) {
 	if words[len(words)-1] == "-b" {
 		return ipvs.Change{}, errors.New("-b needs scheduler flags; Linux does not have the full NAT that it selects in DPVS")
 	}
@@ -58,8 +58,8 @@ func (c *converter) parse(at draft.Position, words []string) (ipvs.Change, error
 	if err != nil || !setsDestination {
 		return change, err
 	}
-	if d := draft.InKernel(change.Destination, change.Service.ServiceKey); d != change.Destination {
-		c.remarks.Note(at, draft.Explained, "%v: only -m can change the port, so ipvsadm uses %v", change.Destination.Addr, d.Addr)
+	if d := emit.InKernel(change.Destination, change.Service.ServiceKey); d != change.Destination {
+		c.remarks.Note(at, emit.Explained, "%v: only -m can change the port, so ipvsadm uses %v", change.Destination.Addr, d.Addr)
 		change.Destination = d
 	}
 	return change, nil

@@ -7,15 +7,15 @@ import (
 	"strings"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A converter applies rules to a simulated kernel, which so decides what they mean.
 type converter struct {
-	resolve draft.Resolver
+	resolve emit.Resolver
 	kernel  *ipvs.Memory
 	origins map[entry]*origin
-	remarks draft.Remarks // since the last rule
+	remarks emit.Remarks // since the last rule
 }
 
 // An entry is a service, or with an address, one of its destinations.
@@ -26,13 +26,13 @@ type entry struct {
 
 // An origin is the first rule for an entry.
 type origin struct {
-	at      draft.Position
+	at      emit.Position
 	order   int
-	remarks draft.Remarks
+	remarks emit.Remarks
 }
 
 // Import writes a policy for the table that the rules in files make of an empty one.
-func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
+func Import(p *emit.Policy, files []emit.File, resolve emit.Resolver) error {
 	c := &converter{resolve: resolve, kernel: ipvs.NewMemory(), origins: map[entry]*origin{}}
 	s := newScript(c)
 	for _, file := range files {
@@ -53,11 +53,11 @@ func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 func (c *converter) isUntouched() bool { return len(c.origins) == 0 }
 
 // refuseFirstRule names the first rule of scripts that run none, as when another program calls their functions.
-func (c *converter) refuseFirstRule(files []draft.File) {
-	for at, line := range draft.Lines(files...) {
+func (c *converter) refuseFirstRule(files []emit.File) {
+	for at, line := range emit.Lines(files...) {
 		code, _, _ := strings.Cut(line, "#")
 		if addsEntry(code) {
-			c.remarks.Note(at, draft.Impossible, "%s: %v", strings.TrimSpace(code), errNeedsShell)
+			c.remarks.Note(at, emit.Impossible, "%s: %v", strings.TrimSpace(code), errNeedsShell)
 			return
 		}
 	}
@@ -65,7 +65,7 @@ func (c *converter) refuseFirstRule(files []draft.File) {
 
 // addBareService adds the service of a rule that has an error in its options, so that the rules for its servers do
 // not fail too. If that fails as well, the rule's own note has the reason.
-func (c *converter) addBareService(at draft.Position, words []string) {
+func (c *converter) addBareService(at emit.Position, words []string) {
 	const keyWords = 3 // such as -A -t 10.0.0.1:80
 	hasKey := len(words) > keyWords && !slices.ContainsFunc(words[:keyWords], isUnknown)
 	if hasKey && beginsWith(words, "-A --add-service") {
@@ -80,20 +80,20 @@ func beginsWith(words []string, options string) bool {
 }
 
 // ignore reports whether arguments of ipvsadm leave the table as it is, and notes those that have another effect.
-func (c *converter) ignore(at draft.Position, code string, words []string) bool {
+func (c *converter) ignore(at emit.Position, code string, words []string) bool {
 	switch {
 	case len(words) == 0, beginsWith(words, "- -L -l -n --list -S --save -Z --zero -v --version"):
 		// The lone dash is what a shell makes of the arrow in the output of ipvsadm -L.
 		return true
 	case beginsWith(words, "--set --start-daemon --stop-daemon"):
-		c.remarks.Note(at, draft.Changed, "%s: not part of the IPVS table; keep the command, or see docs/migration/ipvsadm.md for the same in Lua", code)
+		c.remarks.Note(at, emit.Changed, "%s: not part of the IPVS table; keep the command, or see docs/migration/ipvsadm.md for the same in Lua", code)
 		return true
 	}
 	return c.isUntouched() && beginsWith(words, "-C --clear "+deletions)
 }
 
 // apply applies arguments of ipvsadm to the table.
-func (c *converter) apply(at draft.Position, words []string) error {
+func (c *converter) apply(at emit.Position, words []string) error {
 	if beginsWith(words, "-C --clear") {
 		return c.kernel.Flush()
 	}
@@ -116,7 +116,7 @@ func (c *converter) apply(at draft.Position, words []string) error {
 }
 
 // write writes the table in the order of the rules.
-func (c *converter) write(p *draft.Policy) error {
+func (c *converter) write(p *emit.Policy) error {
 	table, err := c.kernel.Table()
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (c *converter) write(p *draft.Policy) error {
 			return err
 		}
 	}
-	rest := make([]draft.Remarks, len(c.origins)) // of what later rules deleted
+	rest := make([]emit.Remarks, len(c.origins)) // of what later rules deleted
 	for _, o := range c.origins {
 		rest[o.order] = o.remarks
 	}
@@ -141,15 +141,15 @@ func (c *converter) write(p *draft.Policy) error {
 	return nil
 }
 
-func needsDecision(n draft.Note) bool { return n.Level == draft.Impossible }
+func needsDecision(n emit.Note) bool { return n.Level == emit.Impossible }
 
-func (c *converter) service(e ipvs.Entry) draft.Service {
+func (c *converter) service(e ipvs.Entry) emit.Service {
 	from := func(server netip.AddrPort) *origin { return c.origins[entry{e.ServiceKey, server}] }
 	own := from(netip.AddrPort{})
-	s := draft.Service{Service: e.Service, At: own.at, Remarks: own.remarks.Take()}
+	s := emit.Service{Service: e.Service, At: own.at, Remarks: own.remarks.Take()}
 	for _, d := range e.Destinations {
-		s.Servers = append(s.Servers, draft.Server{Destination: d.Destination, At: from(d.Addr).at, Remarks: from(d.Addr).remarks.Take()})
+		s.Servers = append(s.Servers, emit.Server{Destination: d.Destination, At: from(d.Addr).at, Remarks: from(d.Addr).remarks.Take()})
 	}
-	slices.SortFunc(s.Servers, func(a, b draft.Server) int { return from(a.Addr).order - from(b.Addr).order })
+	slices.SortFunc(s.Servers, func(a, b emit.Server) int { return from(a.Addr).order - from(b.Addr).order })
 	return s
 }

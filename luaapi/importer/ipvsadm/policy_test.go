@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 func resolve(name string) ([]netip.Addr, error) {
@@ -27,8 +27,8 @@ var layout = regexp.MustCompile(`(\s|-- .*)+`)
 func importAll(t *testing.T, needDecision bool, rows []row) {
 	t.Helper()
 	for _, r := range rows {
-		p := &draft.Policy{}
-		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(r.file, "|", "\n")}}, resolve)
+		p := &emit.Policy{}
+		err := Import(p, []emit.File{{Path: "f", Text: strings.ReplaceAll(r.file, "|", "\n")}}, resolve)
 		code := strings.ReplaceAll(layout.ReplaceAllString(p.Text(), " "), ", }", " }")
 		if err != nil || p.Complete() == needDecision || !strings.Contains(code, r.want) {
 			t.Errorf("%s: want %s, got %v\n%s", r.file, r.want, err, code)
@@ -101,7 +101,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 
 func TestFilesWithoutAPolicy(t *testing.T) {
 	for text, want := range map[string]string{"# ipvsadm -A -t 10.0.0.1:80": "no rule adds", `-A -t 10.0.0.1:80 \`: "cut off"} {
-		if err := Import(&draft.Policy{}, []draft.File{{Text: text}}, resolve); err == nil || !strings.Contains(err.Error(), want) {
+		if err := Import(&emit.Policy{}, []emit.File{{Text: text}}, resolve); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"mvdan.cc/sh/v3/syntax"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A script is imported only if all of its rules run together. A condition that the importer cannot decide may therefore
@@ -28,13 +28,13 @@ type script struct {
 	locals []string
 
 	// rulesGuard is the guard of the first rule.
-	rulesGuard *draft.Position
+	rulesGuard *emit.Position
 }
 
 // A flow says whether the current statement runs.
 type flow struct {
 	// guard is the last undecided condition that it depends on, or nil. Each branch has a pointer of its own.
-	guard *draft.Position
+	guard *emit.Position
 
 	// isOpaque is true in a loop, and in any other construct that the importer does not understand.
 	isOpaque bool

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // shorthand makes a script of a line in which ~ is a line break.
@@ -23,8 +23,8 @@ var shorthand = strings.NewReplacer(
 // importScript returns the policy of a script without its comments, and whether it needs no decision.
 func importScript(t *testing.T, script string) (code string, isComplete bool) {
 	t.Helper()
-	p := &draft.Policy{}
-	err := Import(p, []draft.File{{Path: "f", Text: script}}, resolve)
+	p := &emit.Policy{}
+	err := Import(p, []emit.File{{Path: "f", Text: script}}, resolve)
 	if err != nil {
 		t.Fatalf("%s\n%v", script, err)
 	}

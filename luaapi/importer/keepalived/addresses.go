@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxRange bounds the addresses of one line of a group.
@@ -34,12 +34,12 @@ func (c *converter) group(e *entry) {
 	name := e.value(1)
 	if c.groups[name] != nil {
 		if c.groups[name] != e {
-			c.p.Note(e.at, draft.Explained, "%s: line %d already declares this group", e.text, c.groups[name].at.Line)
+			c.p.Note(e.at, emit.Explained, "%s: line %d already declares this group", e.text, c.groups[name].at.Line)
 		}
 		return
 	}
 	c.groups[name] = e
-	c.p.Open("virtual_server_group "+draft.Quote(name)+" {", e.comment)
+	c.p.Open("virtual_server_group "+emit.Quote(name)+" {", e.comment)
 	for _, line := range e.inner {
 		var made result
 		if len(line.words) > 0 {
@@ -55,7 +55,7 @@ func groupLine(e *entry) result {
 		if _, err := strconv.ParseUint(e.value(1), 10, 32); err != nil {
 			return leftOut("keepalived expects a number")
 		}
-		return result{code: draft.Quote(strings.TrimSpace("fwmark " + e.value(1) + " " + e.value(2)))}
+		return result{code: emit.Quote(strings.TrimSpace("fwmark " + e.value(1) + " " + e.value(2)))}
 	}
 	first, last, ok := addressRange(e.words[0])
 	if !ok {
@@ -67,7 +67,7 @@ func groupLine(e *entry) result {
 		if !ok {
 			return leftOut("keepalived cannot read this port")
 		}
-		all = append(all, draft.Quote(text))
+		all = append(all, emit.Quote(text))
 		if addr == last || !addr.IsValid() {
 			return result{code: strings.Join(all, ", ")}
 		}

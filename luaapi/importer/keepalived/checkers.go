@@ -7,8 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/importer/internal/rolecheck"
+	"luavs/luaapi/importer/emit"
 )
 
 // connections are the words of checkers that connect.
@@ -32,7 +31,7 @@ func (c *converter) checkerRules(block *entry) map[string]rule {
 	case "DNS_CHECK":
 		return with(connections(), map[string]rule{
 			"name": isText,
-			"type": func(e *entry) result { return result{code: "type = " + draft.Quote(strings.ToUpper(e.value(1)))} },
+			"type": func(e *entry) result { return result{code: "type = " + emit.Quote(strings.ToUpper(e.value(1)))} },
 		})
 	case "MISC_CHECK":
 		return with(timings(0), map[string]rule{
@@ -73,7 +72,7 @@ func isHex(e *entry) result {
 	case text == "" || strings.Trim(text, "0123456789abcdefABCDEF \t") != "":
 		return leftOut("keepalived expects hexadecimal digits")
 	}
-	return result{code: e.name() + " " + draft.Quote(text)}
+	return result{code: e.name() + " " + emit.Quote(text)}
 }
 
 // urlRules are the rules of a url block, whose regex gets its options from their own line.
@@ -111,7 +110,7 @@ func urlRules(entries []*entry) map[string]rule {
 				text = "(?" + options + ")" + text
 			}
 			if !endOnly {
-				text = draft.FromPerl(text)
+				text = emit.FromPerl(text)
 			}
 			if _, err := regexp.Compile(text); err != nil {
 				return impossible("LuaVS cannot read this expression: %v", err)
@@ -119,7 +118,7 @@ func urlRules(entries []*entry) map[string]rule {
 			if noMatch {
 				return impossible("LuaVS cannot negate a match; use check.http with a function that fails if the text is present")
 			}
-			return result{code: "regex " + draft.Quote(text)}
+			return result{code: "regex " + emit.Quote(text)}
 		},
 		"regex_no_match": func(*entry) result { return result{} }, "regex_options": isRegexOptions,
 		"regex_stack": passedOver("LuaVS matches without a stack"), "regex_min_offset": whole, "regex_max_offset": whole,
@@ -136,7 +135,7 @@ func statusRule(lines []*entry) rule {
 		if e != lines[0] {
 			return result{}
 		}
-		return result{code: "status_code " + draft.Quote(strings.Join(codes, " "))}
+		return result{code: "status_code " + emit.Quote(strings.Join(codes, " "))}
 	}
 }
 
@@ -160,12 +159,12 @@ var needs = map[string]string{"MISC_CHECK": "misc_path", "HTTP_GET": "url", "SSL
 func (c *converter) checker(e *entry) {
 	kind := e.words[0]
 	if word := needs[kind]; word != "" && !sectionOf(e).has(word) && !e.isUndecided() {
-		c.p.Note(e.at, draft.Changed, "%s: keepalived ignores it, because it has no %s", kind, word)
+		c.p.Note(e.at, emit.Changed, "%s: keepalived ignores it, because it has no %s", kind, word)
 		return
 	}
 	switch kind {
 	case "BFD_CHECK":
-		c.p.Note(e.at, draft.Impossible, "BFD_CHECK: LuaVS does not support BFD; add TCP_CHECK, or leave this virtual server to keepalived")
+		c.p.Note(e.at, emit.Impossible, "BFD_CHECK: LuaVS does not support BFD; add TCP_CHECK, or leave this virtual server to keepalived")
 		return
 	case "FILE_CHECK":
 		c.fileCheck(e)
@@ -183,7 +182,7 @@ func (c *converter) checker(e *entry) {
 		rules = urlRules(e.inner)
 		path := sectionOf(e).line("path")
 		if len(path.words) > 1 {
-			rolecheck.NotePatroni(c.p, path.at, "path", path.words[1], 0)
+			emit.NotePatroni(c.p, path.at, "path", path.words[1], 0)
 		}
 	case "host":
 		rules = connections()
@@ -215,17 +214,17 @@ func (c *converter) fileCheck(e *entry) {
 	name := cmp.Or(own["track_file"], &entry{}).value(1)
 	file := c.files[name]
 	if file == nil {
-		c.p.Note(e.at, draft.Changed, "FILE_CHECK: keepalived ignores it, because there is no track_file %s", name)
+		c.p.Note(e.at, emit.Changed, "FILE_CHECK: keepalived ignores it, because there is no track_file %s", name)
 		return
 	}
 	settings := settled(file.inner, convert(file.inner, map[string]rule{"file": isText, "weight": isText}))
 	if settings["file"] == nil {
-		c.p.Note(file.at, draft.Changed, "%s: keepalived ignores it, because it names no file", file.text)
+		c.p.Note(file.at, emit.Changed, "%s: keepalived ignores it, because it names no file", file.text)
 		return
 	}
-	c.noteInitFile(sectionOf(file), draft.Changed)
+	c.noteInitFile(sectionOf(file), emit.Changed)
 	weight := cmp.Or(own["weight"], settings["weight"])
-	fields := fmt.Sprintf(`path = %s, want = "number"`, draft.Quote(settings["file"].value(1)))
+	fields := fmt.Sprintf(`path = %s, want = "number"`, emit.Quote(settings["file"].value(1)))
 	if weight != nil {
 		if made := isNumber(0, maxNumber)(&entry{words: []string{"weight", strings.TrimPrefix(weight.value(1), "-")}}); made.code != "" {
 			fields += ", weight = " + weight.value(1)

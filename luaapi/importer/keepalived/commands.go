@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // commandWords splits a line as keepalived splits those with a program or a regex: quotes of both kinds and
@@ -108,7 +108,7 @@ func remarkOn(command []string) result {
 	case has("keepalived", "keepalived.service"):
 		return impossible("keepalived will no longer be running; refer to luavs instead, or use luavs yield")
 	case has("|", "||", "&&", ";", ">", ">>", "&>", "2>&1", ">/dev/null"):
-		return result{note: "as with keepalived, no shell interprets this line, so pipes and redirections are passed as arguments", level: draft.Changed}
+		return result{note: "as with keepalived, no shell interprets this line, so pipes and redirections are passed as arguments", level: emit.Changed}
 	}
 	return result{}
 }
@@ -148,9 +148,9 @@ func (c *converter) isUser(e *entry) result {
 func commandCode(command []string, user string) string {
 	plain := !slices.ContainsFunc(command, func(word string) bool { return word == "" || strings.ContainsAny(word, " \t\r\n\v\f\"'\\") })
 	if plain && user == "" {
-		return draft.Quote(strings.Join(command, " "))
+		return emit.Quote(strings.Join(command, " "))
 	}
-	list := draft.Texts(command...)
+	list := emit.Texts(command...)
 	list.Text("user", user)
 	return list.String()
 }

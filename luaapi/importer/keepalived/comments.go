@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // slashes begin a comment in many tutorials. keepalived has no such comments, but it ignores unknown keywords and most
@@ -41,7 +41,7 @@ func entryOf(p piece, within string) *entry {
 }
 
 // writeComments writes each comment on a line of its own.
-func writeComments(p *draft.Policy, comments []string) {
+func writeComments(p *emit.Policy, comments []string) {
 	for _, comment := range comments {
 		p.Line("", comment)
 	}
@@ -85,7 +85,7 @@ type commentedField struct {
 }
 
 // withComments moves the comments of an instance's lines to its fields.
-func (in *instance) withComments(fields draft.Fields) (all []commentedField) {
+func (in *instance) withComments(fields emit.Fields) (all []commentedField) {
 	for _, code := range fields {
 		name, _, _ := strings.Cut(code, " ")
 		field, sources := commentedField{code: code}, fieldSources[name]

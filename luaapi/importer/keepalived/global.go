@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // globalDefs writes what becomes of each line of global_defs. If keepalived stays, it keeps all but the settings of
@@ -47,7 +47,7 @@ func isZeroPause(e *entry) bool {
 
 // timeouts writes lvs_timeouts.
 func (c *converter) timeouts(e *entry) {
-	var f draft.Fields
+	var f emit.Fields
 	for i, word := range e.words {
 		isValid := isNumber(1, maxNumber)(&entry{words: []string{word, e.value(i + 1)}}).code != ""
 		if isValid && slices.Contains([]string{"tcp", "tcpfin", "udp"}, word) {
@@ -82,9 +82,9 @@ var staticBlocks = []string{"static_ipaddress", "static_routes", "static_rules"}
 // noteStatic reports addresses, routes or rules that keepalived sets on any director. Without VRRP, it can go on
 // running for them alone, so they need no decision.
 func (c *converter) noteStatic(e *entry) {
-	level := draft.Changed
+	level := emit.Changed
 	if c.vrrp {
-		level = draft.Impossible
+		level = emit.Impossible
 	}
 	if slices.ContainsFunc(e.inner, func(line *entry) bool { return len(line.words) > 0 }) {
 		c.p.Note(e.at, level, "%s: keepalived removes these when it stops; first move them to the network configuration of the host", e.value(0))

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/luaapi/internal/keywords"
+	"luavs/luaapi/bind/args"
 )
 
 // A grammar has the words that a block knows, and the blocks in it.
@@ -35,23 +35,23 @@ type grammars struct{ file, virtualServer, realServer, values *grammar }
 var allGrammars = makeGrammars()
 
 func makeGrammars() grammars {
-	timing, timeout := keywords.KeepalivedTiming.Words(), []string{"connect_timeout"}
-	connect := slices.Concat(timing, keywords.KeepalivedConnection.Words())
-	httpBlock := block(map[string]*grammar{"url": block(nil, keywords.KeepalivedURL.Words())}, connect, keywords.KeepalivedHTTP.Words())
+	timing, timeout := args.KeepalivedTiming.Words(), []string{"connect_timeout"}
+	connect := slices.Concat(timing, args.KeepalivedConnection.Words())
+	httpBlock := block(map[string]*grammar{"url": block(nil, args.KeepalivedURL.Words())}, connect, args.KeepalivedHTTP.Words())
 	checkers := map[string]*grammar{
 		"HTTP_GET":   httpBlock,
 		"SSL_GET":    httpBlock,
 		"TCP_CHECK":  block(nil, connect),
-		"SMTP_CHECK": block(map[string]*grammar{"host": block(nil, connect)}, connect, keywords.KeepalivedSMTP.Words()),
-		"DNS_CHECK":  block(nil, connect, keywords.KeepalivedDNS.Words()),
-		"MISC_CHECK": block(nil, timing, keywords.KeepalivedMisc.Words()),
-		"UDP_CHECK":  block(nil, connect, keywords.KeepalivedUDP.Words()),
+		"SMTP_CHECK": block(map[string]*grammar{"host": block(nil, connect)}, connect, args.KeepalivedSMTP.Words()),
+		"DNS_CHECK":  block(nil, connect, args.KeepalivedDNS.Words()),
+		"MISC_CHECK": block(nil, timing, args.KeepalivedMisc.Words()),
+		"UDP_CHECK":  block(nil, connect, args.KeepalivedUDP.Words()),
 		"PING_CHECK": block(nil, connect),
 		"FILE_CHECK": block(nil, []string{"track_file", "weight"}),
 		"BFD_CHECK":  block(nil, []string{"name", "alpha"}),
 	}
-	realServer := block(checkers, timing, timeout, keywords.KeepalivedRealServer.Words())
-	virtualServer := block(map[string]*grammar{"real_server": realServer}, timing, timeout, keywords.KeepalivedVirtualServer.Words())
+	realServer := block(checkers, timing, timeout, args.KeepalivedRealServer.Words())
+	virtualServer := block(map[string]*grammar{"real_server": realServer}, timing, timeout, args.KeepalivedVirtualServer.Words())
 
 	values := block(nil)
 	file := block(map[string]*grammar{"virtual_server": virtualServer, "virtual_server_group": values})

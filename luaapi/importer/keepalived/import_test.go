@@ -9,15 +9,15 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/syntax"
+	"luavs/luaapi/importer/emit"
+	"luavs/luaapi/lua/compile"
 )
 
 // imported returns the policy for a configuration.
-func imported(t testing.TB, path, text string, o Options) *draft.Policy {
+func imported(t testing.TB, path, text string, o Options) *emit.Policy {
 	t.Helper()
-	p := &draft.Policy{}
-	if err := Import(p, []draft.File{{Path: path, Text: text}}, o); err != nil {
+	p := &emit.Policy{}
+	if err := Import(p, []emit.File{{Path: path, Text: text}}, o); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -59,32 +59,32 @@ func conf(more string) string {
 func TestNotes(t *testing.T) {
 	for _, tt := range []struct {
 		name, text, want string
-		level            draft.Level
+		level            emit.Level
 	}{
-		{"misspelt", conf("weigth 1"), `weigth 1: unknown keyword (did you mean "weight"?); keepalived 2.2 ignores it`, draft.Changed},
-		{"an equals sign", conf("weight=1"), `weight=1: unknown keyword (did you mean "weight"?); keepalived 2.2 ignores it`, draft.Changed},
-		{"a quote", conf("virtualhost \"a"), `virtualhost "a: it has no value; left out`, draft.LeftOut},
+		{"misspelt", conf("weigth 1"), `weigth 1: unknown keyword (did you mean "weight"?); keepalived 2.2 ignores it`, emit.Changed},
+		{"an equals sign", conf("weight=1"), `weight=1: unknown keyword (did you mean "weight"?); keepalived 2.2 ignores it`, emit.Changed},
+		{"a quote", conf("virtualhost \"a"), `virtualhost "a: it has no value; left out`, emit.LeftOut},
 		{
 			"a quorum out of reach", strings.Replace(conf("weight 2"), "protocol", "quorum 2\nhysteresis 1\nprotocol", 1),
-			"hysteresis 1: the weights of all servers add up to less than quorum plus hysteresis, so keepalived never uses them; LuaVS does", draft.Changed,
+			"hysteresis 1: the weights of all servers add up to less than quorum plus hysteresis, so keepalived never uses them; LuaVS does", emit.Changed,
 		},
-		{"BFD", conf("BFD_CHECK {\nname a\n}"), "BFD_CHECK: LuaVS does not support BFD; add TCP_CHECK, or leave this virtual server to keepalived", draft.Impossible},
-		{"DPVS", "virtual_server 10.0.0.1 80 {\nprotocol TCP\nlb_kind FNAT\nreal_server 1.1.1.1 80 { }\n}", "lb_kind FNAT: FNAT exists only in DPVS, not in Linux IPVS", draft.Impossible},
-		{"any digit", conf("UDP_CHECK {\nrequire_reply 0X\n}"), "require_reply 0X: LuaVS compares whole bytes, so X cannot stand for any digit", draft.Impossible},
-		{"two values", conf("weight 2 3"), "weight 2 3: keepalived reads only weight 2", draft.LeftOut},
-		{"a value of a flag", strings.Replace(conf(""), "protocol", "alpha off\nprotocol", 1), "alpha off: keepalived reads only alpha", draft.LeftOut},
-		{"a quote in a command", conf("notify_up \"/bin/a 'b\""), "notify_up \"/bin/a 'b\": it names no program, or a quote is not closed; left out", draft.LeftOut},
-		{"a name", strings.Replace(conf(""), "real", "real_server web1 80 {\n}\nreal", 1), "real_server web1 80: keepalived ignores it, because it expects an IP address and a port, separated by a space", draft.Changed},
-		{"no include", conf("") + "include none.conf", "include none.conf: no such file", draft.LeftOut},
-		{"an include elsewhere", "include /etc/hostname", "include /etc/hostname: " + errOutside.Error(), draft.Impossible},
-		{"a namespace", conf("") + "net_namespace blue", "net_namespace blue: run luavs in this namespace: ip netns exec blue luavs run ...", draft.Changed},
+		{"BFD", conf("BFD_CHECK {\nname a\n}"), "BFD_CHECK: LuaVS does not support BFD; add TCP_CHECK, or leave this virtual server to keepalived", emit.Impossible},
+		{"DPVS", "virtual_server 10.0.0.1 80 {\nprotocol TCP\nlb_kind FNAT\nreal_server 1.1.1.1 80 { }\n}", "lb_kind FNAT: FNAT exists only in DPVS, not in Linux IPVS", emit.Impossible},
+		{"any digit", conf("UDP_CHECK {\nrequire_reply 0X\n}"), "require_reply 0X: LuaVS compares whole bytes, so X cannot stand for any digit", emit.Impossible},
+		{"two values", conf("weight 2 3"), "weight 2 3: keepalived reads only weight 2", emit.LeftOut},
+		{"a value of a flag", strings.Replace(conf(""), "protocol", "alpha off\nprotocol", 1), "alpha off: keepalived reads only alpha", emit.LeftOut},
+		{"a quote in a command", conf("notify_up \"/bin/a 'b\""), "notify_up \"/bin/a 'b\": it names no program, or a quote is not closed; left out", emit.LeftOut},
+		{"a name", strings.Replace(conf(""), "real", "real_server web1 80 {\n}\nreal", 1), "real_server web1 80: keepalived ignores it, because it expects an IP address and a port, separated by a space", emit.Changed},
+		{"no include", conf("") + "include none.conf", "include none.conf: no such file", emit.LeftOut},
+		{"an include elsewhere", "include /etc/hostname", "include /etc/hostname: " + errOutside.Error(), emit.Impossible},
+		{"a namespace", conf("") + "net_namespace blue", "net_namespace blue: run luavs in this namespace: ip netns exec blue luavs run ...", emit.Changed},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := imported(t, filepath.Join(t.TempDir(), "keepalived.conf"), tt.text, Options{})
 			if len(p.Notes) != 1 || p.Notes[0].Text != tt.want || p.Notes[0].Level != tt.level {
 				t.Errorf("notes: %v; want %q", p.Notes, tt.want)
 			}
-			if p.Complete() == (tt.level == draft.Impossible) {
+			if p.Complete() == (tt.level == emit.Impossible) {
 				t.Errorf("it is complete: %v", p.Complete())
 			}
 		})
@@ -158,7 +158,7 @@ func TestTheDirectoryOfAFileIsThatOnTheDirector(t *testing.T) {
 		{root + "/etc/keepalived/keepalived.conf", root, "/etc/keepalived/up"},
 	} {
 		p := imported(t, tt.path, "include ${_PWD}/web.conf", Options{Root: tt.root})
-		if !strings.Contains(p.Text(), "notify_up "+draft.Quote(tt.want)) {
+		if !strings.Contains(p.Text(), "notify_up "+emit.Quote(tt.want)) {
 			t.Errorf("%s below %q: want %s, got %s", tt.path, tt.root, tt.want, p.Text())
 		}
 	}
@@ -176,7 +176,7 @@ func TestInputThatGrowsIsRefused(t *testing.T) {
 		if err := os.WriteFile(self, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		err := importLines(&draft.Policy{}, []draft.File{{Path: self, Text: text}}, Options{}, 2*maxSequence)
+		err := importLines(&emit.Policy{}, []emit.File{{Path: self, Text: text}}, Options{}, 2*maxSequence)
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -185,11 +185,11 @@ func TestInputThatGrowsIsRefused(t *testing.T) {
 
 func TestTheLimitCountsLines(t *testing.T) {
 	const lines = 7
-	files := []draft.File{{Path: "f", Text: conf("TCP_CHECK { }") + "\n"}}
-	if err := importLines(&draft.Policy{}, files, Options{}, lines); err != nil {
+	files := []emit.File{{Path: "f", Text: conf("TCP_CHECK { }") + "\n"}}
+	if err := importLines(&emit.Policy{}, files, Options{}, lines); err != nil {
 		t.Error(err)
 	}
-	err := importLines(&draft.Policy{}, files, Options{}, lines-1)
+	err := importLines(&emit.Policy{}, files, Options{}, lines-1)
 	if err == nil || !strings.HasPrefix(err.Error(), "f:7: the configuration has more than 6 lines") {
 		t.Errorf("got %v", err)
 	}
@@ -210,11 +210,11 @@ func FuzzImport(f *testing.F) {
 	}
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, text string) {
-		p := &draft.Policy{}
-		if err := importLines(p, []draft.File{{Path: filepath.Join(dir, "keepalived.conf"), Text: text}}, Options{ID: "here"}, 500); err != nil {
+		p := &emit.Policy{}
+		if err := importLines(p, []emit.File{{Path: filepath.Join(dir, "keepalived.conf"), Text: text}}, Options{ID: "here"}, 500); err != nil {
 			return
 		}
-		if _, err := syntax.Parse("policy.lua", []byte(p.Text())); err != nil {
+		if _, err := compile.Parse("policy.lua", []byte(p.Text())); err != nil {
 			t.Errorf("%v\n%s", err, p.Text())
 		}
 	})

@@ -9,9 +9,9 @@ import (
 	"regexp"
 	"strings"
 
-	"luavs/checks/regularfile"
-	"luavs/checks/textfile"
-	"luavs/luaapi/importer/draft"
+	"luavs/internal/files/regularfile"
+	"luavs/internal/files/textfile"
+	"luavs/luaapi/importer/emit"
 )
 
 var includeOf = regexp.MustCompile(`^include[rmwba]?[ \t]+(.*)$`)
@@ -29,12 +29,12 @@ func included(code string) (pattern string, ok bool) {
 }
 
 // include reads the files that match a pattern, in the order of their names.
-func (r *lineReader) include(at draft.Position, pattern, comment string) error {
+func (r *lineReader) include(at emit.Position, pattern, comment string) error {
 	var files []string
 	for _, pattern := range alternatives(pattern) {
 		found, err := r.find(at, pattern)
 		if err != nil {
-			return r.add(piece{at: at, note: fmt.Sprintf("include %s: %v", pattern, err), level: draft.Impossible})
+			return r.add(piece{at: at, note: fmt.Sprintf("include %s: %v", pattern, err), level: emit.Impossible})
 		}
 		files = append(files, found...)
 	}
@@ -44,7 +44,7 @@ func (r *lineReader) include(at draft.Position, pattern, comment string) error {
 	for _, path := range files {
 		text, err := r.open(path)
 		if err != nil {
-			if err := r.add(piece{at: at, note: "include: " + err.Error(), level: draft.Impossible}); err != nil {
+			if err := r.add(piece{at: at, note: "include: " + err.Error(), level: emit.Impossible}); err != nil {
 				return err
 			}
 			continue
@@ -66,7 +66,7 @@ func (r *lineReader) include(at draft.Position, pattern, comment string) error {
 var errOutside = errors.New("is outside the directory of keepalived.conf; pass a directory that contains it with --root, such as --root /")
 
 // find returns the files that match a pattern, as they are called on this machine.
-func (r *lineReader) find(at draft.Position, pattern string) ([]string, error) {
+func (r *lineReader) find(at emit.Position, pattern string) ([]string, error) {
 	switch {
 	case !filepath.IsAbs(pattern):
 		pattern = filepath.Join(filepath.Dir(at.File), pattern)
@@ -140,7 +140,7 @@ func (r *lineReader) open(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return regularfile.ReadAll(file, draft.MaxImportedFile)
+	return regularfile.ReadAll(file, emit.MaxImportedFile)
 }
 
 // alternatives returns the patterns that one with braces stands for: a{b,c} is ab and ac.

@@ -7,13 +7,12 @@ import (
 	"time"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/importer/internal/zeroweight"
+	"luavs/luaapi/importer/emit"
 )
 
 // noteInhibited reports the lines of a virtual server that ask for weight 0 where LuaVS removes the server.
 func (c *converter) noteInhibited(vs *entry, s ipvs.Service) {
-	difference := zeroweight.Difference(s)
+	difference := emit.ZeroWeightDifference(s)
 	if difference == "" {
 		return
 	}
@@ -28,7 +27,7 @@ func (c *converter) noteInhibited(vs *entry, s ipvs.Service) {
 		}
 	}
 	for _, e := range lines {
-		c.p.Note(e.at, draft.Changed, "%s: %s", e.text, difference)
+		c.p.Note(e.at, emit.Changed, "%s: %s", e.text, difference)
 	}
 }
 

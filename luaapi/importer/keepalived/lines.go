@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxLines bounds the lines of all files together, with those that variables and sequences add. It allows
@@ -12,18 +12,18 @@ import (
 const maxLines = 1_000_000
 
 // maxWork bounds the bytes of all lines that are read, with those that variables and sequences add.
-const maxWork = draft.MaxImportedFile
+const maxWork = emit.MaxImportedFile
 
 // maxDepth bounds how deep includes and variables may stand in each other.
 const maxDepth = 32
 
 // A piece is a line, or a part of one that begins or ends at a brace. A brace is a piece of its own.
 type piece struct {
-	at      draft.Position
+	at      emit.Position
 	text    string
 	comment string // behind the text; alone on a line if text is empty
 	note    string // what to tell at this place
-	level   draft.Level
+	level   emit.Level
 }
 
 // A lineReader reads files as keepalived does.
@@ -43,7 +43,7 @@ type lineReader struct {
 
 // file reads the text of a file.
 func (r *lineReader) file(path, text string) error {
-	at := draft.Position{File: path}
+	at := emit.Position{File: path}
 	name := "" // of a variable that goes on
 	for line := range strings.Lines(text) {
 		at.Line++
@@ -72,7 +72,7 @@ func (r *lineReader) file(path, text string) error {
 
 // line reads a line without its comment. If the line begins a variable of several lines, it returns
 // the name.
-func (r *lineReader) line(at draft.Position, code, comment string) (open string, err error) {
+func (r *lineReader) line(at emit.Position, code, comment string) (open string, err error) {
 	r.depth++
 	if r.depth > maxDepth {
 		return "", fmt.Errorf("%s: more than %d levels of nested includes or variables", at, maxDepth)
@@ -123,7 +123,7 @@ func forMachine(code, id string) (rest string, ours bool) {
 }
 
 // split adds a line, with each brace apart.
-func (r *lineReader) split(at draft.Position, code, comment string) error {
+func (r *lineReader) split(at emit.Position, code, comment string) error {
 	var parts []string
 	quoted, from := false, 0
 	for i, c := range []byte(code) {
@@ -144,7 +144,7 @@ func (r *lineReader) split(at draft.Position, code, comment string) error {
 }
 
 // piecesOf returns the pieces for the parts of a line. The last one gets the comment.
-func piecesOf(at draft.Position, parts []string, comment string) (all []piece) {
+func piecesOf(at emit.Position, parts []string, comment string) (all []piece) {
 	for _, part := range parts {
 		part = strings.TrimSpace(part)
 		remark, isRemark := strings.CutPrefix(part, slashes)
@@ -172,7 +172,7 @@ func (r *lineReader) add(line ...piece) error {
 	return nil
 }
 
-func (r *lineReader) tooMany(at draft.Position, what string) error {
+func (r *lineReader) tooMany(at emit.Position, what string) error {
 	return fmt.Errorf("%s: the configuration has more than %d %s once includes, variables and sequences are expanded; import it in parts", at, r.most, what)
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 const smtpPort = "25"
@@ -26,15 +26,15 @@ func (c *converter) mail(global section) {
 	}
 	c.p.Line("", "")
 	if slices.ContainsFunc(recipients, isNoMailbox) {
-		write(c.p, server, result{note: "no mail will be sent; add notify.mail with recipients such as root@localhost", level: draft.Changed})
+		write(c.p, server, result{note: "no mail will be sent; add notify.mail with recipients such as root@localhost", level: emit.Changed})
 		return
 	}
 	if _, _, err := net.SplitHostPort(server.value(1)); err == nil || strings.ContainsAny(server.value(1), " \t") {
-		write(c.p, server, result{note: "no mail will be sent, because keepalived expects a host and a port, separated by a space; write notify.mail", level: draft.Changed})
+		write(c.p, server, result{note: "no mail will be sent, because keepalived expects a host and a port, separated by a space; write notify.mail", level: emit.Changed})
 		return
 	}
-	var f draft.Fields
-	f.Code("to", draft.Texts(recipients...).OneOrList())
+	var f emit.Fields
+	f.Code("to", emit.Texts(recipients...).OneOrList())
 	if from := global.line("notification_email_from").value(1); !isNoMailbox(from) {
 		f.Text("from", from)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 var (
@@ -28,11 +28,11 @@ func isNotifyWord(word string) bool {
 func (c *converter) notifications() {
 	if c.vrrp {
 		for _, e := range c.blocks["vrrp_instance"] {
-			c.scriptTable("instance "+draft.Quote(e.value(1)), nil, e.inner, notifyWords)
+			c.scriptTable("instance "+emit.Quote(e.value(1)), nil, e.inner, notifyWords)
 		}
 		for _, e := range c.blocks["vrrp_sync_group"] {
 			if members := c.declaredMembers(e); len(members) > 0 {
-				c.scriptTable("group "+draft.Quote(e.value(1)), members, e.inner, notifyWords)
+				c.scriptTable("group "+emit.Quote(e.value(1)), members, e.inner, notifyWords)
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func (c *converter) scriptTable(call string, members []string, lines []*entry, w
 	}
 	c.p.Open("scripts."+call+" {", "")
 	if len(members) > 0 {
-		c.p.Entry(strings.Join(draft.Texts(members...), ", "), "")
+		c.p.Entry(strings.Join(emit.Texts(members...), ", "), "")
 	}
 	holds := map[string]*entry{}
 	for _, e := range scripts {
@@ -91,7 +91,7 @@ func (c *converter) scriptTable(call string, members []string, lines []*entry, w
 			made.code, holds[e.value(0)] = e.name()+" = "+made.code, e
 		}
 		if e.value(0) == "startup_script" && made.note == "" {
-			made.note, made.level = "LuaVS does not wait for it; if it must finish first, use ExecStartPre in the unit", draft.Changed
+			made.note, made.level = "LuaVS does not wait for it; if it must finish first, use ExecStartPre in the unit", emit.Changed
 		}
 		write(c.p, e, made)
 	}
@@ -134,7 +134,7 @@ func (c *converter) script(e *entry) result {
 		if user != c.scriptUser() || hasOtherGroup {
 			made.note = cmp.Or(made.note, "it runs as the user "+user+", with that user's groups. If that is meant as an argument, "+
 				"keepalived never ran the script: write program and arguments in one pair of quotes")
-			made.level = max(made.level, draft.Changed)
+			made.level = max(made.level, emit.Changed)
 		}
 	}
 	made.code = commandCode(command, user)

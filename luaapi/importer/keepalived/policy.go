@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks/check"
-	"luavs/luaapi/importer/draft"
+	"luavs/internal/textfmt"
+	"luavs/luaapi/importer/emit"
 )
 
 // Options say how files are read.
@@ -20,7 +20,7 @@ type Options struct {
 
 // A converter writes a policy, and collects what it needs to run.
 type converter struct {
-	p      *draft.Policy
+	p      *emit.Policy
 	files  map[string]*entry   // blocks that name a file to track
 	groups map[string]*entry   // those that are written
 	others []string            // blocks that stay keepalived's
@@ -37,12 +37,12 @@ type converter struct {
 }
 
 // Import writes a policy for the files of keepalived, which are read one after the other.
-func Import(p *draft.Policy, files []draft.File, o Options) error {
+func Import(p *emit.Policy, files []emit.File, o Options) error {
 	return importLines(p, files, o, maxLines)
 }
 
 // importLines imports files that have at most so many lines together, see [maxLines].
-func importLines(p *draft.Policy, files []draft.File, o Options, most int) error {
+func importLines(p *emit.Policy, files []emit.File, o Options, most int) error {
 	r := &lineReader{id: o.ID, root: o.Root, variables: standardVariables(o), most: most}
 	for _, dir := range append([]string{o.Root}, directories(files)...) {
 		if dir == "" {
@@ -87,7 +87,7 @@ func importLines(p *draft.Policy, files []draft.File, o Options, most int) error
 // keepalivedStays reports whether keepalived goes on running for its vrrp_instance blocks.
 func (c *converter) keepalivedStays() bool { return !c.vrrp && len(c.blocks["vrrp_instance"]) > 0 }
 
-func directories(files []draft.File) (all []string) {
+func directories(files []emit.File) (all []string) {
 	for _, file := range files {
 		all = append(all, filepath.Dir(file.Path))
 	}
@@ -124,9 +124,9 @@ func (c *converter) file(entries []*entry) {
 		case e.words[0] == "virtual_server_group":
 			c.group(e)
 		case e.words[0] == "SSL":
-			c.p.Note(e.at, draft.Changed, "SSL: SSL_GET no longer presents a client certificate; to present one, write check = check.https { certificate = ... }")
+			c.p.Note(e.at, emit.Changed, "SSL: SSL_GET no longer presents a client certificate; to present one, write check = check.https { certificate = ... }")
 		case strings.HasPrefix(e.words[0], "net_namespace"):
-			c.p.Note(e.at, draft.Changed, "%s: run luavs in this namespace: ip netns exec %s luavs run ...", e.text, e.value(1))
+			c.p.Note(e.at, emit.Changed, "%s: run luavs in this namespace: ip netns exec %s luavs run ...", e.text, e.value(1))
 		default:
 			c.block(e)
 			blank = strings.HasSuffix(c.p.Text(), "\n\n")
@@ -150,7 +150,7 @@ func (c *converter) block(e *entry) {
 func (c *converter) advise(notFor int) {
 	say := c.p.Advise
 	if notFor > 0 {
-		say("left out %s for other machines; use --id NAME to import the lines of another machine", check.Count(notFor, "line"))
+		say("left out %s for other machines; use --id NAME to import the lines of another machine", textfmt.Count(notFor, "line"))
 	}
 	if c.isPartial {
 		say("an included file could not be read, so notes about missing or unused blocks may be wrong: import again when it can")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 func isThreshold(e *entry) result {
@@ -67,10 +67,10 @@ func isTunnel(vs, rs *entry) bool {
 // realServer writes a real server, or why keepalived has none.
 func (c *converter) realServer(e *entry, it server) {
 	if it.why != "" {
-		c.p.Note(e.at, draft.Changed, "%s: keepalived ignores it, because %s", e.text, it.why)
+		c.p.Note(e.at, emit.Changed, "%s: keepalived ignores it, because %s", e.text, it.why)
 		return
 	}
-	head := "real_server " + draft.Quote(it.address) + " {"
+	head := "real_server " + emit.Quote(it.address) + " {"
 	if len(e.inner) == 0 {
 		c.p.Entry(head+"}", e.comment)
 		return

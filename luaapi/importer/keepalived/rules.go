@@ -8,14 +8,14 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A result is what becomes of an entry: code, a note, or both.
 type result struct {
 	code  string // an entry of a Lua table
 	note  string
-	level draft.Level
+	level emit.Level
 }
 
 // A rule converts an entry without a block.
@@ -26,11 +26,11 @@ func leftOut(format string, args ...any) result {
 }
 
 func changed(format string, args ...any) result {
-	return result{note: fmt.Sprintf(format, args...), level: draft.Changed}
+	return result{note: fmt.Sprintf(format, args...), level: emit.Changed}
 }
 
 func impossible(format string, args ...any) result {
-	return result{note: fmt.Sprintf(format, args...), level: draft.Impossible}
+	return result{note: fmt.Sprintf(format, args...), level: emit.Impossible}
 }
 
 // name returns the word of an entry as Lua has it: sh_port for sh-port.
@@ -65,7 +65,7 @@ func isText(e *entry) result {
 	if e.value(1) == "" {
 		return leftOut("it has no value")
 	}
-	return e.reads(2, e.name()+" "+draft.Quote(e.value(1)))
+	return e.reads(2, e.name()+" "+emit.Quote(e.value(1)))
 }
 
 // isNumber reads a whole number from low to high.
@@ -161,7 +161,7 @@ func convert(entries []*entry, rules map[string]rule) map[*entry]result {
 }
 
 // write writes an entry of a block: what became of it, a comment or a note.
-func write(p *draft.Policy, e *entry, made result) {
+func write(p *emit.Policy, e *entry, made result) {
 	writeComments(p, e.above)
 	e.above = nil // a line may be written more than once
 	switch {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 const execCheck = "check.exec"
@@ -19,19 +19,19 @@ var isProcessName = regexp.MustCompile(`^\w[\w-]*$`).MatchString
 
 // scriptCheck returns the check for the line "script" of a vrrp_script, such as "check.exec", and its first fields.
 // The user may be empty. The line has a command.
-func (c *converter) scriptCheck(e *entry, user string) (check string, f draft.Fields) {
+func (c *converter) scriptCheck(e *entry, user string) (check string, f emit.Fields) {
 	command, behind := commandOf(e)
 	made := remarkOn(command)
 	if len(behind) > 0 && made.note == "" {
-		made = result{note: wordsIgnored, level: draft.Changed}
+		made = result{note: wordsIgnored, level: emit.Changed}
 	}
 	if name := probedProcess(command); name != "" {
 		write(c.p, e, made)
-		return "check.process", draft.Texts(name)
+		return "check.process", emit.Texts(name)
 	}
 	c.allow(command)
 	write(c.p, e, c.vetted(made, command, user))
-	f = draft.Texts(command...)
+	f = emit.Texts(command...)
 	if user != "" {
 		c.p.Needs.User(user)
 		f.Text("user", user)

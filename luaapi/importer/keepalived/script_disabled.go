@@ -9,8 +9,8 @@ import (
 	"syscall"
 
 	"luavs/checks/program"
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/trust"
+	"luavs/internal/files/ownership"
+	"luavs/luaapi/importer/emit"
 )
 
 // keepalived disables a script whose program it cannot find or execute, and runs on without it.
@@ -22,7 +22,7 @@ var isSubshellOrAssignment = regexp.MustCompile(`^(\(|\$\(|` + "`" + `|\w+=)`).M
 
 var disabledShellLine = result{
 	note:  "keepalived never ran it, because it is shell syntax and not a program; left out. To use it, put it in a file",
-	level: draft.Changed,
+	level: emit.Changed,
 }
 
 // isShellLine reports whether only a shell could run a command.
@@ -48,13 +48,13 @@ func (c *converter) mayLack(command []string, user string) bool {
 func (c *converter) vetted(made result, command []string, user string) result {
 	c.survey(command, user)
 	if err := c.refusal(command, user); err != nil {
-		made.note, made.level = "LuaVS will not run it: "+err.Error(), draft.Impossible
+		made.note, made.level = "LuaVS will not run it: "+err.Error(), emit.Impossible
 	}
 	if !c.vrrp { // keepalived continues to hold the VIPs
 		return made
 	}
 	if where := c.whereKeepalivedIsStopped(command); where != "" {
-		made.note, made.level = where+" stops keepalived, which will no longer move the VIPs; "+c.yieldAdvice(), draft.Impossible
+		made.note, made.level = where+" stops keepalived, which will no longer move the VIPs; "+c.yieldAdvice(), emit.Impossible
 	}
 	return made
 }
@@ -65,7 +65,7 @@ func (c *converter) refusal(command []string, user string) error {
 	case errors.Is(err, syscall.ENOEXEC):
 		return err
 	case err == nil && cmp.Or(user, c.scriptUser()) == "root":
-		return program.Command{Args: command, Vet: trust.File}.CannotStart()
+		return program.Command{Args: command, Vet: ownership.Check}.CannotStart()
 	}
 	return nil
 }

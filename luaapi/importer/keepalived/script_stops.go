@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks/regularfile"
+	"luavs/internal/files/regularfile"
 )
 
 // Many pairs fail over by a script that stops keepalived. Once LuaVS holds the VIPs, such a script succeeds or fails

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxSequence bounds the numbers of one ~SEQ.
@@ -18,7 +18,7 @@ var (
 )
 
 // repeat reads a line that begins with ~SEQ or ~LST once for each value of its variables.
-func (r *lineReader) repeat(at draft.Position, code string) error {
+func (r *lineReader) repeat(at emit.Position, code string) error {
 	names, sets, text := r.values(code, at)
 	if r.lines+len(sets) > r.most {
 		return r.tooMany(at, "lines")
@@ -46,7 +46,7 @@ func (r *lineReader) repeat(at draft.Position, code string) error {
 
 // values returns the variables of a sequence, their values one time after the other, and the line that
 // is repeated.
-func (r *lineReader) values(code string, at draft.Position) (names []string, sets [][]string, text string) {
+func (r *lineReader) values(code string, at emit.Position) (names []string, sets [][]string, text string) {
 	if m := listOf.FindStringSubmatch(code); m != nil {
 		items := listItems(m[1])
 		if len(items) < 2 {

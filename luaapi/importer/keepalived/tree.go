@@ -6,20 +6,20 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/args"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/importer/emit"
 )
 
 // An entry is a line of a block: a word with its values, which may have a block of its own, a comment,
 // or a note.
 type entry struct {
-	at      draft.Position
+	at      emit.Position
 	text    string   // as it stands there
 	words   []string // the word and its values; none for a comment or a note
 	comment string
 	above   []string // in a block without a grammar: the comments on the lines before it
 	note    string
-	level   draft.Level
+	level   emit.Level
 
 	isBlock bool
 	inner   []*entry
@@ -38,7 +38,7 @@ func (e *entry) value(n int) string {
 // isUndecided reports whether an entry is or contains a note that needs a decision, such as an include that cannot be
 // read. What seems to be missing from it may then exist.
 func (e *entry) isUndecided() bool {
-	return e.level == draft.Impossible || slices.ContainsFunc(e.inner, (*entry).isUndecided)
+	return e.level == emit.Impossible || slices.ContainsFunc(e.inner, (*entry).isUndecided)
 }
 
 // A treeReader builds blocks from pieces as keepalived does.
@@ -52,7 +52,7 @@ func (t *treeReader) file() []*entry { return t.block(allGrammars.file, nil) }
 
 // block reads the entries of a block up to its closing brace. head is nil for the file itself.
 func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
-	note := func(at draft.Position, level draft.Level, text string) {
+	note := func(at emit.Position, level emit.Level, text string) {
 		all = append(all, &entry{at: at, note: text, level: level})
 	}
 	wantBrace := head != nil
@@ -71,7 +71,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 				}
 				continue
 			}
-			note(head.at, draft.Changed, head.text+": its opening brace is missing")
+			note(head.at, emit.Changed, head.text+": its opening brace is missing")
 		}
 		e := entryOf(p, "")
 		switch {
@@ -81,7 +81,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 			}
 			return all
 		case len(e.words) == 0:
-			note(p.at, draft.LeftOut, p.text+": its quote is not closed")
+			note(p.at, emit.LeftOut, p.text+": its quote is not closed")
 		case g == allGrammars.values:
 			all = append(all, e)
 		case g.blocks[e.words[0]] != nil:
@@ -100,7 +100,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 		}
 	}
 	if head != nil {
-		note(head.at, draft.Changed, head.text+": its closing brace is missing, so everything that follows belongs to it")
+		note(head.at, emit.Changed, head.text+": its closing brace is missing, so everything that follows belongs to it")
 	}
 	return all
 }
@@ -145,15 +145,15 @@ func (t *treeReader) skip(block *entry) (all []*entry) {
 
 // unknown tells about a word that a block does not know. keepalived passes over the word and over its
 // opening brace, so that the closing one ends the block around it. The word is harmless only if [ignoredWords] says so.
-func (t *treeReader) unknown(g *grammar, head, e *entry) (string, draft.Level) {
+func (t *treeReader) unknown(g *grammar, head, e *entry) (string, emit.Level) {
 	word := e.words[0]
 	switch {
 	case head == nil:
-		return t.unknownAtTop(g, e), draft.Changed
+		return t.unknownAtTop(g, e), emit.Changed
 	case word == "{":
-		return "{: keepalived ignores this brace, so the matching } closes " + head.text, draft.Changed
+		return "{: keepalived ignores this brace, so the matching } closes " + head.text, emit.Changed
 	case word == "virtual_server" || word == "real_server":
-		return fmt.Sprintf("%s: keepalived ignores it, because a } is missing above, which puts it inside %s of line %d", e.text, head.words[0], head.at.Line), draft.Changed
+		return fmt.Sprintf("%s: keepalived ignores it, because a } is missing above, which puts it inside %s of line %d", e.text, head.words[0], head.at.Line), emit.Changed
 	}
 	name, _, _ := strings.Cut(word, "=")
 	made, isListed := ignoredWords[word]
@@ -163,7 +163,7 @@ func (t *treeReader) unknown(g *grammar, head, e *entry) (string, draft.Level) {
 	text := e.text + ": " + made.note
 	if t.next < len(t.pieces) && t.pieces[t.next].text == "{" {
 		t.next++
-		return text + ", so its } closes " + head.text, draft.Changed
+		return text + ", so its } closes " + head.text, emit.Changed
 	}
 	return text, made.level
 }
@@ -186,7 +186,7 @@ func (t *treeReader) unknownAtTop(g *grammar, e *entry) string {
 func (t *treeReader) skipToNextBlock(line int) int {
 	for ; t.next < len(t.pieces); t.next++ {
 		p := t.pieces[t.next]
-		if p.level == draft.Impossible { // an include that was not read may have such a word
+		if p.level == emit.Impossible { // an include that was not read may have such a word
 			break
 		}
 		word, _, _ := strings.Cut(strings.ReplaceAll(p.text, "\t", " "), " ")

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxExpanded bounds a line with its variables replaced, in bytes.
@@ -16,7 +16,7 @@ const maxExpanded = 4 << 10
 // A variable has the lines of its value.
 type variable struct {
 	lines    []string
-	computed func(at draft.Position, argument string) string // instead of lines
+	computed func(at emit.Position, argument string) string // instead of lines
 }
 
 type variables map[string]variable
@@ -60,7 +60,7 @@ func (v variables) extend(name, code string) (open string) {
 
 // expand replaces the variables in a line. more are the lines that follow from a variable with several,
 // which counts only at the end.
-func (v variables) expand(code string, at draft.Position) (first string, more []string, changed bool) {
+func (v variables) expand(code string, at emit.Position) (first string, more []string, changed bool) {
 	if !strings.Contains(code, "$") {
 		return code, nil, false
 	}
@@ -104,8 +104,8 @@ func standardVariables(o Options) variables {
 	text := func(value string) variable { return variable{lines: []string{value}} }
 	return variables{
 		"_HASH": text("#"), "_BANG": text("!"), "_INSTANCE": text(o.ID),
-		"_PWD": {computed: func(at draft.Position, _ string) string { return onDirector(filepath.Dir(at.File), o.Root) }},
-		"_ENV": {computed: func(_ draft.Position, name string) string { return os.Getenv(strings.TrimSpace(name)) }},
+		"_PWD": {computed: func(at emit.Position, _ string) string { return onDirector(filepath.Dir(at.File), o.Root) }},
+		"_ENV": {computed: func(_ emit.Position, name string) string { return os.Getenv(strings.TrimSpace(name)) }},
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 var schedulers = []string{
@@ -26,17 +26,17 @@ func isScheduler(e *entry) result {
 func isForwarding(e *entry) result {
 	switch e.value(1) {
 	case "NAT", "DR", "TUN":
-		return result{code: e.name() + " " + draft.Quote(strings.Join(e.words[1:], " "))}
+		return result{code: e.name() + " " + emit.Quote(strings.Join(e.words[1:], " "))}
 	case "FNAT":
 		return impossible("FNAT exists only in DPVS, not in Linux IPVS")
 	}
-	return result{note: "keepalived does not know this method, and uses NAT unless another line sets one", level: draft.Changed}
+	return result{note: "keepalived does not know this method, and uses NAT unless another line sets one", level: emit.Changed}
 }
 
 func isProtocol(e *entry) result {
 	switch protocol := strings.ToUpper(e.value(1)); protocol {
 	case "TCP", "UDP", "SCTP":
-		return e.reads(2, "protocol "+draft.Quote(protocol))
+		return e.reads(2, "protocol "+emit.Quote(protocol))
 	}
 	return leftOut("keepalived does not know this protocol")
 }
@@ -56,7 +56,7 @@ func isEndpoint(e *entry) result {
 	if !ok {
 		return leftOut("keepalived cannot read this address")
 	}
-	return e.reads(3, e.name()+" "+draft.Quote(text))
+	return e.reads(3, e.name()+" "+emit.Quote(text))
 }
 
 func (c *converter) virtualServerRules() map[string]rule {
@@ -142,7 +142,7 @@ func (c *converter) virtualServer(e *entry) {
 		why = "it has no real servers"
 	}
 	if why != "" {
-		c.p.Note(e.at, draft.Changed, "%s: keepalived ignores this virtual server, because %s", e.text, why)
+		c.p.Note(e.at, emit.Changed, "%s: keepalived ignores this virtual server, because %s", e.text, why)
 		return
 	}
 	results := convert(e.inner, c.virtualServerRules())
@@ -155,11 +155,11 @@ func (c *converter) virtualServer(e *entry) {
 		results[set] = c.suspension(e, results[set])
 	}
 	if set := v["sorry_server"]; set != nil && c.movesToVIP(e, v) {
-		results[set] = result{code: results[set].code, note: sorryAtVIP, level: draft.Changed}
+		results[set] = result{code: results[set].code, note: sorryAtVIP, level: emit.Changed}
 	}
-	c.p.Open("virtual_server "+draft.Quote(where)+" {", e.comment)
+	c.p.Open("virtual_server "+emit.Quote(where)+" {", e.comment)
 	if len(e.words) > 3 {
-		c.p.Note(e.at, draft.Explained, "%s: keepalived ignores everything after the port", e.text)
+		c.p.Note(e.at, emit.Explained, "%s: keepalived ignores everything after the port", e.text)
 	}
 	if c.hasAddress(e) {
 		c.complete(e, v, results)
@@ -207,7 +207,7 @@ func (c *converter) suspension(vs *entry, made result) result {
 	case !c.hasAddress(vs):
 		return leftOut("keepalived ignores it for a firewall mark")
 	case slices.ContainsFunc(vs.inner, func(rs *entry) bool { return sectionOf(rs).has("MISC_CHECK") }):
-		made.note, made.level = "LuaVS also runs the program of a MISC_CHECK on a director without the address; make sure that it does no harm there", draft.Impossible
+		made.note, made.level = "LuaVS also runs the program of a MISC_CHECK on a director without the address; make sure that it does no harm there", emit.Impossible
 	}
 	return made
 }
@@ -229,14 +229,14 @@ func (c *converter) complete(e *entry, v map[string]*entry, results map[*entry]r
 	if set := v["protocol"]; set != nil {
 		protocol = strings.ToUpper(set.value(1))
 	} else {
-		c.p.Note(e.at, draft.Changed, "%s: it has no protocol line, so keepalived uses UDP", e.text)
+		c.p.Note(e.at, emit.Changed, "%s: it has no protocol line, so keepalived uses UDP", e.text)
 		c.p.Entry(`protocol "UDP"`, "")
 	}
 	if set := v["ops"]; set != nil && protocol != "UDP" {
 		results[set] = leftOut("keepalived supports it only for UDP")
 	}
 	if c.isForAllPorts(e) && v["persistence_timeout"] == nil && v["persistence_granularity"] == nil {
-		c.p.Note(e.at, draft.Changed, "%s: without a port, keepalived makes it persistent", e.text)
+		c.p.Note(e.at, emit.Changed, "%s: without a port, keepalived makes it persistent", e.text)
 		c.p.Entry("persistence_timeout (360)", "")
 	}
 }
@@ -271,7 +271,7 @@ func (c *converter) limitQuorum(v map[string]*entry, results map[*entry]result, 
 	made := result{note: "keepalived keeps it below the quorum"}
 	if quorum+hysteresis > max(sum, quorum) {
 		hysteresis = 0
-		made = result{note: "the weights of all servers add up to less than quorum plus hysteresis, so keepalived never uses them; LuaVS does", level: draft.Changed}
+		made = result{note: "the weights of all servers add up to less than quorum plus hysteresis, so keepalived never uses them; LuaVS does", level: emit.Changed}
 	}
 	if hysteresis != given {
 		made.code = fmt.Sprintf("hysteresis (%d)", hysteresis)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/args"
+	"luavs/luaapi/bind/args"
 )
 
 // A vocabulary says what becomes of keywords from which no code is made. A keyword counts as harmless only if

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // levelAt returns the highest level of the notes on the first line of a configuration that has a text, and whether
 // there is such a note. In the configuration, a semicolon ends a line.
-func levelAt(t *testing.T, conf, text string) (level draft.Level, isNoted bool) {
+func levelAt(t *testing.T, conf, text string) (level emit.Level, isNoted bool) {
 	t.Helper()
 	before, _, _ := strings.Cut(strings.ReplaceAll(conf, ";", "\n"), text)
 	line := 1 + strings.Count(before, "\n")
@@ -33,30 +33,30 @@ func TestOnlyAListedKeywordIsHarmless(t *testing.T) {
 	web := vrrpConf("web", "")
 	for _, tt := range []struct {
 		word, conf string
-		want       draft.Level
+		want       emit.Level
 	}{
-		{"novelty", globalConf("novelty 1") + web, draft.Changed},
-		{"novelty", globalConf("novelty 1") + conf(""), draft.Changed},
-		{"novelty", vrrpConf("web", "novelty 1"), draft.Changed},
-		{"novelty", "vrrp_sync_group g {; group { web }; novelty 1; };" + web, draft.Changed},
-		{"novelty", "vrrp_script s {; script /bin/true; novelty 1; };" + vrrpConf("web", tracksScript), draft.Changed},
-		{"novelty", "novelty 1;" + web, draft.Changed},
-		{"novelty", serviceConf("novelty 1", ""), draft.Changed},
-		{"novelty", conf("TCP_CHECK {; novelty 1; }"), draft.Changed},
-		{"router_id", globalConf("router_id lb1") + web, draft.LeftOut},
-		{"nat_mask", serviceConf("nat_mask 255.0.0.0", ""), draft.LeftOut},
-		{"vrrp_garp_interval", globalConf("vrrp_garp_interval 0") + web, draft.LeftOut},
-		{"vrrp_garp_interval", globalConf("vrrp_garp_interval 0.01") + web, draft.Changed},
-		{"vrrp_garp_master_refresh", globalConf("vrrp_garp_master_refresh often") + web, draft.Changed},
-		{"garp_group", "garp_group { garp_interval 1 };" + web, draft.Changed},
-		{"vrrp_delay_after_boot", globalConf("vrrp_delay_after_boot 9") + web, draft.Changed},
-		{"vrrp_startup_delay", globalConf("vrrp_startup_delay 9") + conf(""), draft.LeftOut},
-		{"nftables_ipvs", globalConf("nftables_ipvs") + web + conf(""), draft.Changed},
-		{"static_routes", "static_routes { 10.2.0.0/24 dev eth0 };" + conf(""), draft.Changed},
-		{"bind_port", conf("TCP_CHECK {; bind_port 9; }"), draft.Changed},
-		{"regex_max_offset", conf("HTTP_GET {; url {; path /; regex a; regex_max_offset 9; }; }"), draft.Changed},
-		{"HTTP_GET", conf("HTTP_GET {; }"), draft.Changed},
-		{"virtual_server", "virtual_server 10.0.0.1 80 {; }", draft.Changed},
+		{"novelty", globalConf("novelty 1") + web, emit.Changed},
+		{"novelty", globalConf("novelty 1") + conf(""), emit.Changed},
+		{"novelty", vrrpConf("web", "novelty 1"), emit.Changed},
+		{"novelty", "vrrp_sync_group g {; group { web }; novelty 1; };" + web, emit.Changed},
+		{"novelty", "vrrp_script s {; script /bin/true; novelty 1; };" + vrrpConf("web", tracksScript), emit.Changed},
+		{"novelty", "novelty 1;" + web, emit.Changed},
+		{"novelty", serviceConf("novelty 1", ""), emit.Changed},
+		{"novelty", conf("TCP_CHECK {; novelty 1; }"), emit.Changed},
+		{"router_id", globalConf("router_id lb1") + web, emit.LeftOut},
+		{"nat_mask", serviceConf("nat_mask 255.0.0.0", ""), emit.LeftOut},
+		{"vrrp_garp_interval", globalConf("vrrp_garp_interval 0") + web, emit.LeftOut},
+		{"vrrp_garp_interval", globalConf("vrrp_garp_interval 0.01") + web, emit.Changed},
+		{"vrrp_garp_master_refresh", globalConf("vrrp_garp_master_refresh often") + web, emit.Changed},
+		{"garp_group", "garp_group { garp_interval 1 };" + web, emit.Changed},
+		{"vrrp_delay_after_boot", globalConf("vrrp_delay_after_boot 9") + web, emit.Changed},
+		{"vrrp_startup_delay", globalConf("vrrp_startup_delay 9") + conf(""), emit.LeftOut},
+		{"nftables_ipvs", globalConf("nftables_ipvs") + web + conf(""), emit.Changed},
+		{"static_routes", "static_routes { 10.2.0.0/24 dev eth0 };" + conf(""), emit.Changed},
+		{"bind_port", conf("TCP_CHECK {; bind_port 9; }"), emit.Changed},
+		{"regex_max_offset", conf("HTTP_GET {; url {; path /; regex a; regex_max_offset 9; }; }"), emit.Changed},
+		{"HTTP_GET", conf("HTTP_GET {; }"), emit.Changed},
+		{"virtual_server", "virtual_server 10.0.0.1 80 {; }", emit.Changed},
 	} {
 		if got, isNoted := levelAt(t, tt.conf, tt.word); !isNoted || got != tt.want {
 			t.Errorf("%s: has a note: %v, of level %d; want %d in\n%s", tt.word, isNoted, got, tt.want, tt.conf)
@@ -109,7 +109,7 @@ func TestInhibitIsReportedWhereLuaVSRemovesTheServer(t *testing.T) {
 		{serviceConf("lb_algo sh"+inhibit, ""), true},
 		{serviceConf("lb_algo sh; sh-fallback"+inhibit, ""), false},
 	} {
-		if level, _ := levelAt(t, tt.conf, "inhibit"); (level == draft.Changed) != tt.differs {
+		if level, _ := levelAt(t, tt.conf, "inhibit"); (level == emit.Changed) != tt.differs {
 			t.Errorf("want a note: %v, in\n%s", tt.differs, tt.conf)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 const maxAdvertised = 255 // keepalived excludes the addresses beyond
@@ -26,7 +26,7 @@ func (in *instance) readAddresses() {
 	if first := slices.Concat(advertised, in.peers); len(first) > 0 {
 		in.is6 = strings.Contains(first[0].value(0), ":")
 	} else if in.has("native_ipv6") {
-		in.notes.Note(in.line("native_ipv6").at, draft.Changed, `native_ipv6: without addresses, vrrp uses IPv4; set multicast = "ff02::12" and version = 3`)
+		in.notes.Note(in.line("native_ipv6").at, emit.Changed, `native_ipv6: without addresses, vrrp uses IPv4; set multicast = "ff02::12" and version = 3`)
 	}
 	for i, e := range slices.Concat(advertised, in.list("virtual_ipaddress_excluded")) {
 		ip, err := netip.ParseAddr(withoutPrefix(e.value(0)))
@@ -35,7 +35,7 @@ func (in *instance) readAddresses() {
 			continue
 		}
 		if i < len(advertised) && ip.Is6() != in.is6 {
-			in.notes.Note(e.at, draft.LeftOut, "%s: keepalived ignores it, because the first address is of the other family", e.text)
+			in.notes.Note(e.at, emit.LeftOut, "%s: keepalived ignores it, because the first address is of the other family", e.text)
 			continue
 		}
 		a := virtualAddress{line: e, ip: ip, device: in.device, excluded: i >= min(len(advertised), maxAdvertised)}
@@ -57,11 +57,11 @@ func (in *instance) readAddressOptions(a *virtualAddress) {
 			a.label = e.value(i)
 		case "brd", "broadcast":
 			i++
-			in.notes.Note(e.at, draft.Changed, "%s: LuaVS sets no broadcast address", e.text)
+			in.notes.Note(e.at, emit.Changed, "%s: LuaVS sets no broadcast address", e.text)
 		case "scope":
 			i++
 			if e.value(i) != "global" {
-				in.notes.Note(e.at, draft.Changed, "%s: the address gets its default scope", e.text)
+				in.notes.Note(e.at, emit.Changed, "%s: the address gets its default scope", e.text)
 			}
 		case "no_track":
 			a.untracked = true
@@ -78,17 +78,17 @@ func (in *instance) readAddressOptions(a *virtualAddress) {
 
 // noteRestored reports an address, route or rule with no_track, which keepalived lets other programs delete.
 func (in *instance) noteRestored(e *entry) {
-	in.notes.Note(e.at, draft.Changed, "%s: if another program deletes it, the director stays master, but LuaVS restores it", e.text)
+	in.notes.Note(e.at, emit.Changed, "%s: if another program deletes it, the director stays master, but LuaVS restores it", e.text)
 }
 
 func (in *instance) hasAddressOn(device string) bool {
 	return slices.ContainsFunc(in.addresses, func(a virtualAddress) bool { return a.device == device })
 }
 
-func (c *converter) addressFields(in *instance) (f draft.Fields) {
-	var all draft.Fields
+func (c *converter) addressFields(in *instance) (f emit.Fields) {
+	var all emit.Fields
 	for _, a := range in.addresses {
-		item := draft.Texts(a.line.value(0))
+		item := emit.Texts(a.line.value(0))
 		if a.device != in.device {
 			item.Text("interface", a.device)
 		}
@@ -119,7 +119,7 @@ func (in *instance) hasVirtualMAC() bool {
 	if slices.ContainsFunc(e.words, func(word string) bool { return strings.Contains(word, ":") }) {
 		in.decide(e, "virtual_mac has only the standard MAC address; first remove this one on all directors")
 	}
-	in.notes.Note(e.at, draft.Changed, "%s: the macvlan interface gets another name that starts with vrrp; review firewall rules that name it", e.text)
+	in.notes.Note(e.at, emit.Changed, "%s: the macvlan interface gets another name that starts with vrrp; review firewall rules that name it", e.text)
 	return in.hasAddressOn(in.device)
 }
 
@@ -132,6 +132,6 @@ func (in *instance) noteAccept() {
 	case refuses:
 		in.decide(in.line("no_accept"), "LuaVS adds no firewall rules; drop packets to the VIPs in your own firewall")
 	case in.strict && !overridesStrict:
-		in.notes.Note(in.head.at, draft.Changed, "%s: in strict mode, keepalived drops packets to the addresses; LuaVS adds no firewall rules", in.head.text)
+		in.notes.Note(in.head.at, emit.Changed, "%s: in strict mode, keepalived drops packets to the addresses; LuaVS adds no firewall rules", in.head.text)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A failover is what a file says about VRRP. It is read as a whole before anything is written, because
@@ -22,7 +22,7 @@ type syncGroup struct {
 	head    *entry
 	members []*instance
 	tracks  []track
-	notes   draft.Remarks
+	notes   emit.Remarks
 }
 
 func readFailover(entries []*entry, global section) *failover {
@@ -62,7 +62,7 @@ func (g *syncGroup) gather(all []*instance) {
 		for _, name := range e.words {
 			i := slices.IndexFunc(all, func(in *instance) bool { return in.name() == name && in.group == nil })
 			if i < 0 {
-				g.notes.Note(e.at, draft.LeftOut, "group %s: keepalived ignores it, because there is no such vrrp_instance, or it is in a group already", name)
+				g.notes.Note(e.at, emit.LeftOut, "group %s: keepalived ignores it, because there is no such vrrp_instance, or it is in a group already", name)
 				continue
 			}
 			all[i].group, g.members = g, append(g.members, all[i])
@@ -88,7 +88,7 @@ func (c *converter) vrrpBlock(e *entry) {
 	case "vrrp_script", "vrrp_track_process", "vrrp_track_file", "track_file":
 		c.declare(c.failover.trackers[e])
 	case "interface_up_down_delays":
-		c.p.Note(e.at, draft.Impossible, "%s: LuaVS follows the interfaces of the addresses immediately; for others, set rise and fall in check.interface", word)
+		c.p.Note(e.at, emit.Impossible, "%s: LuaVS follows the interfaces of the addresses immediately; for others, set rise and fall in check.interface", word)
 	default:
 		c.noteUnknown(e, nil)
 	}

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"luavs/engine/vrrp"
-	"luavs/luaapi/importer/draft"
+	"luavs/engine/ha/vrrp"
+	"luavs/luaapi/importer/emit"
 )
 
 // The keywords of an instance from which each field of garp is made. In global_defs, they begin with vrrp_.
@@ -18,8 +18,8 @@ var (
 
 // garpFields carry over the gratuitous ARP that the file asks for. Where keepalived has several settings for one field,
 // the one counts that serves a slow or forgetful router best.
-func (in *instance) garpFields() (f draft.Fields) {
-	var garp draft.Fields
+func (in *instance) garpFields() (f emit.Fields) {
+	var garp emit.Fields
 	if intervals := in.garpValues(garpRefreshWords); len(intervals) > 0 {
 		garp.Duration("refresh", time.Duration(slices.Min(intervals))*time.Second)
 	}
@@ -28,7 +28,7 @@ func (in *instance) garpFields() (f draft.Fields) {
 	}
 	count := slices.Max(append(in.garpValues(garpCountWords), 1))
 	if count > vrrp.MaxGARPCount {
-		in.notes.Note(in.head.at, draft.Changed, "%s: LuaVS sends %d gratuitous ARP packets at a time, instead of %d", in.head.text, vrrp.MaxGARPCount, count)
+		in.notes.Note(in.head.at, emit.Changed, "%s: LuaVS sends %d gratuitous ARP packets at a time, instead of %d", in.head.text, vrrp.MaxGARPCount, count)
 	}
 	if count > 1 {
 		garp.Number("count", min(count, vrrp.MaxGARPCount))
@@ -53,7 +53,7 @@ func (in *instance) garpValues(words []string) (all []int) {
 		}
 		n, err := strconv.ParseUint(value, 10, 31)
 		if err != nil && e.text != "" {
-			in.notes.Note(e.at, draft.Changed, "%s: keepalived ignores it, because it expects an integer", e.text)
+			in.notes.Note(e.at, emit.Changed, "%s: keepalived ignores it, because it expects an integer", e.text)
 		}
 		if err == nil && n > 0 {
 			all = append(all, int(n))

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 const (
@@ -25,7 +25,7 @@ type instance struct {
 	section
 	head   *entry
 	global section
-	notes  draft.Remarks
+	notes  emit.Remarks
 
 	device       string
 	id           int
@@ -44,7 +44,7 @@ func (in *instance) name() string { return in.head.value(1) }
 
 // decide notes a line that needs a decision.
 func (in *instance) decide(e *entry, why string) {
-	in.notes.Note(e.at, draft.Impossible, "%s: %s", e.text, why)
+	in.notes.Note(e.at, emit.Impossible, "%s: %s", e.text, why)
 }
 
 func readInstance(e *entry, global section) *instance {
@@ -82,20 +82,20 @@ func (in *instance) readPriority() {
 		in.startsMaster = in.priority == ownerPriority
 	}
 	if in.priority == 1 {
-		in.notes.Note(in.line("priority").at, draft.Changed, "priority 1: LuaVS advertises at least 2; if another director has 2, raise that first, or it will not preempt")
+		in.notes.Note(in.line("priority").at, emit.Changed, "priority 1: LuaVS advertises at least 2; if another director has 2, raise that first, or it will not preempt")
 	}
 }
 
 // instance writes a vrrp that works beside a keepalived with the same vrrp_instance.
 func (c *converter) instance(in *instance) {
-	var f draft.Fields
+	var f emit.Fields
 	f.Text("interface", in.device)
 	f.Number("id", in.id)
 	f = slices.Concat(f, c.addressFields(in), in.transportFields(), in.protocolFields(), in.electionFields())
 	f = slices.Concat(f, c.sync.fieldsOf(in), in.garpFields(), c.routingFields(in), c.trackFields(in), c.fitFields())
 
 	c.separate()
-	c.p.Open("vrrp "+draft.Quote(in.name())+" {", in.head.comment)
+	c.p.Open("vrrp "+emit.Quote(in.name())+" {", in.head.comment)
 	c.p.Remarks(in.notes)
 	fields := in.withComments(f)
 	c.noteRest(in.head, in.section, instanceWords)
@@ -111,7 +111,7 @@ func (c *converter) instance(in *instance) {
 }
 
 // transportFields say where adverts go.
-func (in *instance) transportFields() (f draft.Fields) {
+func (in *instance) transportFields() (f emit.Fields) {
 	source := in.line("mcast_src_ip")
 	if in.has("unicast_src_ip") {
 		source = in.line("unicast_src_ip")
@@ -124,7 +124,7 @@ func (in *instance) transportFields() (f draft.Fields) {
 		in.decide(in.line("unicast_fault_no_peer"), "keepalived keeps it in the fault state, because it has no peer; add peers")
 	}
 	if source.text != "" {
-		in.notes.Note(source.at, draft.Changed, "%s: LuaVS advertises from the director's own address on %s", source.text, in.device)
+		in.notes.Note(source.at, emit.Changed, "%s: LuaVS advertises from the director's own address on %s", source.text, in.device)
 	}
 	word := "vrrp_mcast_group4"
 	if in.is6 {
@@ -139,15 +139,15 @@ func (in *instance) transportFields() (f draft.Fields) {
 	return f
 }
 
-func (in *instance) unicastPeers(own string) (peers draft.Fields) {
+func (in *instance) unicastPeers(own string) (peers emit.Fields) {
 	for _, e := range in.peers {
-		peers = append(peers, draft.Quote(withoutPrefix(e.value(0))))
+		peers = append(peers, emit.Quote(withoutPrefix(e.value(0))))
 		if i := slices.Index(e.words, "max_ttl"); i > 0 && e.value(i+1) != "255" {
 			in.decide(e, "first remove max_ttl on all directors; keepalived would ignore the adverts of LuaVS, which have TTL 255")
 		}
 	}
-	if own != "" && !slices.Contains(peers, draft.Quote(own)) {
-		peers = append(peers, draft.Quote(own))
+	if own != "" && !slices.Contains(peers, emit.Quote(own)) {
+		peers = append(peers, emit.Quote(own))
 	}
 	ttl := in.line("unicast_ttl").value(1)
 	mayBeLower := in.is6 || ttl != ""
@@ -164,7 +164,7 @@ func (in *instance) unicastPeers(own string) (peers draft.Fields) {
 }
 
 // protocolFields say what adverts contain.
-func (in *instance) protocolFields() (f draft.Fields) {
+func (in *instance) protocolFields() (f emit.Fields) {
 	every := seconds(in.number("advert_int", 1, maxAdvertInt))
 	password := in.password()
 	if in.version == 2 {
@@ -197,9 +197,9 @@ func (in *instance) password() string {
 	switch {
 	case password == "":
 	case in.strict || in.version == 3:
-		in.notes.Note(secret.at, draft.LeftOut, "auth_pass: keepalived sends no password in strict mode or with version 3; left out")
+		in.notes.Note(secret.at, emit.LeftOut, "auth_pass: keepalived sends no password in strict mode or with version 3; left out")
 	case kind.text == "":
-		in.notes.Note(secret.at, draft.LeftOut, "auth_pass: keepalived sends no password without auth_type PASS; left out")
+		in.notes.Note(secret.at, emit.LeftOut, "auth_pass: keepalived sends no password without auth_type PASS; left out")
 	case kind.value(1) == "AH":
 		in.decide(kind, "LuaVS does not support this; first change all directors to PASS, or leave the address to keepalived")
 	default:
@@ -209,10 +209,10 @@ func (in *instance) password() string {
 }
 
 // electionFields say which director is master.
-func (in *instance) electionFields() (f draft.Fields) {
+func (in *instance) electionFields() (f emit.Fields) {
 	f.Number("priority", in.priority)
 	if in.preempts() {
-		prefer := draft.Fields{"true"}
+		prefer := emit.Fields{"true"}
 		delay := seconds(in.number("preempt_delay", 0, maxPreemptDelay))
 		if !in.startsMaster && !in.strict {
 			prefer.Duration("after", delay)
@@ -242,7 +242,7 @@ func (in *instance) preempts() bool {
 }
 
 // fitFields keeps the addresses where they are when all real servers are down, as keepalived does.
-func (c *converter) fitFields() (f draft.Fields) {
+func (c *converter) fitFields() (f emit.Fields) {
 	if len(c.blocks["virtual_server"]) == 0 {
 		return nil
 	}

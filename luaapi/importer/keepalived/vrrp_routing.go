@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // routeFields and ruleFields are the fields for the options that have a value.
@@ -18,7 +18,7 @@ var (
 	tableNumbers  = map[string]uint64{"default": 253, "main": 254, "local": 255}
 )
 
-func (c *converter) routingFields(in *instance) (f draft.Fields) {
+func (c *converter) routingFields(in *instance) (f emit.Fields) {
 	routes, rules := in.convertEach("virtual_routes", route), in.convertEach("virtual_rules", routingRule)
 	if len(routes) > 0 {
 		f.Code("routes", routes)
@@ -32,7 +32,7 @@ func (c *converter) routingFields(in *instance) (f draft.Fields) {
 	return f
 }
 
-func (in *instance) convertEach(block string, convert func(*entry) (draft.Fields, error)) (all draft.Fields) {
+func (in *instance) convertEach(block string, convert func(*entry) (emit.Fields, error)) (all emit.Fields) {
 	for _, e := range in.list(block) {
 		item, err := convert(e)
 		if err != nil {
@@ -47,7 +47,7 @@ func (in *instance) convertEach(block string, convert func(*entry) (draft.Fields
 	return all
 }
 
-func route(e *entry) (f draft.Fields, err error) {
+func route(e *entry) (f emit.Fields, err error) {
 	destination := ""
 	for i := 0; i < len(e.words) && err == nil; i++ {
 		word := e.words[i]
@@ -69,10 +69,10 @@ func route(e *entry) (f draft.Fields, err error) {
 			err = fmt.Errorf("vrrp routes do not support %s; remove it, or add the route in a handler", word)
 		}
 	}
-	return append(draft.Texts(destination), f...), err
+	return append(emit.Texts(destination), f...), err
 }
 
-func routingRule(e *entry) (f draft.Fields, err error) {
+func routingRule(e *entry) (f emit.Fields, err error) {
 	for i := 0; i < len(e.words) && err == nil; i++ {
 		word := e.words[i]
 		isDirection := word == "from" || word == "to"
@@ -90,7 +90,7 @@ func routingRule(e *entry) (f draft.Fields, err error) {
 	return f, err
 }
 
-func addOption(f *draft.Fields, field, value string) error {
+func addOption(f *emit.Fields, field, value string) error {
 	if !slices.Contains(numericFields, field) {
 		f.Text(field, value)
 		return nil

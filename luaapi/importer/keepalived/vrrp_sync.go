@@ -4,17 +4,17 @@ import (
 	"slices"
 	"strconv"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A syncDaemon is lvs_sync_daemon, or the older lvs_sync_daemon_interface.
 type syncDaemon struct {
-	line        *entry       // nil: there is no daemon
-	owner       *instance    // the one that it names, or else the first; nil: there is none
-	followsVRRP bool         // keepalived runs only the role that the owner has
-	id          int          // the sync ID
-	isOwnID     bool         // the line sets it
-	options     draft.Fields // of ipvs.ensure_daemon
+	line        *entry      // nil: there is no daemon
+	owner       *instance   // the one that it names, or else the first; nil: there is none
+	followsVRRP bool        // keepalived runs only the role that the owner has
+	id          int         // the sync ID
+	isOwnID     bool        // the line sets it
+	options     emit.Fields // of ipvs.ensure_daemon
 }
 
 var syncOptions = map[string]string{"maxlen": "max_len", "port": "port", "ttl": "ttl"}
@@ -44,7 +44,7 @@ func (c *converter) readSyncDaemon(entries []*entry) syncDaemon {
 	}
 	first := declared[0]
 	for _, later := range declared[1:] {
-		c.p.Note(later.line.at, draft.LeftOut, "%s: line %d already sets this, and keepalived uses the first; left out", later.line.text, first.line.at.Line)
+		c.p.Note(later.line.at, emit.LeftOut, "%s: line %d already sets this, and keepalived uses the first; left out", later.line.text, first.line.at.Line)
 	}
 	if first.owner != nil {
 		return first
@@ -64,7 +64,7 @@ func (c *converter) globalSyncDaemon(line *entry, all []*instance) syncDaemon {
 	}
 	i := slices.IndexFunc(all, func(in *instance) bool { return in.name() == name })
 	if i < 0 {
-		c.p.Note(line.at, draft.Changed, "%s: keepalived ignores it, because there is no vrrp_instance %s", line.text, name)
+		c.p.Note(line.at, emit.Changed, "%s: keepalived ignores it, because there is no vrrp_instance %s", line.text, name)
 		return syncDaemon{}
 	}
 	d.owner, d.followsVRRP = all[i], true
@@ -115,11 +115,11 @@ func (d syncDaemon) isPlain() bool {
 
 // fieldsOf returns the fields that the daemon adds to an instance. They keep the sync ID, because a backup ignores the
 // connections of a master with another one.
-func (d syncDaemon) fieldsOf(in *instance) draft.Fields {
+func (d syncDaemon) fieldsOf(in *instance) emit.Fields {
 	if d.owner != in || !d.isPlain() {
 		return nil
 	}
-	var f draft.Fields
+	var f emit.Fields
 	f.Text("sync", d.line.value(1))
 	if d.id != in.id {
 		f.Code("sync_id", d.id)
@@ -132,13 +132,13 @@ func (c *converter) syncDaemon(d syncDaemon) {
 	if d.line == nil || d.isPlain() {
 		return
 	}
-	var f draft.Fields
+	var f emit.Fields
 	f.Code("role", "role")
 	f.Text("interface", d.line.value(1))
 	f.Code("sync_id", d.id)
 	c.separate()
 	if d.followsVRRP {
-		c.p.Note(d.line.at, draft.Changed, "%s: the sync ID stays %d, but both sync daemons now run on each director; "+
+		c.p.Note(d.line.at, emit.Changed, "%s: the sync ID stays %d, but both sync daemons now run on each director; "+
 			"leave net.ipv4.vs.backup_only at 0, or the kernel forwards nothing", d.line.text, d.id)
 	}
 	c.p.Line("local function start_sync_daemons()", d.line.comment)

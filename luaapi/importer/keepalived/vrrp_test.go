@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // vrrpConf returns a vrrp_instance with more lines, in which a semicolon ends a line.
@@ -17,13 +17,13 @@ func ipv6Conf(more string) string {
 	return strings.Replace(vrrpConf("web", more), "10.0.0.1", "fd00::1", 1)
 }
 
-func importedVRRP(t *testing.T, conf string) *draft.Policy {
+func importedVRRP(t *testing.T, conf string) *emit.Policy {
 	t.Helper()
 	return imported(t, "keepalived.conf", strings.ReplaceAll(conf, ";", "\n"), Options{})
 }
 
 // codeOf returns a policy on one line, without its comments and the commas before closing braces.
-func codeOf(p *draft.Policy) string {
+func codeOf(p *emit.Policy) string {
 	var words []string
 	for line := range strings.Lines(p.Text()) {
 		code, _, _ := strings.Cut(line, "--")
@@ -163,7 +163,7 @@ func TestVRRPNeedsADecision(t *testing.T) {
 		"does not run it":            "vrrp_instance a {; interface eth0; virtual_router_id 1; version 3; }",
 	} {
 		p := importedVRRP(t, conf)
-		isAbout := func(n draft.Note) bool { return n.Level == draft.Impossible && strings.Contains(n.Text, line) }
+		isAbout := func(n emit.Note) bool { return n.Level == emit.Impossible && strings.Contains(n.Text, line) }
 		if !slices.ContainsFunc(p.Notes, isAbout) {
 			t.Errorf("no decision about %s: %v", line, p.Notes)
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 const maxTrackWeight = 253
@@ -37,12 +37,12 @@ func (t *track) setWeight(words []string) {
 }
 
 // readTracks returns what an instance or a group tracks.
-func (all trackers) readTracks(s section, notes *draft.Remarks) (tracks []track) {
+func (all trackers) readTracks(s section, notes *emit.Remarks) (tracks []track) {
 	for _, kind := range []trackKind{trackScript, trackProcess, trackFile, trackInterface} {
 		for _, e := range s.list(string(kind)) {
 			t := track{trackerName: trackerName{kind, e.value(0)}, line: e}
 			t.tracker = all[t.trackerName]
-			ignored, level := "", draft.Changed
+			ignored, level := "", emit.Changed
 			hasWeight := e.value(1) == "weight" && e.value(2) != ""
 			switch {
 			case t.tracker == nil && kind != trackInterface:
@@ -50,7 +50,7 @@ func (all trackers) readTracks(s section, notes *draft.Remarks) (tracks []track)
 			case len(e.words) > 1 && !hasWeight:
 				ignored = "only weight and a number may follow the name"
 			case slices.ContainsFunc(tracks, t.isSame):
-				ignored, level = "it is tracked already", draft.Explained
+				ignored, level = "it is tracked already", emit.Explained
 			}
 			if ignored != "" {
 				notes.Note(e.at, level, "%s %s: keepalived ignores it, because %s", kind, e.text, ignored)
@@ -117,7 +117,7 @@ func (in *instance) addTrack(t track) {
 // inEffect returns what keepalived makes of a track of the instance itself.
 func (in *instance) inEffect(t track) (_ track, counts bool) {
 	ignore := func(why string) (track, bool) {
-		in.notes.Note(t.line.at, draft.LeftOut, "%s %s: keepalived ignores it, because %s", t.kind, t.line.text, why)
+		in.notes.Note(t.line.at, emit.LeftOut, "%s %s: keepalived ignores it, because %s", t.kind, t.line.text, why)
 		return t, false
 	}
 	isOwner, isTied := in.priority == ownerPriority, in.group != nil && !in.group.sharesWeights()
@@ -174,13 +174,13 @@ func (in *instance) noteIdleWeights() {
 	}
 	for _, t := range in.weightedTracks() {
 		if t.kind != trackFile {
-			in.notes.Note(t.line.at, draft.Changed, "%s %s: with nopreempt, its weight moves no VIP unless the peer preempts, "+
+			in.notes.Note(t.line.at, emit.Changed, "%s %s: with nopreempt, its weight moves no VIP unless the peer preempts, "+
 				"as in keepalived; add prefer = true on all directors, or remove the weight", t.kind, t.name)
 		}
 	}
 }
 
-func (c *converter) trackFields(in *instance) (f draft.Fields) {
+func (c *converter) trackFields(in *instance) (f emit.Fields) {
 	in.noteIdleWeights()
 
 	// The members of a group add up their weights, so only the first one has them.
@@ -188,7 +188,7 @@ func (c *converter) trackFields(in *instance) (f draft.Fields) {
 	if follows && !in.hasWeightsOf(in.group.members[0]) {
 		in.decide(in.head, "the members of a group share their weights, and these differ; track them in the vrrp_sync_group")
 	}
-	var items draft.Fields
+	var items emit.Fields
 	canFault := false
 	for _, t := range in.tracks {
 		if follows && t.weight != 0 {
@@ -213,14 +213,14 @@ func (c *converter) trackFields(in *instance) (f draft.Fields) {
 }
 
 // trackItem returns an item of the field track, or nil if there is nothing to check.
-func (c *converter) trackItem(t track) draft.Fields {
+func (c *converter) trackItem(t track) emit.Fields {
 	if t.tracker != nil {
 		c.declare(t.tracker)
 	}
 	check := ""
 	switch t.kind {
 	case trackInterface:
-		f := draft.Texts(t.name)
+		f := emit.Texts(t.name)
 		f.Duration("every", pollEvery)
 		check = "check.interface " + f.String()
 	case trackFile:
@@ -232,7 +232,7 @@ func (c *converter) trackItem(t track) draft.Fields {
 	if check == "" {
 		return nil
 	}
-	item := draft.Fields{check}
+	item := emit.Fields{check}
 	if t.tracker != nil {
 		item.Text("name", t.name)
 	}
@@ -249,11 +249,11 @@ func (c *converter) trackItem(t track) draft.Fields {
 func (c *converter) trackedFile(t track) string {
 	lines := t.tracker.all("file")
 	if len(lines) == 0 {
-		c.p.Note(t.line.at, draft.LeftOut, "%s %s: keepalived ignores it, because it names no file", t.kind, t.line.text)
+		c.p.Note(t.line.at, emit.LeftOut, "%s %s: keepalived ignores it, because it names no file", t.kind, t.line.text)
 		return ""
 	}
 	path := lines[0].value(1)
-	var f draft.Fields
+	var f emit.Fields
 	f.Text("path", path)
 	f.Text("want", "number")
 	f.Code("weight", t.weight)

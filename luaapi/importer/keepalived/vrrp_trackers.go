@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A trackKind is the block in which an instance or a group lists what it tracks.
@@ -68,14 +68,14 @@ func (c *converter) declare(t *tracker) {
 	case kind == trackFile && !t.isUsed: // it may be for a FILE_CHECK
 		return
 	case !t.isUsed:
-		c.p.Note(t.head.at, draft.LeftOut, "%s: nothing tracks it; left out", t.head.text)
+		c.p.Note(t.head.at, emit.LeftOut, "%s: nothing tracks it; left out", t.head.text)
 		return
 	case kind == trackScript:
 		check = c.trackedScript(t)
 	case kind == trackProcess:
 		check = c.trackedProcess(t)
 	default:
-		c.noteInitFile(t.section, draft.Impossible)
+		c.noteInitFile(t.section, emit.Impossible)
 	}
 	c.noteRest(t.head, t.section, trackerWords)
 	writeComments(c.p, t.head.below)
@@ -102,13 +102,13 @@ func (f *failover) newLocal(wanted string) string {
 func (c *converter) trackedScript(t *tracker) string {
 	script := t.line("script")
 	if words := strings.Fields(script.value(1)); len(words) > 1 && filepath.Base(words[0]) == "luavs" && words[1] == "fit" {
-		c.p.Note(script.at, draft.LeftOut, "%s: vrrp already tracks whether the director is eligible; set its field fit to add conditions", script.text)
+		c.p.Note(script.at, emit.LeftOut, "%s: vrrp already tracks whether the director is eligible; set its field fit to add conditions", script.text)
 		return ""
 	}
 	command, _ := commandOf(script)
 	switch {
 	case len(command) == 0:
-		c.p.Note(t.head.at, draft.LeftOut, "%s: keepalived ignores it, because it names no program", t.head.text)
+		c.p.Note(t.head.at, emit.LeftOut, "%s: keepalived ignores it, because it names no program", t.head.text)
 		return ""
 	case isShellLine(command):
 		write(c.p, script, disabledShellLine)
@@ -131,11 +131,11 @@ func (c *converter) trackedScript(t *tracker) string {
 func (c *converter) trackedProcess(t *tracker) string {
 	lines := t.all("process")
 	if len(lines) == 0 || lines[0].value(1) == "" {
-		c.p.Note(t.head.at, draft.LeftOut, "%s: keepalived ignores it, because it names no process", t.head.text)
+		c.p.Note(t.head.at, emit.LeftOut, "%s: keepalived ignores it, because it names no process", t.head.text)
 		return ""
 	}
 	command := lines[0].words[1:]
-	f := draft.Texts(command[0])
+	f := emit.Texts(command[0])
 	if t.has("full_command") || t.has("param_match") || len(command) > 1 {
 		f = nil
 		f.Text("match", commandPattern(command, t.line("param_match")))
@@ -175,7 +175,7 @@ func commandPattern(command []string, match *entry) string {
 }
 
 // noteInitFile reports if keepalived would write what a missing file does not stand for.
-func (c *converter) noteInitFile(file section, level draft.Level) {
+func (c *converter) noteInitFile(file section, level emit.Level) {
 	e := file.line("init_file")
 	if e.text != "" && slices.ContainsFunc(e.words[1:], func(word string) bool { return word != "0" }) {
 		c.p.Note(e.at, level, "%s: LuaVS does not write the file, and a missing one counts as 0; write it before LuaVS starts", e.text)

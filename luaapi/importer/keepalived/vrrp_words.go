@@ -3,8 +3,8 @@ package keepalived
 import (
 	"slices"
 
-	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/internal/keywords"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/importer/emit"
 )
 
 var (
@@ -52,15 +52,15 @@ func (c *converter) noteRest(head *entry, s section, words vocabulary) {
 			writeComments(c.p, e.takeComments())
 		case len(e.words) == 0:
 			write(c.p, e, result{})
-		case keywords.KeepalivedVRRPBlocks.Has(word) && len(e.words) > 1:
-			c.p.Note(e.at, draft.Impossible, "%s: keepalived expects these values in braces, and misreads the lines that follow", e.text)
+		case args.KeepalivedVRRPBlocks.Has(word) && len(e.words) > 1:
+			c.p.Note(e.at, emit.Impossible, "%s: keepalived expects these values in braces, and misreads the lines that follow", e.text)
 		case word == "script": // its check shows the comments
 		case s.used[e]:
 			writeComments(c.p, e.takeComments())
 		case isKnown:
 			write(c.p, e, made)
 		case slices.ContainsFunc(s.lines, func(inner *entry) bool { return inner.within == word }):
-			c.p.Note(e.at, draft.Impossible, "%s: unknown keyword; keepalived treats its } as the end of %s", e.text, head.text)
+			c.p.Note(e.at, emit.Impossible, "%s: unknown keyword; keepalived treats its } as the end of %s", e.text, head.text)
 		default:
 			c.noteUnknown(e, slices.Concat(words.words(), s.askedFor()))
 		}

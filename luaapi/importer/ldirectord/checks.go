@@ -5,19 +5,19 @@ import (
 	"strings"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // A target is what the line of a real server says about its check.
 type target struct {
-	at               draft.Position
+	at               emit.Position
 	written          uint16 // the port in the line; 0 for none
 	port             uint16 // in the IPVS table
 	request, receive string // empty: the virtual server's
 }
 
 // checks returns the checks of a real server.
-func (v *virtual) checks(t target) (all draft.Fields) {
+func (v *virtual) checks(t target) (all emit.Fields) {
 	if kind, f := v.check(t); kind != "" {
 		f.Text("rules", "ldirectord")
 		f.Duration("every", v.seconds(v.interval()))
@@ -25,9 +25,9 @@ func (v *virtual) checks(t target) (all draft.Fields) {
 		all = append(all, "check."+kind+" "+f.String())
 	}
 	if dir := v.text("maintenancedir"); dir != "" {
-		v.remarks.Note(v.get("maintenancedir").at, draft.Changed,
+		v.remarks.Note(v.get("maintenancedir").at, emit.Changed,
 			"maintenancedir: LuaVS does not look up the host name of an IP; if your files are named after hosts, give each real_server that name")
-		all = append(all, `check.file { folder = `+draft.Quote(dir)+`, want = "absent" }`)
+		all = append(all, `check.file { folder = `+emit.Quote(dir)+`, want = "absent" }`)
 	}
 	return all
 }
@@ -41,15 +41,15 @@ func (v *virtual) interval() *setting {
 }
 
 // check returns the kind of check for checktype, or "" for none, and its own fields.
-func (v *virtual) check(t target) (kind string, f draft.Fields) {
+func (v *virtual) check(t target) (kind string, f emit.Fields) {
 	line := v.get("checktype")
 	switch word := cmp.Or(line.value, "negotiate"); {
 	case word == "on":
 		return "", nil
 	case word == "off":
-		return "lua", draft.Fields{`function() return false, "checktype = off" end`}
+		return "lua", emit.Fields{`function() return false, "checktype = off" end`}
 	case strings.Trim(word, "0123456789") == "":
-		v.remarks.Note(line.at, draft.Changed, "checktype = %s: every check now negotiates, instead of sometimes only connecting", word)
+		v.remarks.Note(line.at, emit.Changed, "checktype = %s: every check now negotiates, instead of sometimes only connecting", word)
 		return v.negotiate(t)
 	case word == "negotiate":
 		return v.negotiate(t)
@@ -60,7 +60,7 @@ func (v *virtual) check(t target) (kind string, f draft.Fields) {
 		kind = "tcp"
 		f.Number("port", v.checkPort(t))
 	case word == "external-perl":
-		v.remarks.Note(line.at, draft.Impossible, "checktype = %s: the script runs as a program now; give it a #! line, and make it executable", word)
+		v.remarks.Note(line.at, emit.Impossible, "checktype = %s: the script runs as a program now; give it a #! line, and make it executable", word)
 		fallthrough
 	case word == "external":
 		kind, f = "exec", v.program(cmp.Or(v.text("checkcommand"), "/bin/true"))
@@ -84,7 +84,7 @@ func (v *virtual) checkPort(t target) int {
 		port = cmp.Or(usualPorts()[v.protocol()], int(v.key.Addr.Port()))
 	}
 	if port == 0 {
-		v.remarks.Note(t.at, draft.Impossible, "the check has no port to connect to: give it the field port")
+		v.remarks.Note(t.at, emit.Impossible, "the check has no port to connect to: give it the field port")
 	}
 	if port == int(t.port) {
 		return 0

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/luaapi/args"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/importer/emit"
 )
 
 // The words that ldirectord knows.
@@ -20,9 +20,9 @@ const (
 
 // A setting is a line "name = value".
 type setting struct {
-	at          draft.Position
+	at          emit.Position
 	name, value string
-	comments    draft.Remarks // before and behind a real server
+	comments    emit.Remarks // before and behind a real server
 	used        bool
 }
 
@@ -33,16 +33,16 @@ type section struct {
 	settings []*setting
 	last     map[string]*setting
 	servers  []*setting
-	remarks  draft.Remarks
+	remarks  emit.Remarks
 	hasError bool // a line has an error, which may be why others seem unused
 }
 
 // readSections returns the global settings of a file and its virtual servers.
-func readSections(file draft.File) (global *section, virtuals []*section) {
+func readSections(file emit.File) (global *section, virtuals []*section) {
 	global = &section{last: map[string]*setting{}}
 	in := global
-	var comments draft.Remarks
-	for at, line := range draft.Lines(file) {
+	var comments emit.Remarks
+	for at, line := range emit.Lines(file) {
 		code, comment, _ := strings.Cut(line, "#") // also within quotes, as ldirectord does
 		comments.Comment(comment)
 		if strings.TrimSpace(code) == "" {
@@ -80,14 +80,14 @@ func (v *section) add(s *setting) {
 	}
 	v.remarks = append(v.remarks, s.comments...)
 	if !slices.Contains(known, s.name) {
-		v.remarks.Note(s.at, draft.Impossible, "%s: ldirectord has no such keyword %s%s", s.name, place, args.Hint(s.name, known))
+		v.remarks.Note(s.at, emit.Impossible, "%s: ldirectord has no such keyword %s%s", s.name, place, args.Hint(s.name, known))
 		v.hasError = true
 		return
 	}
 	if end := strings.LastIndexByte(s.value, '"'); end > 0 && s.value[0] == '"' {
 		s.value = s.value[1:end]
 	} else if end == 0 {
-		v.remarks.Note(s.at, draft.Impossible, "%s: the quote is not closed; # begins a comment even within quotes", s.name)
+		v.remarks.Note(s.at, emit.Impossible, "%s: the quote is not closed; # begins a comment even within quotes", s.name)
 	}
 	v.settings, v.last[s.name] = append(v.settings, s), s
 }
@@ -128,7 +128,7 @@ func (v *section) yes(name string) bool {
 
 func (v *section) reject(s *setting, why any) {
 	v.hasError = true
-	v.remarks.Note(s.at, draft.Impossible, "%s = %s: %v", s.name, s.value, why)
+	v.remarks.Note(s.at, emit.Impossible, "%s = %s: %v", s.name, s.value, why)
 }
 
 // noteUnused tells what became of the settings that the policy does not use.
@@ -139,33 +139,33 @@ func (v *section) noteUnused() {
 		}
 		level, why := v.whyUnused(s)
 		if v.last[s.name] != s && s.name != "execute" {
-			level, why = draft.Explained, "set again later, and the last value is used"
+			level, why = emit.Explained, "set again later, and the last value is used"
 		}
 		v.remarks.Note(s.at, level, "%s: %s", s.name, why) // the value may be a password
 	}
 }
 
-func (v *section) whyUnused(s *setting) (draft.Level, string) {
+func (v *section) whyUnused(s *setting) (emit.Level, string) {
 	switch s.name {
 	case "emailalert":
-		return draft.Impossible, "no mail will be sent; add notify.mail { to = " + draft.Quote(s.value) + " }"
+		return emit.Impossible, "no mail will be sent; add notify.mail { to = " + emit.Quote(s.value) + " }"
 	case "callback":
-		return draft.Impossible, `run the program in on("reload", f)`
+		return emit.Impossible, `run the program in on("reload", f)`
 	case "execute":
-		return draft.Impossible, "import that file too; one LuaVS runs many policies"
+		return emit.Impossible, "import that file too; one LuaVS runs many policies"
 	case "monitorfile":
-		return draft.Changed, "LuaVS does not update this file; watch the metric luavs_checks_total"
+		return emit.Changed, "LuaVS does not update this file; watch the metric luavs_checks_total"
 	case "cleanstop":
-		return draft.Changed, "the services stay in the kernel when LuaVS exits, unless it runs with --on-exit flush"
+		return emit.Changed, "the services stay in the kernel when LuaVS exits, unless it runs with --on-exit flush"
 	case "readdquiescent":
-		return draft.Changed, "LuaVS always restores a server that another program has removed"
+		return emit.Changed, "LuaVS always restores a server that another program has removed"
 	case "autoreload":
-		return draft.LeftOut, "LuaVS always reloads a policy that has changed"
+		return emit.LeftOut, "LuaVS always reloads a policy that has changed"
 	case "logfile", "supervised":
-		return draft.LeftOut, "LuaVS stays in the foreground and logs to standard error"
+		return emit.LeftOut, "LuaVS stays in the foreground and logs to standard error"
 	}
 	if v.hasError {
-		return draft.Changed, "left out, perhaps only because of an error in another line; correct that, and import again"
+		return emit.Changed, "left out, perhaps only because of an error in another line; correct that, and import again"
 	}
-	return draft.LeftOut, "has no effect with the other settings; left out"
+	return emit.LeftOut, "has no effect with the other settings; left out"
 }

@@ -8,23 +8,23 @@ import (
 	"strings"
 
 	"luavs/ipvs"
-	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/emit"
 )
 
 // maxServers bounds the real servers that ranges make.
 const maxServers = 100_000
 
 // realServers returns the servers of a line "real = ...".
-func (v *virtual) realServers(line *setting) (all []draft.Server, err error) {
+func (v *virtual) realServers(line *setting) (all []emit.Server, err error) {
 	r, err := parseReal(line.value)
 	if err != nil {
 		return nil, err
 	}
 	if len(r.skipped) > 0 {
-		line.comments.Note(line.at, draft.LeftOut, "%s: ldirectord ignores this part of the line real", strings.Join(r.skipped, " "))
+		line.comments.Note(line.at, emit.LeftOut, "%s: ldirectord ignores this part of the line real", strings.Join(r.skipped, " "))
 	}
 	d := r.Destination
-	hosts, port, err := draft.SplitPort(r.address, 0)
+	hosts, port, err := emit.SplitPort(r.address, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -33,19 +33,19 @@ func (v *virtual) realServers(line *setting) (all []draft.Server, err error) {
 		return nil, err
 	}
 	d.Addr = netip.AddrPortFrom(ips[0], cmp.Or(port, v.key.Addr.Port()))
-	d = draft.InKernel(d, v.key)
+	d = emit.InKernel(d, v.key)
 	if port == 0 && d.Forward == ipvs.NAT && d.Addr.Port() != 0 {
-		line.comments.Note(line.at, draft.Changed, "%s has port 0 in the kernel, and port %d in the policy: luavs plan shows this change", hosts, d.Addr.Port())
+		line.comments.Note(line.at, emit.Changed, "%s has port 0 in the kernel, and port %d in the policy: luavs plan shows this change", hosts, d.Addr.Port())
 	}
 	request, receive := r.request, r.receive
 	if strings.HasPrefix(request, "/") {
-		line.comments.Note(line.at, draft.Explained, "real: ldirectord ignores the request of a server, and what to receive, if it begins with /; left out")
+		line.comments.Note(line.at, emit.Explained, "real: ldirectord ignores the request of a server, and what to receive, if it begins with /; left out")
 		request, receive = "", ""
 	}
 	checks := v.checks(target{at: line.at, written: port, port: d.Addr.Port(), request: request, receive: receive})
 	for _, ip := range ips {
 		d.Addr = netip.AddrPortFrom(ip, d.Addr.Port())
-		all = append(all, draft.Server{Destination: d, At: line.at, Remarks: line.comments.Take(), Checks: checks})
+		all = append(all, emit.Server{Destination: d, At: line.at, Remarks: line.comments.Take(), Checks: checks})
 	}
 	if _, err := netip.ParseAddr(strings.Trim(hosts, "[]")); err != nil && !strings.Contains(hosts, "->") {
 		all[0].Name = hosts
@@ -86,7 +86,7 @@ func forwardMethod(word string) (ipvs.ForwardMethod, error) {
 }
 
 // fallback returns the server of a line "fallback = ..." as an item of a decision.
-func (v *virtual) fallback(line *setting) (item draft.Fields, err error) {
+func (v *virtual) fallback(line *setting) (item emit.Fields, err error) {
 	words := append(strings.Fields(line.value), "gate")
 	if len(words) < 2 || len(words) > 3 {
 		return nil, errors.New("expected ADDRESS[:PORT] [gate|masq|ipip]")
@@ -100,7 +100,7 @@ func (v *virtual) fallback(line *setting) (item draft.Fields, err error) {
 	if err != nil {
 		return nil, err
 	}
-	item = draft.Texts(draft.InKernel(d, v.key).Addr.String())
+	item = emit.Texts(emit.InKernel(d, v.key).Addr.String())
 	item.Text("forward", d.Forward.String())
 	return item, nil
 }

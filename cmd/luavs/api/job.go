@@ -1,0 +1,68 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"luavs/engine/control"
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+// runJob answers POST /v1/jobs/run. Only the job's own timeout limits the wait for its result.
+func (s *Server) runJob(w http.ResponseWriter, r *http.Request) {
+	postHandler("job", func(ctx context.Context, request control.JobRequest) (status.JobRun, error) {
+		request.By = peerName(ctx)
+		suspendDeadlines(w)
+		defer limitWrite(w)
+		return s.RunJob(ctx, request)
+	})(w, r)
+}
+
+// suspendDeadlines lets a request that has been read take as long as its client waits.
+func suspendDeadlines(w http.ResponseWriter) {
+	connection := http.NewResponseController(w)
+	connection.SetReadDeadline(time.Time{})
+	connection.SetWriteDeadline(time.Time{})
+}
+
+// limitWrite gives the client the usual time to read what is written next.
+func limitWrite(w http.ResponseWriter) {
+	http.NewResponseController(w).SetWriteDeadline(time.Now().Add(requestTimeout))
+}
+
+func (s *Server) cancelWork(ctx context.Context, request control.JobRequest) (model.Work, error) {
+	request.By = peerName(ctx)
+	return s.CancelWork(ctx, request)
+}
+
+// CancelWork makes the daemon end a run of a job or other work, and returns that as it was.
+func (c *Client) CancelWork(ctx context.Context, r control.JobRequest) (w model.Work, err error) {
+	err = c.exchange(ctx, http.MethodPost, "/v1/jobs/cancel", r, &w)
+	return w, err
+}
+
+// dismissal is the body of POST /v1/jobs/dismiss.
+type dismissal struct {
+	Policy string `json:"policy,omitempty"`
+}
+
+func (s *Server) dismissWarnings(ctx context.Context, request dismissal) ([]string, error) {
+	return s.DismissWarnings(ctx, request.Policy)
+}
+
+// DismissWarnings makes the daemon call [control.Engine.DismissWarnings].
+func (c *Client) DismissWarnings(ctx context.Context, policy string) (dismissed []string, err error) {
+	err = c.exchange(ctx, http.MethodPost, "/v1/jobs/dismiss", dismissal{Policy: policy}, &dismissed)
+	return dismissed, err
+}
+
+// withoutTimeout returns a client that waits until its context ends.
+func (c *Client) withoutTimeout() *Client { return &Client{path: c.path, remote: c.remote} }
+
+// RunJob makes the daemon run a job now, and waits for the result until ctx ends.
+func (c *Client) RunJob(ctx context.Context, r control.JobRequest) (run status.JobRun, err error) {
+	err = c.withoutTimeout().exchange(ctx, http.MethodPost, "/v1/jobs/run", r, &run)
+	return run, err
+}

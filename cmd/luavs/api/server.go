@@ -1,0 +1,158 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net"
+	"net/http"
+	"time"
+
+	"luavs/engine/control"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/engine/pool/override"
+	"luavs/engine/status"
+	"luavs/internal/metrics"
+)
+
+// requestTimeout limits each request.
+const requestTimeout = 30 * time.Second
+
+// Server answers requests on a unix socket or the API address. Each field handles one kind of request; a nil field
+// must not be requested.
+type Server struct {
+	// Status returns the status of all policies.
+	Status func(context.Context) (status.Status, error)
+
+	// Metrics returns all metrics.
+	Metrics func(context.Context) ([]metrics.Family, error)
+
+	// ServiceMetrics returns only the metrics of the virtual servers in a status.
+	ServiceMetrics func(status.Stream) ([]metrics.Family, error)
+
+	// Reload loads all policies again. Its error has the mistakes of those that are not active.
+	Reload func(context.Context) error
+
+	// ReloadNow is like Reload, but waits for no running work.
+	ReloadNow func(context.Context) error
+
+	// Postponed returns the policies whose reload waits for their running work. It may be nil.
+	Postponed func(context.Context) ([]string, error)
+
+	// Report passes a report to its checks, and returns their names.
+	Report func(context.Context, control.Report) ([]string, error)
+
+	// Order drains or resumes servers, or puts them in maintenance, and returns them.
+	Order func(context.Context, control.Order) ([]control.Ordered, error)
+
+	// Unsaved returns a warning if a restart would undo the commands that were given so far. It may be nil.
+	Unsaved func() string
+
+	// Stream returns the status one service at a time. If it is set, Status is not needed.
+	Stream func(context.Context) (status.Stream, error)
+
+	// RunJob runs a job now, and waits for its result.
+	RunJob func(context.Context, control.JobRequest) (status.JobRun, error)
+
+	// CancelWork ends a run of a job, or other work of a policy.
+	CancelWork func(context.Context, control.JobRequest) (model.Work, error)
+
+	// Pause pauses or resumes jobs, remedies, windows or notifiers. If it is nil, an order never ends a pause.
+	Pause func(context.Context, control.PauseRequest) (PauseReply, error)
+
+	// DismissWarnings ends the warnings about unfinished work and failed handlers.
+	DismissWarnings func(ctx context.Context, policy string) ([]string, error)
+
+	// NoteNotifierTest ends the problem of a notifier that has delivered a test.
+	NoteNotifierTest func(ctx context.Context, id string) error
+
+	// Eval runs code in a policy, and passes on what it prints. Complete returns the names that can finish such code.
+	Eval     func(ctx context.Context, r control.EvalRequest, print func(line string)) (control.EvalResult, error)
+	Complete func(context.Context, control.EvalRequest) ([]string, error)
+
+	// Profiles serves the paths below /debug/pprof/. It may be nil.
+	Profiles http.Handler
+
+	Journal *history.Log
+	Keys    *Keys // nil: there is no dashboard and no API
+}
+
+// reloadReply is the body of POST /v1/reload.
+type reloadReply struct {
+	Errors    []string `json:"errors"`
+	Postponed []string `json:"postponed,omitempty"`
+}
+
+// Serve answers requests on l until ctx ends, and returns when all requests have ended.
+func (s *Server) Serve(ctx context.Context, l net.Listener) error {
+	return ServeHTTP(ctx, l, s.handler(), "admin socket")
+}
+
+// handler answers all requests.
+func (s *Server) handler() http.Handler {
+	mux := http.NewServeMux()
+	for _, route := range Routes() {
+		mux.Handle(route.pattern(), route.handler(s))
+	}
+	return refuseForeign(mux)
+}
+
+func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
+	reload := s.Reload
+	if r.URL.Query().Get("now") == "true" {
+		reload = s.ReloadNow
+	}
+	reply := reloadReply{Errors: []string{}}
+	err := reload(r.Context())
+	if s.Postponed != nil {
+		var unknown error
+		reply.Postponed, unknown = s.Postponed(r.Context())
+		err = cmp.Or(err, unknown)
+	}
+	if err != nil {
+		reply.Errors = append(reply.Errors, err.Error())
+	}
+	writeJSON(w, reply)
+}
+
+// postHandler returns a handler that decodes the body of a request and passes it to do. An error
+// of do is a bad request, unless the engine has stopped or keep refuses it. The error for an invalid body has
+// requestName as its prefix.
+func postHandler[Request, Reply any](
+	requestName string, do func(context.Context, Request) (Reply, error),
+) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var request Request
+		body := json.NewDecoder(r.Body)
+		body.DisallowUnknownFields()
+		if err := body.Decode(&request); err != nil {
+			http.Error(w, requestName+": "+err.Error(), http.StatusBadRequest)
+			return
+		}
+		reply, err := do(r.Context(), request)
+		switch {
+		case errors.Is(err, control.ErrStopped), errors.Is(err, errUnsavedRevocation), errors.Is(err, errUnsavedKey):
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		case errors.Is(err, model.ErrKeep):
+			http.Error(w, err.Error(), http.StatusConflict)
+		case errors.Is(err, override.ErrAnotherRoll):
+			http.Error(w, err.Error(), http.StatusLocked)
+		case errors.As(err, new(forbidden)):
+			http.Error(w, err.Error(), http.StatusForbidden)
+		case err != nil && r.Context().Err() != nil: // The daemon is stopping, unless the client is gone.
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		case err != nil:
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		default:
+			writeJSON(w, reply)
+		}
+	}
+}
+
+// writeJSON writes a reply. An error would mean that the client is gone, and is ignored.
+func writeJSON(w http.ResponseWriter, v any) {
+	w.Header().Set("Content-Type", "application/json")
+	json.NewEncoder(w).Encode(v)
+}

@@ -1,0 +1,76 @@
+package await
+
+import (
+	"errors"
+	"slices"
+
+	"luavs/cmd/luavs/terminal"
+	"luavs/engine/control"
+	"luavs/engine/model"
+	"luavs/engine/status"
+	"luavs/engine/status/summary"
+)
+
+// AllServers is the address under which the result of close and reopen describes a whole virtual server.
+const AllServers = "*"
+
+var errServiceGone = errors.New("the virtual server was removed from the policy")
+
+// AddWholeService is the [Completion] for close and reopen. It adds an entry for [AllServers].
+func (r Reading) AddWholeService(service *status.ServiceStatus, _ []control.Ordered, inCluster bool) {
+	whole := status.ServerStatus{Name: service.Name, Addr: AllServers, ClusterDrain: service.ClusterDrain}
+	all := Server{ServerStatus: &whole, Service: service, InCluster: inCluster}
+	r[all.Key()] = all
+}
+
+// Closed is the goal of close: all real servers are out of the IPVS table.
+func Closed(all Server) (pending string, err error) {
+	switch {
+	case !all.IsListed():
+		return "", errServiceGone
+	case all.Service.Closure == nil:
+		return "", errors.New("it was reopened")
+	}
+	servers := all.Service.AllServers()
+	for i, srv := range servers {
+		if srv.Mark == nil {
+			// A server loses its marks when it is removed, but stays in the status until it has left the table.
+			return srv.Name + " is still being removed", nil
+		}
+		// Only a server without a mark is an error.
+		pending, _ := Removed(Server{ServerStatus: &servers[i], Service: all.Service})
+		if pending != "" {
+			return srv.Name + ": " + pending, nil
+		}
+	}
+	return "", nil
+}
+
+// ClosedEverywhere is [Closed] for all directors of a cluster. It fails as soon as that cannot be known.
+func ClosedEverywhere(all Server) (pending string, err error) { return everywhere(Closed, all) }
+
+// Reopened is the goal of reopen: real servers get the clients. It does not wait for all of them, because standbys and
+// drained servers never do.
+func Reopened(all Server) (pending string, err error) {
+	if !all.IsListed() {
+		return "", errServiceGone
+	}
+	switch s := all.Service; {
+	case s.Closure != nil:
+		return "", errors.New("it is " + terminal.Line(summary.ClosureText(s)))
+	case !hasWorkingServer(s):
+		return "no healthy real server is in rotation", nil
+	case s.Quorum == model.QuorumLost:
+		return "too few servers are up", nil
+	}
+	return "", nil
+}
+
+// hasWorkingServer reports whether a real server that has not failed gets clients. A virtual server without real servers
+// has only the addresses that its policy function selects.
+func hasWorkingServer(s *status.ServiceStatus) bool {
+	if len(s.Servers) == 0 {
+		return slices.ContainsFunc(s.Members, func(m status.MemberStatus) bool { return m.Weight > 0 && !m.SorryPage })
+	}
+	return slices.ContainsFunc(s.Servers, func(srv status.ServerStatus) bool { return srv.Serving && !srv.Failed })
+}

@@ -1,0 +1,97 @@
+package await
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"luavs/engine/ha/cluster"
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+const resumedError = "error: it was resumed, or removed from the policy"
+
+var finishedDrain = &model.Mark{Kind: model.MarkDrain, Out: time.Unix(1, 0)}
+
+// resultText returns both results of a goal as one string.
+func resultText(pending string, err error) string {
+	if err != nil {
+		return pending + "error: " + err.Error()
+	}
+	return pending
+}
+
+func TestWhatADrainWaitsFor(t *testing.T) {
+	drain := &model.Mark{Kind: model.MarkDrain}
+	sticky := &model.Mark{Kind: model.MarkDrain, Sessions: true}
+	for _, tt := range []struct {
+		server *status.ServerStatus
+		want   string
+	}{
+		{nil, resumedError},
+		{&status.ServerStatus{}, resumedError},
+		{&status.ServerStatus{Mark: finishedDrain}, ""},
+		{&status.ServerStatus{Mark: drain, Repairing: true}, "a remedy is still repairing it"},
+		{&status.ServerStatus{Mark: sticky, Sessions: 3}, "the removal continues while it has sticky clients (3)"},
+		{&status.ServerStatus{Mark: sticky, Active: 1}, "the removal continues, with 1 active connection"},
+		{&status.ServerStatus{Mark: drain, Sessions: 3}, "the removal continues, with 0 active connections"},
+	} {
+		// Without a cluster, both goals are the same.
+		for name, goal := range map[string]Goal{"Removed": Removed, "RemovedEverywhere": RemovedEverywhere} {
+			got := resultText(goal(Server{ServerStatus: tt.server}))
+
+			if got != tt.want {
+				t.Errorf("%s: got %q, want %q", name, got, tt.want)
+			}
+		}
+	}
+}
+
+func TestWhatADrainWaitsForInACluster(t *testing.T) {
+	const unknown = "error: cannot know whether all directors have drained it: "
+	for _, tt := range []struct {
+		mark     *model.Mark
+		progress *cluster.DrainProgress
+		want     string
+	}{
+		{finishedDrain, &cluster.DrainProgress{}, ""},
+		{nil, nil, resumedError},
+		{finishedDrain, nil, unknown + "the daemon does not report its progress"},
+		{finishedDrain, &cluster.DrainProgress{Pending: []string{"lb2", "lb3"}}, "the removal continues on lb2, lb3"},
+		{finishedDrain, &cluster.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
+	} {
+		server := Server{ServerStatus: &status.ServerStatus{Mark: tt.mark, ClusterDrain: tt.progress}, InCluster: true}
+
+		got := resultText(RemovedEverywhere(server))
+
+		if got != tt.want {
+			t.Errorf("%+v: got %q, want %q", tt.progress, got, tt.want)
+		}
+	}
+}
+
+func TestAllMarksOfAServerAreListed(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		server status.ServerStatus
+		want   int
+	}{
+		{"no mark", status.ServerStatus{}, 0},
+		{"two owners", status.ServerStatus{Mark: &model.Mark{Owner: "a"}, OtherMarks: []model.Mark{{Owner: "b"}}}, 2},
+	} {
+		if got := OwnedMarks(tt.server); len(got) != tt.want {
+			t.Errorf("%s: got %v, want %d marks", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestAWaitThatCannotReadTheStatusReturnsTheCause(t *testing.T) {
+	cause := errors.New("permission denied")
+
+	err := stopped(t.Context(), Key{}, "the removal continues", cause)
+
+	if !errors.Is(err, cause) {
+		t.Errorf("got %v, want %v as its cause", err, cause)
+	}
+}

@@ -1,0 +1,86 @@
+package await
+
+import (
+	"slices"
+	"time"
+
+	"luavs/engine/control"
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+// A Key names a real server in one virtual server, across readings of the status.
+type Key struct{ Service, Addr string }
+
+func (k Key) String() string {
+	if k.Addr == AllServers {
+		return k.Service
+	}
+	return k.Addr + " in " + k.Service
+}
+
+// KeysOf returns the keys of the servers that an order has changed.
+func KeysOf(changed []control.Ordered) (keys []Key) {
+	for _, o := range changed {
+		keys = append(keys, Key{o.Service, o.Server})
+	}
+	return keys
+}
+
+// A Server is a real server in one reading. The zero Server is one that the status does not have: a source may drop a
+// server while it restarts.
+type Server struct {
+	*status.ServerStatus
+	Service   *status.ServiceStatus
+	InCluster bool
+
+	// mayReturn is true for an unlisted server that is still worth waiting for.
+	mayReturn bool
+}
+
+// IsListed reports whether the status has the server.
+func (s Server) IsListed() bool { return s.ServerStatus != nil }
+
+// Key returns the key of a listed server.
+func (s Server) Key() Key { return Key{s.Service.Service, s.Addr} }
+
+// A Reading has the servers of one status.
+type Reading map[Key]Server
+
+// Index returns the servers of a status, which it keeps.
+func Index(current status.Status) Reading {
+	all := Reading{}
+	for _, p := range current.Policies {
+		for i := range p.Services {
+			all.add(&p.Services[i], current.Share != nil)
+		}
+	}
+	return all
+}
+
+func (r Reading) add(service *status.ServiceStatus, inCluster bool) {
+	for i := range service.Servers {
+		s := Server{ServerStatus: &service.Servers[i], Service: service, InCluster: inCluster}
+		r[s.Key()] = s
+	}
+}
+
+// A Completion adds to a reading what became of the changed servers that a service no longer lists.
+type Completion func(r Reading, service *status.ServiceStatus, changed []control.Ordered, inCluster bool)
+
+// AddRemoved is the [Completion] for a drain. A removed server disappears from the status when it leaves the IPVS
+// table, so one that an order has changed counts as drained from then on.
+func (r Reading) AddRemoved(service *status.ServiceStatus, changed []control.Ordered, inCluster bool) {
+	for i, srv := range service.Removed {
+		r[Key{service.Service, srv.Addr}] = Server{ServerStatus: &service.Removed[i], Service: service, InCluster: inCluster}
+	}
+	for _, o := range changed {
+		key := Key{o.Service, o.Server}
+		hasDisappeared := o.Removed && o.Service == service.Service && !r[key].IsListed()
+		isItsDrain := func(d status.DrainStatus) bool { return d.Addr == o.Server }
+		if hasDisappeared && !slices.ContainsFunc(service.Draining, isItsDrain) {
+			left := status.ServerStatus{Name: o.Name, Addr: o.Server, Removed: true, Mark: &model.Mark{Out: time.Now()}}
+			r[key] = Server{ServerStatus: &left, Service: service, InCluster: inCluster}
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"strconv"
+
+	"luavs/engine/control"
+)
+
+func addCommand() command {
+	o := newOrder(control.DoAdd)
+	o.order.Weight = new(1)
+	setWeight := func(text string) error {
+		weight, err := strconv.ParseInt(text, 10, 0) // A leading zero does not mean octal.
+		if err != nil {
+			weight, err = strconv.ParseInt(text, 0, 0) // Released versions accept forms such as 0x10.
+		}
+		*o.order.Weight = int(weight)
+		return err
+	}
+	return command{
+		name:     "add",
+		operands: operands{syntax: "ADDR", min: 1, max: 1, noun: "server"},
+		summary:  "Add a server to a virtual server; it inherits the health checks",
+		example:  "luavs add 192.168.0.4:80 --service web --name web4",
+		flags: o.flags(
+			funcFlag("weight", "`WEIGHT` of the server (default: 1)", setWeight),
+			optionalStringFlag("name", &o.order.Name, "`NAME` of the server"),
+		),
+		run: func(args []string, env Env) error {
+			_, err := o.send(args[0], env, describeState)
+			return err
+		},
+	}
+}

@@ -1,0 +1,196 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v3"
+
+	"luavs/checks"
+	"luavs/cmd/luavs/daemon"
+	"luavs/cmd/luavs/terminal"
+	"luavs/engine/config"
+	"luavs/engine/control"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/health/monitor"
+	"luavs/engine/model"
+	"luavs/internal/textfmt"
+	"luavs/ipvs"
+	"luavs/ipvs/hostcheck"
+	"luavs/ipvs/proxy"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/modules/halib"
+	"luavs/luaapi/policy"
+	"luavs/luaapi/reload"
+)
+
+type checkOptions struct {
+	dataplane daemon.Dataplane
+	share     []string
+	as        string
+	allowed   host.Permissions
+	absent    []string // directories and users of the flags that this machine lacks
+}
+
+func checkCommand() command {
+	o := &checkOptions{}
+	return command{
+		name:       "check",
+		operands:   policyPaths,
+		summary:    "Check policies for errors without applying them",
+		example:    "luavs check /etc/luavs",
+		likeDaemon: true,
+		flags: append([]cli.Flag{
+			dataplaneFlag(&o.dataplane),
+			shareFlag(&o.share),
+			stringFlag("as", &o.as, "check one file as if it were installed at this `PATH`, with the modules and data files there"),
+		}, allowFlagsWith(&o.allowed, o.noteAbsent)...),
+		run: o.run,
+	}
+}
+
+// noteAbsent accepts what only the director has, because policies are also checked on other machines.
+func (o *checkOptions) noteAbsent(what string, _ error) error {
+	o.absent = append(o.absent, what)
+	return nil
+}
+
+func (o *checkOptions) run(paths []string, env Env) error {
+	if o.as != "" && len(paths) != 1 {
+		return usagef("check: --as takes one file, as in luavs check --as /etc/luavs/web.lua /tmp/new.lua")
+	}
+	for _, what := range o.absent {
+		fmt.Fprintf(env.Err, "warning: this machine lacks %s, which luavs run needs\n", what)
+	}
+	spec, err := halib.ReadShareFlags(o.share)
+	if err != nil {
+		return err
+	}
+	sysctls := o.dataplane.AssumedSysctls()
+	standIn := o.dataplane
+	if standIn == daemon.Kernel { // checking needs neither IPVS nor root
+		standIn = daemon.Memory
+	}
+	kernel, closeKernel, err := standIn.Open(env.OpenKernel, proxy.Options{})
+	if err != nil {
+		return err
+	}
+	defer closeKernel()
+	ownership := newOwnershipReview(env.DaemonUser, o.allowed)
+	allowed := permissions(o.allowed, "")
+	allowed.Programs.Named = ownership.addProgram
+	options := o.dataplane.PolicyOptions(kernel, allowed)
+	options.Share = spec
+	policies, err := o.load(paths, options, env)
+	defer closePolicies(policies)
+	ownership.print(env.Err, policies)
+	if o.as != "" {
+		paths = []string{o.as} // The daemon will never read the copy.
+	}
+	warnOfAccess(env.Err, ownership.daemon, neededFiles(slices.Concat(paths, o.allowed.Folders), policies, spec))
+	if err != nil {
+		return err
+	}
+	director := checkedDirector{sysctls: sysctls, machine: checks.NewMachine(), syncs: slices.ContainsFunc(policies, declaresSync)}
+	hints := env.Out
+	if env.hintsGoToErr {
+		hints = env.Err
+	}
+	for _, p := range policies {
+		c := p.Config()
+		fmt.Fprintf(env.Out, "%s: ok, %s, %s\n", c.Name, count(len(c.Services), "virtual server"), count(countServers(c), "real server"))
+		for _, vip := range c.VIPs {
+			fmt.Fprintf(env.Out, "%s: %v has %v\n", c.Name, vip, vip.Addresses)
+		}
+		printTracks(env.Out, c)
+		if c.Share != nil && len(c.Share.Peers) > 0 {
+			fmt.Fprintf(env.Out, "%s: all policies share with the peers %v\n", c.Name, c.Share.Peers)
+		} else if c.Share != nil {
+			fmt.Fprintf(env.Out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
+		}
+		printHints(hints, c, director)
+		printPolicyHints(hints, p)
+	}
+	return nil
+}
+
+func (o *checkOptions) load(paths []string, options policy.Options, env Env) ([]*reload.Policy, error) {
+	if o.as == "" {
+		return loadInactive(paths, options, env)
+	}
+	options.Log = newLoadLog(env.Err)
+	policies, err := loadCopy(paths[0], o.as, options)
+	return policies, reviewLoad(policies, err, env)
+}
+
+// A checkedDirector is what hints assume of the director: that it is this machine, and runs all policies.
+type checkedDirector struct {
+	sysctls hostcheck.Sysctls
+	machine monitor.Machine
+	syncs   bool
+}
+
+func declaresSync(p *reload.Policy) bool {
+	return slices.ContainsFunc(p.Config().VIPs, func(s vrrp.Spec) bool { return s.Sync != "" })
+}
+
+// hintMark follows the name of the policy in a line with a hint.
+const hintMark = ": HINT "
+
+// printPolicyHints prints the hints about the code of a policy.
+func printPolicyHints(w io.Writer, p *reload.Policy) {
+	for _, text := range p.Hints() {
+		fmt.Fprintln(w, terminal.Line(p.Config().Name+hintMark+text))
+	}
+}
+
+// hintsOf returns the hints for a virtual server.
+func hintsOf(s model.Service, sysctls hostcheck.Sysctls) []string {
+	if sysctls.Proxy {
+		// The hints about servers concern the kernel's NAT.
+		return sysctls.Of(s.Spec)
+	}
+	var servers []ipvs.Destination
+	for _, srv := range s.Servers {
+		servers = append(servers, srv.Destination)
+	}
+	return append(sysctls.Of(s.Spec), hostcheck.ServerHints(s.Spec, append(servers, s.Adds...))...)
+}
+
+// maxHints is how many hints are printed for a policy.
+const maxHints = 20
+
+// printHints says once per policy which clients get no service or lose it when a server leaves, which settings have no
+// effect, and what to do.
+func printHints(w io.Writer, c config.Config, director checkedDirector) {
+	var texts []string
+	services := map[string][]string{}
+	gaps := cronGaps{}
+	for _, s := range c.Services {
+		ineffective := control.IneffectiveSettings(&s, director.sysctls, director.machine, director.syncs)
+		all := slices.Concat(hintsOf(s, director.sysctls), ineffective, schedulerHints(s), gaps.hints(s), windowHints(s, c.Windows))
+		for _, text := range all {
+			if services[text] == nil {
+				texts = append(texts, text)
+			}
+			services[text] = append(services[text], s.Name)
+		}
+	}
+	for _, text := range texts[:min(len(texts), maxHints)] {
+		fmt.Fprintf(w, "%s%s: %s\n", c.Name+hintMark, textfmt.ShortList(services[text], 1, ", "), text)
+	}
+	if len(texts) > maxHints {
+		fmt.Fprintf(w, "%s: %s\n", c.Name, count(len(texts)-maxHints, "more hint"))
+	}
+}
+
+func countServers(c config.Config) (n int) {
+	for _, s := range c.Services {
+		n += len(s.Servers)
+	}
+	return n
+}
+
+func count(n int, word string) string { return textfmt.Count(n, word) }

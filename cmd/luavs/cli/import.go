@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v3"
+
+	"luavs/luaapi/importer"
+	"luavs/luaapi/importer/emit"
+)
+
+type importOptions struct {
+	importer.Options
+}
+
+func importCommand() command {
+	o := &importOptions{}
+	o.Machine = &emit.Machine{}
+	return command{
+		name:     "import",
+		operands: operands{syntax: "FILE...", min: 1, max: unlimited, noun: "file"},
+		summary:  "Convert a keepalived, ldirectord, ipvsadm or HAProxy configuration to a policy",
+		example:  "luavs import /etc/keepalived/keepalived.conf > site.lua",
+		flags: []cli.Flag{
+			stringFlag("from", &o.From, "`FORMAT` of the files: "+anyOf(importer.Formats())+" (default: detected)"),
+			stringFlag("root", &o.Root, "resolve includes below `DIR`, which holds a copy of another machine's files"),
+			stringFlag("id", &o.ID, "`NAME` that selects the @name lines of keepalived.conf (default: the host name)"),
+			funcFlag("address", "`IP` at which clients reach a wildcard address of HAProxy, such as bind *:80 (repeatable)", o.Machine.AddAddress),
+			funcFlag("resolve", "address of a host name that this machine cannot resolve, as `NAME=IP` (repeatable)", o.Machine.AddHost),
+			funcFlag("env", "variable of HAProxy's environment, as `NAME=VALUE` (repeatable)", o.Machine.AddEnv),
+			boolFlag("vrrp", &o.VRRP, "also import vrrp_instance; implied if the file has no virtual servers"),
+		},
+		run: o.run,
+	}
+}
+
+func (o *importOptions) run(paths []string, env Env) error {
+	if o.From != "" && !slices.Contains(importer.Formats(), o.From) {
+		return usagef("import: --from %s: expected %s", o.From, strings.Join(importer.Formats(), ", "))
+	}
+	if o.ID == "" {
+		o.ID, _ = os.Hostname() // without one, no line for a certain machine is read
+	}
+	policy, err := importer.Import(paths, o.Options)
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(env.Out, policy.Text()); err != nil {
+		return fmt.Errorf("import: %w", err)
+	}
+	for _, line := range policy.Report() {
+		fmt.Fprintln(env.Err, line)
+	}
+	if !policy.Complete() {
+		return errReported
+	}
+	return verifyImport(policy, env)
+}

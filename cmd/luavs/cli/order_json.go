@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"luavs/cmd/luavs/api"
+	"luavs/cmd/luavs/await"
+	"luavs/engine/control"
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+// An orderResult is what --json prints.
+type orderResult struct {
+	Changed bool           `json:"changed"`
+	Servers []serverResult `json:"servers"`
+}
+
+type serverResult struct {
+	control.Ordered
+	Changed bool `json:"changed"`
+}
+
+// sendForJSON sends an order, and prints its result if it was carried out, even in part. It compares the status before
+// and after the order, which works with a daemon of any version.
+func sendForJSON(ctx context.Context, client *api.Client, o control.Order, w io.Writer) (api.OrderReply, error) {
+	before, err := readSettings(ctx, client)
+	if err != nil {
+		return api.OrderReply{}, err
+	}
+	reply, orderErr := client.Submit(ctx, o)
+	if orderErr != nil && len(reply.Servers) == 0 {
+		return reply, orderErr
+	}
+	after, err := readSettings(ctx, client)
+	if err != nil {
+		return reply, fmt.Errorf("%s was carried out, but its effect is unknown: %w", o.Do, err)
+	}
+
+	// An order without servers has resumed a VIP, a director or pauses, and would have failed if there was nothing to resume.
+	hasResumedOthers := len(reply.Servers) == 0 || len(reply.Pauses) > 0
+	result := orderResult{Changed: hasResumedOthers, Servers: []serverResult{}}
+	for _, s := range reply.Servers {
+		key := await.Key{Service: s.Service, Addr: s.Server}
+		changed := !before[key].equal(after[key])
+		result.Servers = append(result.Servers, serverResult{s, changed})
+		result.Changed = result.Changed || changed
+	}
+	return reply, cmp.Or(orderErr, json.NewEncoder(w).Encode(result))
+}
+
+// serverSettings are what commands can set for a server. They are zero for a server that does not exist.
+type serverSettings struct {
+	name, origin  string
+	weight        int
+	weightWhy     string
+	weightExpires time.Time
+	forceExpires  time.Time
+	marks         []model.Mark
+}
+
+// readSettings returns the settings of all servers, including those that a source has dropped while they had a mark.
+func readSettings(ctx context.Context, client *api.Client) (map[await.Key]serverSettings, error) {
+	status, err := client.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[await.Key]serverSettings{}
+	for _, s := range servicesOf(status) {
+		addSettings(all, &s)
+	}
+	return all, nil
+}
+
+func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
+	for _, srv := range s.AllServers() {
+		settings := serverSettings{name: srv.Name, origin: srv.Origin, weight: srv.Weight}
+		if set := srv.WeightOverride; set != nil {
+			settings.weightWhy, settings.weightExpires = set.Why, set.Expires
+		}
+		if srv.Force != nil {
+			settings.forceExpires = srv.Force.Expires
+		}
+		if srv.Mark != nil {
+			settings.marks = append(srv.OtherMarks, *srv.Mark)
+		}
+		all[await.Key{Service: s.Service, Addr: srv.Addr}] = settings
+	}
+	if c := s.Closure; c != nil {
+		closure := model.Mark{Owner: c.Owner, Why: c.Why, Expires: c.Expires}
+		all[await.Key{Service: s.Service, Addr: await.AllServers}] = serverSettings{marks: []model.Mark{closure}}
+	}
+	for _, absent := range s.Absent {
+		key := await.Key{Service: s.Service, Addr: absent.Addr.String()}
+		settings := all[key]
+		settings.marks = append(settings.marks, absent.Mark)
+		all[key] = settings
+	}
+}
+
+func (s serverSettings) equal(other serverSettings) bool {
+	hasSameWeight := s.weight == other.weight && s.weightWhy == other.weightWhy && s.weightExpires.Equal(other.weightExpires)
+	return s.name == other.name && s.origin == other.origin && hasSameWeight && s.forceExpires.Equal(other.forceExpires) &&
+		slices.Equal(requested(s.marks), requested(other.marks))
+}
+
+// requested returns what was asked for in some marks, sorted by owner. It leaves out who asked and when, and how far a
+// drain has progressed.
+func requested(marks []model.Mark) (all []model.Mark) {
+	for _, m := range marks {
+		m.By = ""
+		m.Since = time.Time{}
+		m.Out = time.Time{}
+		m.Until = m.Until.UTC()
+		m.Expires = m.Expires.UTC()
+		all = append(all, m)
+	}
+	slices.SortFunc(all, func(a, b model.Mark) int { return cmp.Compare(a.Owner, b.Owner) })
+	return all
+}

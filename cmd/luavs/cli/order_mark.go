@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v3"
+
+	"luavs/cmd/luavs/api"
+	"luavs/engine/control"
+)
+
+// markOptions are the options of drain, maintenance, force and resume.
+type markOptions struct {
+	*orderOptions
+	tags    map[string]string
+	wait    bool
+	timeout time.Duration
+
+	waitCluster bool
+}
+
+func newMarkOptions(verb string) *markOptions { return &markOptions{orderOptions: newOrder(verb)} }
+
+// tagFlag leaves tags nil unless it is given.
+func tagFlag(tags *map[string]string) cli.Flag {
+	return funcFlag("tag", "act on the servers that have this tag, given as `KEY=VALUE` (repeatable)", func(text string) error {
+		key, value, found := strings.Cut(text, "=")
+		if !found || key == "" {
+			return errors.New("want KEY=VALUE, such as rack=a or canary=true")
+		}
+		if *tags == nil {
+			*tags = map[string]string{}
+		}
+		if _, isRepeated := (*tags)[key]; isRepeated {
+			return fmt.Errorf("%s is given twice, but a server must have all of the tags", key)
+		}
+		(*tags)[key] = value
+		return nil
+	})
+}
+
+func (o *markOptions) ownerFlag(usage string) cli.Flag {
+	return stringFlag("owner", &o.order.Owner, usage)
+}
+
+func (o *markOptions) timeoutFlag() cli.Flag {
+	return durationFlag("timeout", &o.timeout, positiveDuration, "fail after waiting for this `DURATION`; implies --wait (default: no limit)")
+}
+
+// sendFor sends the order for some servers, and prints the result and its warnings.
+func (o *markOptions) sendFor(names []string, env Env) (api.OrderReply, error) {
+	single := ""
+	switch {
+	case len(names) == 0 && o.tags == nil:
+		return api.OrderReply{}, usagef("%s: no server given; usage: luavs %[1]s SERVER..., or luavs %[1]s --tag KEY=VALUE", o.order.Do)
+	case len(names) == 1:
+		single = names[0] // Only a single name can also stand for a VIP or a director.
+	case len(names) > 0:
+		o.order.Servers = &names
+	}
+	if o.tags != nil {
+		o.order.Tags = &o.tags
+	}
+	now := time.Now()
+	return o.send(single, env, func(s control.Ordered) string { return describeState(s) + o.expiryText(now) })
+}

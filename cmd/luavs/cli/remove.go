@@ -1,0 +1,20 @@
+package cli
+
+import "luavs/engine/control"
+
+func removeCommand() command {
+	o := newOrder(control.DoRemove)
+	return command{
+		name:     "remove",
+		operands: oneServer,
+		summary:  "Remove a server that was added at run time",
+		example:  "luavs remove web4",
+		flags:    o.flags(o.allFlag()),
+		run: func(args []string, env Env) error {
+			_, err := o.send(args[0], env, func(s control.Ordered) string {
+				return orderedLabel(s) + ": removed" + cutOffText(s)
+			})
+			return err
+		},
+	}
+}

@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"luavs/cmd/luavs/api"
+	"luavs/cmd/luavs/await"
+	"luavs/cmd/luavs/terminal"
+	"luavs/engine/control"
+	"luavs/engine/status/summary"
+)
+
+// waits reports whether the command waits for its servers.
+func (o *markOptions) waits() bool { return o.wait || o.waitCluster || o.timeout > 0 }
+
+// waitForAll carries out --wait, and prints each server that is done. Its error has all the others.
+func (o *markOptions) waitForAll(changed []control.Ordered, env Env, goal await.Goal, done string) error {
+	if !o.waits() || len(changed) == 0 {
+		return nil
+	}
+	client, err := newClient(o.socket)
+	if err != nil {
+		return err
+	}
+	ctx, stop := untilSignal()
+	defer stop()
+	if o.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, o.timeout)
+		defer cancel()
+	}
+	complete := await.Reading.AddRemoved
+	nameOf := func(s await.Server) string { return label(*s.ServerStatus) }
+	switch o.order.Do {
+	case control.DoResume:
+		complete = await.FollowResumed(o.timeout > 0)
+	case control.DoClose, control.DoReopen:
+		complete = await.Reading.AddWholeService
+		nameOf = func(s await.Server) string { return terminal.Line(s.Name) }
+	}
+	servers := await.KeysOf(changed)
+	serviceLabels := map[string]string{}
+	for _, s := range changed {
+		serviceLabels[s.Service] = orderedService(s)
+	}
+	printReached := func(s await.Server) {
+		fmt.Fprintln(o.textOut(env), nameOf(s), done, serviceLabels[s.Service.Service])
+	}
+	wait := await.Wait{
+		Read:    readerFor(client, changed, complete),
+		Goal:    goal,
+		Reached: printReached,
+		Daemon: api.Reconnector{
+			IsReady: func(ctx context.Context) bool { return areSettled(ctx, client, servers) },
+			OnAway:  func() { fmt.Fprintln(env.Err, "waiting for the daemon") },
+		},
+	}
+	return wait.For(ctx, servers).Of(servers)
+}
+
+// readerFor reads the virtual server of some servers, or all if they are in several.
+func readerFor(client *api.Client, servers []control.Ordered, complete await.Completion) func(context.Context) (await.Reading, error) {
+	q := summary.Query{Find: servers[0].Service}
+	if slices.ContainsFunc(servers, func(o control.Ordered) bool { return o.Service != q.Find }) {
+		q.Find = ""
+	}
+	return func(ctx context.Context) (await.Reading, error) {
+		status, err := client.StatusOf(ctx, q)
+		reading := await.Index(status)
+		for _, s := range servicesOf(status) {
+			complete(reading, &s, servers, status.Share != nil)
+		}
+		return reading, err
+	}
+}
+
+// areSettled reports whether the daemon responds, and has made a decision for the virtual server of each server.
+func areSettled(ctx context.Context, client *api.Client, servers []await.Key) bool {
+	status, err := client.Status(ctx)
+	if err != nil {
+		return false
+	}
+	settled := map[string]bool{}
+	for _, s := range servicesOf(status) {
+		settled[s.Service] = s.Settled
+	}
+	return !slices.ContainsFunc(servers, func(k await.Key) bool { return !settled[k.Service] })
+}

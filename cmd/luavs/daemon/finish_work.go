@@ -1,0 +1,37 @@
+package daemon
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
+)
+
+// finishWork waits for the runs that may finish before a stage of the stop, or until a further signal
+// arrives. If it has to wait, it tells the service manager why.
+func (p *process) finishWork(ctx context.Context, stage model.StopStage) (wasInterrupted bool) {
+	if !p.surroundings.areSimulated() {
+		var stopListening context.CancelFunc
+		ctx, stopListening = signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
+		defer stopListening()
+	}
+	p.engine.FinishWork(ctx, stage, func() {
+		p.log.Info("waiting up to a minute for running work before stopping; a second signal ends the wait")
+		p.supervisor.notify("STATUS=waiting for running work; see luavs jobs")
+	})
+	return ctx.Err() != nil
+}
+
+// stageAfterRelease returns the stage of a stop that has released its VIPs. A wait must delay no failover. The director
+// cannot hear any more whether another holds a VIP that it lacks, and in a cluster it stays the leader until it exits.
+func stageAfterRelease(vips []vrrp.Status, isInCluster bool) model.StopStage {
+	isNotHeld := func(vip vrrp.Status) bool { return vip.State != vrrp.Master }
+	if isInCluster || slices.ContainsFunc(vips, isNotHeld) {
+		return model.BeforeFailover
+	}
+	return model.BeforeExit
+}

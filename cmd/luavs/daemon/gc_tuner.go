@@ -1,0 +1,38 @@
+package daemon
+
+import (
+	"context"
+	"os"
+	"runtime/debug"
+	"time"
+)
+
+// readLimitEvery is how often the memory limit of the control group is read.
+const readLimitEvery = 5 * time.Second
+
+// A GCTuner sets up the garbage collector. The zero value is ready for use.
+type GCTuner struct{}
+
+// Run keeps the minimum heap and follows the memory limit until ctx ends. Call it once.
+func (t *GCTuner) Run(ctx context.Context) {
+	if os.Getenv("GOGC") != "" {
+		return
+	}
+	before := debug.SetGCPercent(usualPercent)
+	defer debug.SetGCPercent(before)
+	defer followMemoryLimit()
+	readLimit := time.Tick(readLimitEvery)
+	limit := memoryLimit(os.DirFS("/"))
+	collected := nextCollection()
+	for {
+		keepMinHeap(limit)
+		select {
+		case <-ctx.Done():
+			return
+		case <-readLimit:
+			limit = memoryLimit(os.DirFS("/"))
+		case <-collected:
+			collected = nextCollection()
+		}
+	}
+}

@@ -1,0 +1,207 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
+)
+
+// goneForGood is recorded in the event history when an operator ends the wait for a missing director without giving a
+// reason.
+const goneForGood = "gone for good"
+
+// order executes an operator's command and saves it. A command that cannot be saved stays in effect, and opens the
+// problem command-unsaved. The result for each real server then has a warning too.
+func (p *process) order(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+	servers, err := p.execute(ctx, o)
+	// A command can fail after it has changed some servers, and those changes must be saved too.
+	if err != nil && len(servers) == 0 {
+		return nil, err
+	}
+	p.unsaved.save(ctx, p.store, o)
+	warning := p.unsavedWarning()
+	for i := range servers {
+		servers[i].Warning = joinNonEmpty("\n", servers[i].Warning, warning)
+	}
+	return servers, err
+}
+
+// unsavedWarning is empty unless a restart would undo the last command.
+func (p *process) unsavedWarning() string { return cmp.Or(p.unsaved.warning(p.store), p.stateFailure) }
+
+// execute passes a command to its target, which is a virtual IP (VIP), a missing director or real servers. It returns
+// results only for real servers.
+func (p *process) execute(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+	switch {
+	case isOnlyForServers(o):
+		// This includes a yield with such options, which the engine refuses as it does any invalid command.
+		return p.orderServers(ctx, o)
+	case o.Do == control.DoYield:
+		return nil, p.yieldVIP(o)
+	case o.Do == control.DoResume:
+		return p.resume(ctx, o)
+	}
+	return p.orderServers(ctx, o)
+}
+
+// isOnlyForServers reports whether a command has options that make no sense for a VIP or a director: a list of names,
+// tags, the owner of a drain, or the restriction of an API key to some virtual servers.
+func isOnlyForServers(o control.Order) bool {
+	return o.Servers != nil || o.Services != nil || o.Tags != nil || o.Owner != "" || o.Within != nil
+}
+
+// orderServers passes a command for real servers to the engine. The results say if other directors have not got it.
+func (p *process) orderServers(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+	servers, err := p.engine.Order(ctx, o)
+	if len(servers) == 0 {
+		return servers, err
+	}
+
+	hint := p.replicationHint(ctx, p.group.Orders)
+	for i := range servers {
+		servers[i].Hint = joinNonEmpty("; ", servers[i].Hint, hint)
+	}
+	return servers, err
+}
+
+// resume executes a resume whose name can stand for several kinds of target. It acts on the first of these that has
+// something to resume: a VIP that has yielded, real servers, a missing director, a VIP with missing peers, or a VIP
+// that no longer repeats master. That comes last, because its handlers may restart a service.
+func (p *process) resume(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
+	if p.endsYield(o) {
+		return nil, p.resumeVIP(vip, o)
+	}
+
+	servers, err := p.orderServers(ctx, o)
+	hasResumedServers := err == nil || len(servers) > 0
+	if hasResumedServers || wasInterrupted(ctx, err) {
+		return servers, err
+	}
+
+	// The engine has found nothing to resume. It may well know the name, because a director can be a real server too.
+	// Resuming a missing director, or a VIP with missing peers, tells LuaVS to stop waiting for their return.
+	wasMissing := p.forgetDirector(o)
+	switch {
+	case wasMissing:
+		return nil, nil
+	case !isVIP:
+		return nil, err
+	case len(awaitedPeers(vip)) > 0:
+		p.forgetPeers(vip, o)
+		return nil, nil
+	case vip.MasterNotRepeated && o.Service == "":
+		return nil, p.resumeVIP(vip, o)
+	}
+	return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
+}
+
+// endsYield reports whether a resume stands for a VIP that has yielded.
+func (p *process) endsYield(o control.Order) bool {
+	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
+	hasYielded := isVIP && !vip.Yield.Since.IsZero()
+	// A resume that names a virtual server is meant for a real server in it, and must not cause a failover.
+	return hasYielded && o.Service == "" && !isOnlyForServers(o)
+}
+
+// wasInterrupted reports whether the engine has failed because the request was cancelled, or because the engine or a
+// policy has stopped. Such an error does not tell whether the command names a real server.
+func wasInterrupted(ctx context.Context, err error) bool {
+	return ctx.Err() != nil || errors.Is(err, control.ErrStopped) || errors.Is(err, model.ErrNotInForce)
+}
+
+// yieldVIP makes this director give up the VIP that a command names, so that another director takes it over.
+func (p *process) yieldVIP(o control.Order) error {
+	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
+	if isVIP {
+		p.recordVIPCommand(vip, history.Yield, o)
+	}
+
+	// Yield fails only for an unknown name, for which nothing was recorded above.
+	return p.vips.Yield(o.Server, vrrp.Yield{Since: time.Now(), By: o.By, Why: checks.OneLine(o.Why)})
+}
+
+// resumeVIP allows this director to become the master of a VIP again, and to repeat the event master.
+func (p *process) resumeVIP(vip vrrp.Status, o control.Order) error {
+	p.recordVIPCommand(vip, history.Resume, o)
+
+	var noYield vrrp.Yield
+	return p.vips.Yield(o.Server, noYield)
+}
+
+// recordVIPCommand adds a command for a VIP to the event history. Call it before the command takes effect, so that the
+// history has the command ahead of the failover that it causes.
+func (p *process) recordVIPCommand(vip vrrp.Status, kind history.Kind, o control.Order) {
+	subject := history.Subject{Service: vip.Name, Name: vip.String()}
+	p.engine.Journal().Add(vip.Policy, subject, kind, checks.OneLine(o.Why), o.By)
+}
+
+// awaitedPeers returns the VRRP peers of a VIP that have crashed or stopped.
+func awaitedPeers(vip vrrp.Status) []netip.Addr {
+	return slices.Concat(vip.Missing, slices.SortedFunc(maps.Keys(vip.Stopped), netip.Addr.Compare))
+}
+
+// forgetPeers ends the wait for the missing VRRP peers of a VIP.
+func (p *process) forgetPeers(vip vrrp.Status, o control.Order) {
+	awaited := awaitedPeers(vip)
+	peers := textfmt.ShortList(awaited, len(awaited), ", ")
+	o.Why = cmp.Or(o.Why, goneForGood+": "+peers)
+	p.recordVIPCommand(vip, history.Resume, o)
+	p.vips.ForgetPeer(vip.Name)
+}
+
+// forgetDirector ends the wait for the director that a command names. It returns false if no such director of the
+// cluster is missing.
+func (p *process) forgetDirector(o control.Order) bool {
+	wasMissing := p.group.ForgetDirector(o.Server)
+	if !wasMissing {
+		return false
+	}
+
+	const noPolicy = ""
+	director := history.Subject{Service: o.Server, Name: "director " + o.Server}
+	reason := cmp.Or(checks.OneLine(o.Why), goneForGood)
+	p.engine.Journal().Add(noPolicy, director, history.Resume, reason, o.By)
+	return true
+}
+
+// replicationHint waits briefly until the other directors have the records with the last command. If they do not get
+// them, the result explains that to the operator; otherwise it is empty.
+func (p *process) replicationHint(ctx context.Context, records *cluster.Records) string {
+	if !p.group.IsDeclared() {
+		hasVIPs := len(p.vips.Status()) > 0
+		if hasVIPs {
+			return "this command applies only to this director; repeat it on the others"
+		}
+		return ""
+	}
+
+	isReplicated := records.Sync(ctx)
+	if isReplicated {
+		return ""
+	}
+	if p.group.Elects() {
+		return "etcd is unavailable; the other directors get this command when it is back"
+	}
+	return "a peer is unreachable; it gets this command when it is back; see luavs status"
+}
+
+// joinNonEmpty joins the parts that are not empty. It may overwrite a slice that is passed as parts.
+func joinNonEmpty(separator string, parts ...string) string {
+	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+	return strings.Join(parts, separator)
+}

@@ -1,0 +1,176 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync/atomic"
+
+	"luavs/cmd/luavs/api"
+	"luavs/cmd/luavs/doctor/watch"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/status"
+	"luavs/engine/store"
+	"luavs/internal/metrics"
+	"luavs/internal/textfmt"
+	"luavs/ipvs/hostcheck"
+	"luavs/ipvs/proxy"
+	"luavs/luaapi/reload"
+)
+
+// A process holds the parts of the daemon. Four of them stop in a fixed order, because each uses the next one until it
+// has stopped: vips, policies, engine, and finally store. The group stops together with the engine, and the listeners
+// and the other background tasks together with the policies.
+type process struct {
+	config Config
+	log    *slog.Logger
+
+	// surroundings is zero unless the daemon is simulated.
+	surroundings Surroundings
+
+	engine   *control.Engine
+	policies *reload.Set
+	vips     *vrrp.Set
+
+	// vipFollower tells the engine and the other directors which VIPs this director holds.
+	vipFollower  *vipFollower
+	dutyReporter *dutyReporter
+
+	// group shares state with the other directors of a cluster or a pair.
+	group *cluster.Group
+
+	// diagnoser runs the checks of luavs doctor in the background. Its results are called findings.
+	diagnoser *watch.Watcher
+
+	// store saves the state that must survive a restart.
+	store *store.Store
+
+	// unsaved tracks the operator commands that are in effect but have not reached the disk.
+	unsaved unsavedCommands
+
+	// stateFailure says why the store is only in memory although --state names a directory. It is usually empty.
+	stateFailure string
+
+	// lastCrash is zero unless the state directory has the trace of a crash.
+	lastCrash crash
+
+	ports         ports
+	api           apiPort
+	prerequisites prerequisites
+
+	// keys is nil if the daemon serves neither the dashboard nor the API.
+	keys *api.Keys
+
+	// customMetrics has the metrics that policies define.
+	customMetrics *metrics.Registry
+
+	supervisor *supervisor
+	tuner      GCTuner
+
+	// proxy forwards the traffic with --dataplane proxy, and is nil otherwise.
+	proxy *proxy.Proxy
+
+	// services has the engine's saved state for a successor. It is nil without the proxy.
+	services *serviceKeeper
+
+	predecessor predecessor
+
+	// unlock releases the instance lock.
+	unlock func()
+
+	// hangups receives SIGHUP.
+	hangups <-chan os.Signal
+
+	// isStopping is true once a stop has been requested, even while that waits for running work.
+	isStopping atomic.Bool
+}
+
+// notifyStatus sends the service manager a one-line summary of the status. The assignments are further lines of the
+// sd_notify(3) protocol, such as READY=1.
+func (p *process) notifyStatus(ctx context.Context, assignments ...string) {
+	if !p.supervisor.isPresent() {
+		return
+	}
+	assignments = append(assignments, "STATUS="+p.summary(ctx))
+	p.supervisor.notify(assignments...)
+}
+
+// reloadOnHangup reloads all policies at each SIGHUP. Errors in them are logged by the reload, and do not stop the
+// daemon.
+func (p *process) reloadOnHangup(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-p.hangups:
+			p.supervisor.notifyReloading()
+			p.policies.Reload(ctx)
+			p.notifyStatus(ctx, "READY=1")
+		}
+	}
+}
+
+// describeDirector adds to a status what the engine does not know.
+func (p *process) describeDirector(s *status.Status) {
+	s.Version = p.config.Version
+	s.Director = p.config.Director
+	s.Dataplane = string(p.config.Dataplane)
+	s.VIPs = p.vips.Status()
+	s.Share = p.group.Status()
+	// The host name is only displayed, so an error may leave it empty.
+	s.Host, _ = os.Hostname()
+
+	latest := p.diagnoser.Diagnosis()
+	s.Findings = latest.Findings
+	s.Precedents = p.diagnoser.Precedents()
+	s.Silenced = p.config.Silenced
+	s.Diagnosing = p.config.Dataplane == Kernel && !latest.Complete
+	s.Reported = append(p.ownProblems(s.Now), s.Reported...)
+}
+
+// status returns the status of the engine, with what the data plane knows of each virtual server. Like
+// [control.Engine.Stream], it returns a usable status even with an error; that status may lack some policies.
+func (p *process) status(ctx context.Context) (status.Stream, error) {
+	all, err := p.engine.Stream(ctx)
+	findings := status.Diagnosis{Findings: all.Findings}
+	clients := p.diagnoser.Diagnosis().Clients
+	omitted := p.omittedVIPs(all.Status)
+	sockets := hostcheck.LocalSockets()
+	addDataplane := func(s *status.ServiceStatus) (keep bool) {
+		s.ShowVIP(all.VIPs, all.Open)
+		if p.config.Dataplane == Kernel {
+			addListenerHints(s, sockets)
+			s.Findings = findings.ProblemsOf(s.Name, s.Service)
+			s.Clients = clients[s.Service]
+			s.Hint = joinNonEmpty("; ", s.Hint, omitted.hint(s))
+		} else if p.proxy != nil {
+			addProxyTraffic(s, p.proxy)
+			s.Hint = joinNonEmpty("; ", s.Hint, otherFamilyHint(s), loopHint(s), omitted.hint(s))
+		}
+		return true
+	}
+	return all.With(addDataplane), err
+}
+
+// summary returns the status in one line, as systemctl status shows it.
+func (p *process) summary(ctx context.Context) string {
+	all, err := p.status(ctx)
+	if err != nil {
+		return err.Error()
+	}
+	services := 0
+	err = all.Each(func(*status.PolicyStatus, status.ServiceStatus) { services++ })
+	if err != nil {
+		return err.Error()
+	}
+
+	text := textfmt.Count(len(all.Policies), "policy file") + ", " + textfmt.Count(services, "virtual server")
+	// Problems has the policy files that could not be applied, not the open problems of the director.
+	if rejected := len(all.Problems); rejected > 0 {
+		text += fmt.Sprintf("; %s not applied, see luavs status", textfmt.Count(rejected, "file"))
+	}
+	return text
+}

@@ -1,0 +1,190 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	stdlog "log"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"luavs/cmd/luavs/doctor/watch"
+	"luavs/engine/control"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/vrrp"
+	"luavs/internal/metrics"
+	"luavs/ipvs/proxy"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/reload"
+)
+
+// ShutdownTimeout is how long the daemon waits for scripts and checks after SIGTERM, before it exits.
+const ShutdownTimeout = 1500 * time.Millisecond
+
+// Run runs the daemon until ctx is cancelled, and then returns nil. SIGHUP reloads all policies.
+func Run(ctx context.Context, c Config) error {
+	followMemoryLimit()
+	// Without a handler for SIGPIPE, the daemon would die when the program that reads its log exits. signal.Ignore
+	// would prevent that too, but child processes would inherit the ignored signal.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	// SIGHUP is caught for the life of the process, because it would end one that is starting, stopping or handing over.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	c.Log.dataplane = c.Dataplane
+	log, out := c.Log.logger()
+	defer out.close()
+	stdlog.SetOutput(libraryLog{out})
+
+	old := findPredecessor()
+	options := proxyOptions(c, log)
+	options.Sockets = old.sockets
+	kernel, closeKernel, err := c.Dataplane.Open(c.OpenKernel, options)
+	if err != nil {
+		return err
+	}
+	defer closeKernel()
+	if err := prepareSimulation(kernel); err != nil {
+		return err
+	}
+	unlock, err := lock(c, log)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	p := &process{config: c, log: log, predecessor: old, hangups: hangups, unlock: unlock, supervisor: newSupervisor(log)}
+	if err := p.open(ctx); err != nil {
+		return err
+	}
+	p.assemble(kernel)
+
+	log.Info("starting", "version", c.Build, "policies", c.Policies, "dataplane", string(c.Dataplane),
+		"socket", c.Socket, "state", p.store)
+	err = p.run(ctx)
+	if !errors.Is(err, context.Canceled) {
+		// The error is returned as it is, without the lines of the policy that other commands quote. It goes to the
+		// system log, and those lines may contain passwords.
+		return err
+	}
+	log.Info("stopped; "+exitSummary(c.Dataplane, c.OnExit), "reason", context.Cause(ctx))
+	return nil
+}
+
+// open opens the ports and the saved state. Clients can be served without any of them, so it fails only for a flag that
+// can never work, or if another daemon is using the admin socket or the state.
+func (p *process) open(ctx context.Context) error {
+	if err := errors.Join(p.config.API.Validate(), validateMetricsAddr(p.config.MetricsAddr)); err != nil {
+		return err
+	}
+	if err := p.openAdminSocket(); err != nil {
+		return err
+	}
+	if err := p.openState(ctx); err != nil {
+		p.ports.admin.close()
+		return err
+	}
+	p.recordCrashes()
+	p.openOptionalPorts()
+	p.keys = p.openKeys()
+	return nil
+}
+
+// assemble creates the parts of the daemon. It starts none of them.
+func (p *process) assemble(kernel host.Kernel) {
+	c := p.config
+	p.proxy, _ = kernel.(*proxy.Proxy)
+	p.customMetrics = metrics.NewRegistry()
+	inherited := p.predecessor.state(p.log)
+	p.engine = p.newEngine(kernel, inherited)
+
+	p.vips = vrrp.NewSet(vrrp.Options{
+		Log:           p.log,
+		Journal:       p.engine.Journal(),
+		Keeper:        p.store.Records("yield"),
+		Claims:        p.store.Records("claim"),
+		Peers:         p.store.Records("peer"),
+		Kernel:        kernel,
+		Health:        p.engine.Health,
+		Worker:        vrrpWorker(c),
+		Forwarder:     c.forwarder(),
+		WithdrawAtEnd: c.OnExit == Flush,
+	})
+	p.engine.UseVIPs(p.vips.Status)
+	if p.predecessor.exists() {
+		p.inherit(inherited)
+	}
+
+	p.group = cluster.New(cluster.Options{
+		Log:     p.log,
+		Journal: p.engine.Journal(),
+		Keeper:  p.store.Records("share"),
+		Name:    c.Director,
+		Version: c.Version,
+		Dial:    p.surroundings.dialEtcd(),
+		Host:    p.surroundings.Network.Host,
+	})
+	p.vipFollower = newVIPFollower(p.engine, p.group, p.vips.Status)
+	if c.ProxyVIPs {
+		p.vipFollower.lost = &lostVIPs{disconnect: p.proxy.Disconnect}
+	}
+
+	p.diagnoser = watch.New(watch.Options{
+		Log:      p.log,
+		Keeper:   p.store.Records("diagnosis"),
+		Director: c.Director,
+		Silenced: c.Silenced,
+		Services: p.engine.Forwarding,
+		VIPs:     p.vips.Status,
+		Table:    kernel,
+		Host:     &watch.LocalHost{},
+	})
+	obstacles := obstacleFinder{proxyListen: c.ProxyListen, diagnosis: p.diagnoser.Diagnosis}
+	p.engine.UseObstacles(obstacles.unforwarded)
+	p.dutyReporter = newDutyReporter(p.engine, p.group, p.vipsForPeers, obstacles)
+	p.vips.Changed = func() {
+		p.vipFollower.notify()
+		p.dutyReporter.notify()
+	}
+
+	options := c.Dataplane.PolicyOptions(kernel, c.Allow)
+	options.Log = p.log
+	options.Metrics = p.customMetrics
+	options.Store = p.store
+	options.VIPs = p.vips
+	options.Group = p.group
+	options.Share = c.Share
+	options.World = p.surroundings.World
+	p.policies = reload.New(c.Policies, p.engine, options)
+	if c.NoWatch {
+		p.policies.IgnoreChanges()
+	}
+}
+
+// newEngine returns an engine that saves its state in the store, unless that is only in memory. Under the proxy, it
+// always keeps the state of the virtual servers for a successor.
+func (p *process) newEngine(kernel host.Kernel, inherited handOverState) *control.Engine {
+	e := control.New(kernel, p.log)
+	e.UsePathMarks(p.config.PathMarks)
+	e.UseResync(p.config.Resync)
+	e.UseDirector(p.describeDirector)
+	if p.proxy != nil {
+		p.services = newServiceKeeper(p.store, inherited.Services)
+		e.UseKeeper(p.services)
+	} else if p.store.Lasts() {
+		e.UseKeeper(p.store)
+	}
+	if p.store.Lasts() {
+		e.Journal().UseKeeper(p.store.Records("journal"))
+		e.UseCommandKeeper(p.store.Records("commands"))
+		e.UseJobKeeper(p.store.Records("jobs"))
+		e.UseProblemKeeper(p.store.Records("problems"))
+		e.UseDepartedKeeper(p.store.Records("departed"))
+		recordLosses(p.store, e.Journal())
+	}
+	// The proxy needs no flush, because it closes its services itself.
+	if p.config.OnExit == Flush && p.config.Dataplane != Proxy {
+		e.FlushAtEnd()
+	}
+	return e
+}

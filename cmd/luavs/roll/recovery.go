@@ -1,0 +1,107 @@
+package roll
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"luavs/cmd/luavs/await"
+	"luavs/engine/model"
+)
+
+// A recovery is the wait for some updated servers.
+type recovery struct {
+	*roll
+	updated    []Server
+	mustReturn map[await.Key]bool
+
+	// hasRestoredDrains is true once restoreDrains has succeeded. From then on, the roll itself ends the drains.
+	hasRestoredDrains bool
+}
+
+// recover resumes updated servers, and waits until they and their replicas are healthy.
+func (r *roll) recover(ctx context.Context, updated []target) (unhealthy await.Failures, replicas []await.Key) {
+	if len(updated) == 0 {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+	defer cancel()
+	rec := recovery{roll: r, updated: serversOf(updated), mustReturn: map[await.Key]bool{}}
+	expected, expectedReplicas := r.rules.EndUpdate(ctx)
+	for _, s := range expected {
+		rec.mustReturn[keyOf(s)] = true
+	}
+	for _, s := range expectedReplicas {
+		replicas = append(replicas, keyOf(s))
+	}
+	awaited := slices.DeleteFunc(keysOf(rec.updated), func(k await.Key) bool { return !rec.mustReturn[k] })
+	wait := await.Wait{Read: rec.resumeAndRead, Goal: rec.goal, Daemon: r.reconnector()}
+	return wait.For(ctx, append(awaited, replicas...)), replicas
+}
+
+// resumeAndRead resumes the servers that their source lists as active. The others keep their drains, which outlast
+// their absence: if they never return, the next roll still learns of them.
+func (r *recovery) resumeAndRead(ctx context.Context) (await.Reading, error) {
+	if !r.hasRestoredDrains {
+		if err := r.restoreDrains(ctx); err != nil {
+			return nil, err
+		}
+		r.hasRestoredDrains = true
+	}
+	snap, err := r.observe(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var due []Server
+	for _, s := range r.updated {
+		now := Server{snap.reading[s.Key()]}
+		isActive := now.IsListed() && !slices.Contains(now.owners(), model.OwnerSource)
+		if isActive || !r.mustReturn[s.Key()] {
+			due = append(due, s)
+		}
+	}
+	for _, owner := range []string{Stopped, r.owner} {
+		if err := r.resume(ctx, snap, owner, due); err != nil {
+			return nil, err
+		}
+	}
+	return snap.reading, nil
+}
+
+// restoreDrains drains the servers again that were resumed or declared anew during their update. Their checks may have
+// passed before the release arrived, and only a resume discards those results.
+func (r *recovery) restoreDrains(ctx context.Context) error {
+	snap, err := r.read(ctx)
+	if err != nil {
+		return err
+	}
+	var undrained []Server
+	for _, s := range r.updated {
+		now := snap.reading[s.Key()]
+		if now.IsListed() && now.Mark == nil {
+			undrained = append(undrained, s)
+		}
+	}
+	order := r.drainOrder()
+	order.Keep = "0"
+	_, err = r.drain(ctx, order, undrained)
+	return err
+}
+
+// goal says why a server has not recovered yet. It fails if anybody but its source has taken the server out.
+func (r *recovery) goal(s await.Server) (pending string, err error) {
+	if !s.IsListed() {
+		return "its source does not list it", nil
+	}
+	if r.rules.HasRecovered(Server{s}.subject()) {
+		return "", nil
+	}
+	isOthers := func(o model.Owner) bool {
+		return o != model.OwnerSource && o != ownerNamed(Stopped) && o != ownerNamed(r.owner)
+	}
+	if s.Mark != nil && !slices.ContainsFunc(Server{s}.owners(), isOthers) {
+		return "it is kept out by " + await.DescribeOwners(*s.ServerStatus), nil
+	}
+	pending, err = await.InRotation(s)
+	return cmp.Or(pending, "the policy has yet to decide on it"), err
+}

@@ -1,0 +1,197 @@
+package roll
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"luavs/cmd/luavs/api"
+	"luavs/engine/jobs/rollout"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+)
+
+// Options describe a roll.
+type Options struct {
+	Service     string            // name or address
+	Tags        map[string]string // only servers with all of these
+	Batch       int               // servers that are out at the same time; at least 1
+	Keep        string            // as in [control.Order]; the default is that of the virtual server, or else half
+	Deadline    string            // as in [control.Order]
+	Sessions    bool              // as in [control.Order]
+	Timeout     time.Duration     // limits each step: the drain after its deadline, the update, and the recovery
+	Delay       time.Duration     // follows each batch, to detect a release that crashes later
+	Why         string
+	ServiceOnly bool // other virtual servers keep using the machines
+	Unchecked   bool // servers without a health check are accepted
+	Local       bool // other directors are ignored
+	DryRun      bool
+
+	// Update updates a drained server. The calls for a batch are concurrent.
+	Update func(context.Context, Server) error
+
+	// Progress gets a line for each step.
+	Progress io.Writer
+}
+
+// ownerSuffix is the length of the random part of an owner's name.
+const ownerSuffix = 8
+
+type roll struct {
+	Options
+	daemon Daemon
+	// owner is the name under which it drains.
+	owner string
+	rules rollout.Roll
+	// touched has the virtual servers in which it drains.
+	touched map[string]bool
+
+	// planned and updated count servers, and skipped has their names.
+	planned, updated int
+	skipped          []string
+}
+
+// Run updates the servers. Its error says which are still out of rotation, and how to resume them.
+func Run(ctx context.Context, daemon Daemon, o Options) error {
+	owner := model.RunningRollPrefix + strings.ToLower(rand.Text()[:ownerSuffix])
+	r := &roll{Options: o, daemon: daemon, owner: owner, touched: map[string]bool{}}
+	r.rules = rollout.Roll{Owner: ownerNamed(owner), Tags: o.Tags, Batch: o.Batch, Keep: o.Keep, Order: r.order}
+	defer r.close(ctx)
+
+	snap, err := r.observe(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.plan(snap); err != nil {
+		return err
+	}
+	if o.DryRun {
+		r.describe(snap)
+		return nil
+	}
+	if err := r.updateAll(ctx); err != nil {
+		return fmt.Errorf("%w\nthe roll has stopped; it updated %d of %d servers", err, r.updated, r.planned)
+	}
+	r.printf("updated %d of %d servers", r.updated, r.planned)
+	if len(r.skipped) > 0 {
+		r.printf("not updated: %s", strings.Join(r.skipped, ", "))
+	}
+	return nil
+}
+
+// close lets the next roll begin, even if this one was interrupted.
+func (r *roll) close(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	r.rules.Close(ctx)
+}
+
+func (r *roll) updateAll(ctx context.Context) error {
+	for r.finished() < r.planned {
+		batch, err := r.awaitNext(ctx)
+		if err != nil || len(batch) == 0 {
+			return err
+		}
+		r.printf("[%d/%d] draining %s", r.finished()+len(batch), r.planned, namesOf(batch))
+		healthy, err := r.updateBatch(ctx, batch)
+		r.updated += len(healthy)
+		if err != nil {
+			return err
+		}
+		if err := r.watch(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *roll) finished() int { return r.updated + len(r.skipped) }
+
+// awaitNext returns the next batch once it may go. It needs no timeout, because a slow start ends by itself.
+func (r *roll) awaitNext(ctx context.Context) (batch []target, err error) {
+	var awaited string
+	err = api.PollUntil(ctx, watchEvery, func() (bool, error) {
+		snap, err := r.recheck(ctx)
+		if err != nil {
+			return false, err
+		}
+		if err := r.rules.Claim(ctx); err != nil {
+			return false, err
+		}
+		machines, mayGo := r.rules.Next(r.skip)
+		batch = snap.targets(machines...)
+		if !mayGo && namesOf(batch) != awaited {
+			awaited = namesOf(batch)
+			r.printf("waiting for the slow start of other servers before draining %s", awaited)
+		}
+		return mayGo, nil
+	})
+	return batch, err
+}
+
+func (r *roll) skip(machine []history.Subject, keptOutBy model.Owner) {
+	name := labelOf(machine[0])
+	r.skipped = append(r.skipped, name)
+	if keptOutBy == "" {
+		r.printf("skipping %s: it is no longer among the selected servers", name)
+		return
+	}
+	r.printf("skipping %s: it is kept out by %s", name, keptOutBy)
+}
+
+// watchEvery is how often the status is read during [Options.Delay] or a slow start.
+const watchEvery = time.Second
+
+var errDelayOver = errors.New("the delay is over")
+
+// watch waits for the delay, and fails as soon as an updated server stops serving. It does not drain that server:
+// if a shared database is the cause, all servers are down, and must be free to return.
+func (r *roll) watch(ctx context.Context) error {
+	recheck := func() (bool, error) {
+		_, err := r.recheck(ctx)
+		return false, err
+	}
+	if r.Delay > 0 {
+		r.printf("watching the updated servers for %v", r.Delay)
+		delay, cancel := context.WithTimeoutCause(ctx, r.Delay, errDelayOver)
+		defer cancel()
+		if err := api.PollUntil(delay, watchEvery, recheck); !errors.Is(err, errDelayOver) {
+			return err
+		}
+	}
+	_, err := recheck()
+	return err
+}
+
+// recheck returns the present state, unless the roll must not continue.
+func (r *roll) recheck(ctx context.Context) (snapshot, error) {
+	snap, err := r.reread(ctx)
+	if err != nil {
+		return snap, err
+	}
+	return snap, r.checkMayContinue(snap)
+}
+
+// checkMayContinue returns why the roll must not update another server, by the reading that was observed last.
+func (r *roll) checkMayContinue(snap snapshot) error {
+	if err := r.rules.CheckAlone(snap.group); err != nil {
+		return err
+	}
+	if s, what := r.rules.Lapse(); what != "" {
+		return fmt.Errorf("%s in %s %s\nrun the roll again with a fixed or the previous release",
+			labelOf(s), cmp.Or(s.Name, s.Service), what)
+	}
+	if r.Local {
+		return nil
+	}
+	return snap.checkHasClients(r.touched)
+}
+
+func (r *roll) printf(format string, args ...any) {
+	fmt.Fprintf(r.Progress, format+"\n", args...)
+}

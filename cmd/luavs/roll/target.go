@@ -1,0 +1,120 @@
+package roll
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"luavs/cmd/luavs/await"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+)
+
+// Stopped is the name of the owner that has the servers that a roll has left out of rotation.
+const Stopped = model.StoppedRoll
+
+func ownerNamed(name string) model.Owner { return model.OwnerOperator.Named(name) }
+
+// A Server is a real server in one virtual server.
+type Server struct{ await.Server }
+
+// AddrPort returns the server's address.
+func (s Server) AddrPort() netip.AddrPort {
+	addr, _ := netip.ParseAddrPort(s.Addr) // the daemon has formatted it
+	return addr
+}
+
+func (s Server) String() string { return labelOf(s.subject()) }
+
+// subject names the server for the rules.
+func (s Server) subject() history.Subject {
+	return history.Subject{Service: s.Service.Service, Name: s.Service.Name, Server: s.Name, Addr: s.Addr}
+}
+
+func labelOf(s history.Subject) string {
+	if s.Server == s.Addr {
+		return s.Addr
+	}
+	return s.Server + " (" + s.Addr + ")"
+}
+
+func keyOf(s history.Subject) await.Key { return await.Key{Service: s.Service, Addr: s.Addr} }
+
+// owners returns who keeps the server out of rotation.
+func (s Server) owners() (all []model.Owner) {
+	for _, m := range await.OwnedMarks(*s.ServerStatus) {
+		all = append(all, m.Owner)
+	}
+	return all
+}
+
+// A target is what one run of the command updates.
+type target struct {
+	Server
+	elsewhere []Server // the same machine in other virtual servers
+}
+
+func (t target) servers() []Server { return append([]Server{t.Server}, t.elsewhere...) }
+
+// hasPrimary reports whether the target is the primary of a database in any of its virtual servers.
+func (t target) hasPrimary(snap snapshot) bool {
+	return slices.ContainsFunc(t.servers(), func(s Server) bool {
+		now := snap.reading[s.Key()]
+		return now.IsListed() && now.Primary
+	})
+}
+
+// forUpdate returns the server that [Options.Update] gets. Its role is the present one, because a drain can take long.
+func (t target) forUpdate(snap snapshot) Server {
+	s := t.Server
+	s.ServerStatus = new(*s.ServerStatus)
+	s.Primary = t.hasPrimary(snap)
+	return s
+}
+
+func resumeLine(owner string, addrs ...string) string {
+	return "luavs resume --owner " + owner + " " + strings.Join(addrs, " ")
+}
+
+func serversOf(batch []target) (all []Server) {
+	for _, t := range batch {
+		all = append(all, t.servers()...)
+	}
+	return all
+}
+
+// byService groups servers by their virtual servers, in the order of their first appearance.
+func byService(servers []Server) (groups [][]Server) {
+	for _, s := range servers {
+		i := slices.IndexFunc(groups, func(group []Server) bool { return group[0].Service == s.Service })
+		if i < 0 {
+			groups = append(groups, []Server{s})
+		} else {
+			groups[i] = append(groups[i], s)
+		}
+	}
+	return groups
+}
+
+func keysOf(servers []Server) (keys []await.Key) {
+	for _, s := range servers {
+		keys = append(keys, s.Key())
+	}
+	return keys
+}
+
+func addrsOf(servers []Server) (addrs []string) {
+	for _, s := range servers {
+		addrs = append(addrs, s.Addr)
+	}
+	slices.Sort(addrs)
+	return slices.Compact(addrs)
+}
+
+func namesOf(batch []target) string {
+	var names []string
+	for _, t := range batch {
+		names = append(names, t.String())
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,94 @@
+package repo
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// stagesMakefile has a target whose output is that of go test with one failure among passing tests, one that cannot
+// run, and one with many packages.
+const stagesMakefile = `
+first:
+	@echo PASS
+second:
+	@printf -- '--- FAIL: TestDrain (1.00s)\n    drain_test.go:1: refused\nFAIL\nPASS\nFAIL\texample/e2e\t2.0s\n'
+	@exit 1
+third:
+	@echo 'SKIP: there is no database'
+fourth:
+	@printf 'ok  \texample/cached\t(cached)\nok  \texample/slow\t125.3s\n'
+	@for n in 1 2 3 4 5 6 7 8 9; do printf 'ok  \texample/quick%s\t0.%ss\n' $$n $$n; done
+`
+
+// runStages runs steps of .ci/stages in a directory with stagesMakefile, and returns the output.
+func runStages(t *testing.T, steps ...string) (string, error) {
+	t.Helper()
+	scripts, err := filepath.Abs("../../../../.ci")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.Symlink(scripts, filepath.Join(dir, ".ci")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(stagesMakefile), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.Command(filepath.Join(dir, ".ci", "stages"), steps...).CombinedOutput()
+	return string(out), err
+}
+
+func TestStagesEndWithTheFailedTests(t *testing.T) {
+	out, err := runStages(t, "first second")
+
+	if err == nil {
+		t.Error("the stages succeeded, want a failure")
+	}
+	const want = "second: --- FAIL: TestDrain (1.00s)\nsecond: FAIL\texample/e2e\t2.0s\n"
+	if !strings.HasSuffix(out, want) {
+		t.Errorf("got\n%s\nwant it to end with\n%s", out, want)
+	}
+}
+
+func TestEveryStageRunsAfterAFailure(t *testing.T) {
+	out, err := runStages(t, "second", "first third fourth")
+
+	if err == nil {
+		t.Error("the stages succeeded, want a failure")
+	}
+	for _, want := range []string{`second: +FAILED`, `first: +passed`, `third: +SKIP`, `fourth: +passed`, `together: +FAILED`} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("got\n%s\nwant a match for %s", out, want)
+		}
+	}
+}
+
+func TestStagesNameTheTenSlowestPackages(t *testing.T) {
+	out, _ := runStages(t, "second fourth")
+
+	want := regexp.MustCompile(`The slowest packages:
+ +2:05  example/slow \(fourth\)
+ +0:02  example/e2e \(second\)
+( +0:00  example/quick\d \(fourth\)
+){8}
+`)
+	if !want.MatchString(out) {
+		t.Errorf("got\n%s\nwant a match for\n%s", out, want)
+	}
+}
+
+func TestAStageThatCannotRunSaysSkip(t *testing.T) {
+	out, err := runStages(t, "first third")
+	if err != nil {
+		t.Errorf("the stages failed: %v", err)
+	}
+	for _, want := range []string{`first: +passed in`, `third: +SKIP in`} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("got\n%s\nwant a match for %s", out, want)
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/engine/pool/override"
+	"luavs/ipvs"
+)
+
+// An operator or a policy closes a whole service with a maintenance of [override.AllServers]. This file issues and ends
+// that command, and marks_closure.go follows it.
+
+// validateWholeService validates the target of close and reopen. An empty variable must never select everything.
+func (o Order) validateWholeService(v verb) error {
+	isForWholeService := v.scope == wholeService
+	namesOnlyServices := !lacksAName(o.serviceNames()) && o.Server == ""
+	switch {
+	case o.Services != nil && !isForWholeService:
+		return errors.New(`only close and reopen take "services"`)
+	case o.Services != nil && o.Service != "":
+		return errors.New(`want only one of "service" and "services"`)
+	case o.Services != nil && lacksAName(*o.Services):
+		return errors.New("services: want one or more names, addresses or VIPs")
+	case isForWholeService && !namesOnlyServices:
+		return errors.New(`want the name, the address or the VIP of a virtual server in "service", and no "server"`)
+	}
+	return nil
+}
+
+func (o Order) serviceNames() []string { return override.Names(o.Service, o.Services) }
+
+// wholeServiceTargets returns a target for each virtual server that an order closes or reopens, each once. It fails if
+// the order cannot be carried out for one of its names.
+func (o Order) wholeServiceTargets(ctx context.Context, loops loopSet) (all []commandTarget, err error) {
+	needsClosure := o.Do == DoReopen && !o.Repeat
+	for _, name := range o.serviceNames() {
+		named, err := o.wholeServicesNamed(ctx, loops, name)
+		if err == nil && needsClosure {
+			err = checkReopenable(named)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range named {
+			isSame := func(other commandTarget) bool { return other.key == t.key }
+			if !slices.ContainsFunc(all, isSame) {
+				all = append(all, t)
+			}
+		}
+	}
+	if !needsClosure {
+		return all, nil
+	}
+
+	// One that is open already is as the operator wants it, and must not keep the others closed.
+	closed := filter(all, isClosedByCommand)
+	if len(closed) == 0 {
+		return nil, fmt.Errorf("%s is not closed", listNames(all, commandTarget.serviceLabel))
+	}
+	return closed, nil
+}
+
+// wholeServicesNamed returns a target for each virtual server that a name stands for, or an error if there is none.
+func (o Order) wholeServicesNamed(ctx context.Context, loops loopSet, name string) ([]commandTarget, error) {
+	named, err := collectWith(ctx, loops, everyServer, func(l *policyLoop, _ serverFilter) (all []commandTarget) {
+		for _, found := range l.servicesNamed(name) {
+			key := serverKey{found.key, override.AllServers}
+			s := l.services.declared[found.key]
+			closure := s.describeClosure(time.Now())
+			all = append(all, commandTarget{serverRef: found.serverRef, key: key, marks: s.commands.Closures(), closure: closure})
+		}
+		return o.visible(all)
+	})
+	if err == nil && len(named) == 0 {
+		return nil, fmt.Errorf("unknown virtual server %q; give a name, an address or a VIP from luavs status", checks.OneLine(name))
+	}
+	return named, err
+}
+
+func isClosedByCommand(t commandTarget) bool { return len(t.marks) > 0 }
+
+// checkReopenable returns an error if only windows close the virtual servers of one name, because reopen cannot end those.
+func checkReopenable(named []commandTarget) error {
+	if slices.ContainsFunc(named, isClosedByCommand) {
+		return nil
+	}
+	for _, t := range named {
+		if t.closure != nil {
+			return fmt.Errorf("%s is closed by %s; wait until that expires, or end it with luavs pause", t.serviceLabel(), t.closure.Owner)
+		}
+	}
+	return nil
+}
+
+// checkClosable returns an error that matches [model.ErrKeep] if one of the targets must keep servers in rotation. It
+// must run in their loop.
+func (o Order) checkClosable(targets []commandTarget) error {
+	for _, t := range targets {
+		s := t.loop.services.declared[t.key.service]
+		keep := o.reserve(s.decl)
+		if keep.Amount > 0 && len(s.currentSupply().dependable) > 0 {
+			return fmt.Errorf("%w: %s would have no server in rotation, but keep is %v; "+
+				"nothing was changed; to close it anyway, add --keep 0", model.ErrKeep, t.serviceLabel(), keep)
+		}
+	}
+	return nil
+}
+
+// closure returns the mark that a valid close requests. It counts from now even if it is repeated, because that shows
+// that it was not forgotten.
+func (o Order) closure(now time.Time) model.Mark {
+	m := o.mark(now)
+	m.Kind, m.Owner, m.Since = model.MarkMaintenance, model.OwnerClosure, now
+	return m
+}
+
+func (o Order) applyClose(s *service, t commandTarget) error {
+	o.addToJournal(t)
+	t.loop.close(s, o.closure(time.Now()))
+	return nil
+}
+
+// applyReopen also ends the closure of the policy, as a resume ends its drains.
+func (o Order) applyReopen(s *service, t commandTarget) error {
+	closures := s.commands.Closures()
+	if len(closures) > 0 {
+		o.addToJournal(t)
+	}
+	for _, m := range closures {
+		t.loop.endCommand(s, closureKey(m.Owner), o.author())
+	}
+	return nil
+}
+
+// close replaces the closure of m.Owner, whose deadline stays unless m has one.
+func (l *loop) close(s *service, m model.Mark) {
+	m.Until = cmp.Or(m.Until, s.commands.Closures().Of(m.Owner).Until)
+	l.putCommand(s, override.OfMark(override.AllServers, m))
+}
+
+func (c *control) Close(ctx context.Context, key ipvs.ServiceKey, m model.Mark) error {
+	return c.savedCommand(ctx, key, func(l *loop, s *service) error {
+		if key.IsMonitor() {
+			return errors.New("a monitor has no clients, so it cannot be closed")
+		}
+		m.Kind, m.Owner, m.By = model.MarkMaintenance, model.OwnerPolicyClosure, l.policyAuthor().By
+		l.settleRuns(s)
+		k := closureKey(m.Owner)
+		earlier := s.commands.Get(k)
+		now, before := time.Now(), s.commands.Closures()
+		own := before.Of(m.Owner)
+		// A job may repeat its call at every run, which must not fill the event history.
+		if own.Kind == "" {
+			l.events.journal.Add(l.name, s.subject(nil), history.Close, m.Why, cmp.Or(m.By, history.ByPolicy))
+		}
+		// Nor must it postpone the deadline or the page, which both count from Since.
+		m.Since = cmp.Or(own.Since, now)
+		if losesItsEnd := m.Expires.IsZero() && !own.Expires.IsZero(); losesItsEnd {
+			m.Since = now
+		}
+		renewed, isChange := before.Renewed(m, now)
+		if isChange {
+			l.close(s, renewed)
+		}
+		s.commands.Attribute(k, earlier, responsibleForClosure(m, model.RunOf(ctx)))
+		return nil
+	})
+}
+
+// responsibleForClosure returns the caller if a warning is due should it not finish, and otherwise nil. A closure with a
+// duration ends by itself. That of a remedy or a roll belongs to no run, because their interruption ends their marks,
+// and would reopen a site in the middle of its repair.
+func responsibleForClosure(m model.Mark, caller *model.Run) *model.Run {
+	if caller == nil || caller.Kind != model.RunPlain || !m.Expires.IsZero() {
+		return nil
+	}
+	return caller
+}
+
+func (c *control) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Closure, error) {
+	var remaining *model.Closure
+	err := c.savedCommand(ctx, key, func(l *loop, s *service) error {
+		own, author := closureKey(model.OwnerPolicyClosure), l.policyAuthor()
+		if s.commands.Get(own) != nil {
+			l.events.journal.Add(l.name, s.subject(nil), history.Reopen, "", cmp.Or(author.By, history.ByPolicy))
+			l.endCommand(s, own, author)
+		}
+		remaining = s.describeClosure(time.Now())
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return remaining, nil
+}
+
+// journalClosure adds a closure that another director has issued, or the end of one, to the event history.
+func (l *loop) journalClosure(s *service, c model.Command) {
+	kind := history.Close
+	if c.Do == "" {
+		kind = history.Reopen
+	}
+	l.events.journal.Add(l.name, s.subject(nil), kind, c.Why, c.By)
+}

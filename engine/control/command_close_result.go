@@ -1,0 +1,146 @@
+package control
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/pool/override"
+	"luavs/engine/status"
+	"luavs/engine/status/summary"
+	"luavs/internal/clock/schedule"
+	"luavs/ipvs"
+	"luavs/ipvs/plan"
+)
+
+// This file tells an operator what close or reopen has done.
+
+// allServersName stands for [override.AllServers] in [Ordered.Server].
+const allServersName = "*"
+
+const (
+	// decisionPatience is how long the result of close waits for the policy functions to say what clients get instead,
+	// and decisionPoll is how often it looks.
+	decisionPatience = time.Second
+	decisionPoll     = 10 * time.Millisecond
+)
+
+// wholeServiceResults describes the virtual servers that an order has closed or reopened.
+func (o Order) wholeServiceResults(applied []commandTarget) (changed []Ordered) {
+	deadline := time.Now().Add(decisionPatience)
+	for _, t := range applied {
+		result, isDecided := o.wholeServiceResult(t)
+		for !isDecided && o.Do == DoClose && time.Now().Before(deadline) {
+			time.Sleep(decisionPoll)
+			result, isDecided = o.wholeServiceResult(t)
+		}
+		changed = append(changed, result)
+	}
+	return changed
+}
+
+// wholeServiceResult describes one virtual server, and reports whether its rotation is final.
+func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bool) {
+	result = Ordered{Service: t.Service, Name: t.Name, Server: allServersName}
+	var current *status.ServiceStatus
+	var guests []string
+	// The command has been carried out, so its result is read even if the caller has given up. With this context, read
+	// cannot fail; if the loop has stopped, current stays nil.
+	t.loop.read(context.Background(), func() {
+		s := t.loop.services.declared[t.key.service]
+		if s == nil {
+			return
+		}
+		current = new(t.loop.reading(s).Status())
+		if o.Do == DoClose {
+			result.Hint = s.closureHint(current.View)
+			result.noteConnections(s, t.entryBefore)
+			guests = s.undeclaredGuests()
+		}
+	})
+	if current == nil {
+		return result, true
+	}
+
+	if current.Closure == nil {
+		result.State = model.StateUp
+		result.Reason = t.Name + " is open"
+		if current.Reopening {
+			result.State = model.StateUnknown
+			result.Reason += "; its servers get clients once they pass their checks"
+		}
+		return result, true
+	}
+	result.State = model.StateMaintenance
+	result.Reason = t.Name + " is " + summary.ClosureText(current)
+	if o.Do == DoClose {
+		result.Warning = closureWarnings(current, guests, t.marks.Of(model.OwnerClosure))
+	}
+	return result, !current.View.Deciding
+}
+
+// closureHint says what becomes of the clients that a service had when it was closed.
+func (s *service) closureHint(v *model.ServiceView) string {
+	if s.isSticky() {
+		return "persistence returns known clients to the real servers until those are removed; --deadline limits that time"
+	}
+	return v.Hint
+}
+
+// noteConnections says what becomes of the connections that the real servers had in the kernel's entry before a closure.
+func (o *Ordered) noteConnections(s *service, before *ipvs.Entry) {
+	for _, srv := range s.roster.All() {
+		d := plan.DestinationAt(before, srv.Addr())
+		switch {
+		case d == nil:
+		case plan.DestinationAt(s.actual, d.Addr) == nil:
+			o.CutOff += d.Active
+		default:
+			o.Active += d.Active
+		}
+	}
+	for _, d := range s.drains.Draining() {
+		if s.roster.Find(d.Destination.Addr) != nil {
+			o.Until = schedule.Latest(o.Until, d.Until)
+		}
+	}
+}
+
+// undeclaredGuests returns the addresses in rotation that are neither real servers nor a declared sorry server or page.
+// A closure cannot keep them out, although they may be the site itself, as the servers of a monitor are.
+func (s *service) undeclaredGuests() (addrs []string) {
+	for _, member := range s.members {
+		isMember := func(d ipvs.Destination) bool { return d.Addr == member.Addr }
+		isSorry := slices.ContainsFunc(s.decl.Adds, isMember) || s.decl.IsSorryPage(member.Addr)
+		isGuest := s.roster.Find(member.Addr) == nil
+		if hasWeight(member) && isGuest && !isSorry {
+			addrs = append(addrs, member.Addr.String())
+		}
+	}
+	return addrs
+}
+
+// closureWarnings returns what an operator should know who has closed a service, and perhaps replaced an earlier closure.
+func closureWarnings(s *status.ServiceStatus, guests []string, replaced model.Mark) string {
+	var lines []string
+	isRefused := !slices.ContainsFunc(s.View.Serving(), hasWeight)
+	switch {
+	case s.Foreign:
+		lines = append(lines, s.Name+" belongs to another program, so its clients are not affected")
+	case isRefused && !s.View.Deciding:
+		lines = append(lines, "clients of "+s.Name+" will be refused; "+
+			"to show a maintenance page, declare it as sorry_server or sorry_page, and not among the backups")
+	case len(guests) > 0 && !s.View.Deciding:
+		lines = append(lines, "the policy function of "+s.Name+" still selects "+shortList(guests)+
+			"; unless that is your maintenance page, make the function test vs.closed")
+	}
+	if s.Closure.Expires.IsZero() {
+		lines = append(lines, "this closure has no end, so it counts as an outage after an hour; to prevent that, add --for")
+	}
+	if replaced.Kind != "" && replaced.Expires.IsZero() && !s.Closure.Expires.IsZero() {
+		lines = append(lines, "this replaces "+override.Describe(model.MarkSet{replaced})+", which had no end")
+	}
+	return strings.Join(lines, "\n")
+}

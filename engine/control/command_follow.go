@@ -1,0 +1,225 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"luavs/engine/health/server"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/engine/pool/override"
+	"luavs/internal/clock/schedule"
+)
+
+// This file makes the servers of a service follow its commands. Doing so can also change the commands: the store ends
+// those that have expired, whose server is gone, or whose address belongs to another server now. With share, it
+// reconciles them with the other directors in both directions, so an update here may write replicated records.
+
+// updateCommands follows the commands that other directors have changed, and those that have expired or are invalid. It
+// repeats if that adds or removes a server.
+func (l *loop) updateCommands() {
+	for {
+		for s := range l.changes.needing(stepReconcile) {
+			if l.services.declared[s.key()] == s {
+				l.updateCommandsOf(s)
+			}
+		}
+		if !l.changes.needs(stepMembers) {
+			return
+		}
+		l.updateMembership()
+	}
+}
+
+func (l *loop) updateCommandsOf(s *service) {
+	servers := override.Servers{Find: s.roster.Find, Incomplete: !s.listed.Polled()}
+	for _, c := range s.commands.Update(servers, time.Now()) {
+		l.reportChange(s, c)
+		l.follow(s, c.Key)
+	}
+	l.settleRuns(s)
+	l.watchExpiry(s.commands.NextUpdate())
+}
+
+// watchExpiry makes sure that the loop updates its commands by a time, unless that is zero.
+func (l *loop) watchExpiry(at time.Time) {
+	if at.IsZero() {
+		return
+	}
+	l.commandsDue.Run = func(time.Time) {
+		for _, s := range l.services.declared {
+			if !s.commands.NextUpdate().IsZero() {
+				l.changes.add(s, rotationChanged)
+			}
+		}
+	}
+	l.queue.Schedule(&l.commandsDue, schedule.Earliest(l.queue.When(&l.commandsDue), at))
+}
+
+// follow acts on a command that has changed. A server that does not exist yet reads its commands when it is created.
+func (l *loop) follow(s *service, k override.Key) {
+	srv := s.roster.Find(k.Server)
+	switch {
+	case k.Server == override.AllServers:
+		l.followClosure(s)
+	case k.Setting == override.Membership:
+		l.followMembership(s, k.Server)
+	case srv == nil:
+		delete(s.marks, k.Server)
+	case k.Setting == override.Weight:
+		l.followWeight(s, srv)
+	case k.Setting == override.Force:
+		// The director that has accepted the force may have paused a window first, whose mark would end it here.
+		l.windows.Update(time.Now())
+		l.followForce(s, srv)
+	default:
+		l.followMarks(s, srv)
+	}
+	l.changes.add(s, rotationChanged)
+}
+
+func (l *loop) followMarks(s *service, srv *server.Server) {
+	before := s.marks[srv.Addr()]
+	after := s.commands.Marks(srv.Addr(), before)
+	if !slices.Equal(before, after) {
+		l.markServer(s, srv, after)
+	}
+}
+
+func (l *loop) followWeight(s *service, srv *server.Server) {
+	before := srv.Weight()
+	s.readWeight(srv)
+	if srv.Weight() != before {
+		l.paces.end(s)
+		l.changes.add(s, inputChanged)
+	}
+}
+
+// readWeight gives a server the weight that a command has set, or else its declared one.
+func (s *service) readWeight(srv *server.Server) {
+	weight := srv.Declared().Destination.Weight
+	if r := s.commands.Weight(srv.Addr(), weight); r != nil {
+		weight = r.Weight
+	}
+	if weight != srv.Weight() {
+		srv.SetWeight(weight, time.Now())
+	}
+}
+
+// followMembership adds, changes or removes an entry in the list from which the cycle creates the servers.
+func (l *loop) followMembership(s *service, addr netip.AddrPort) {
+	var changed bool
+	var err error
+	if r := s.commands.Get(override.Key{Server: addr, Setting: override.Membership}); r != nil {
+		changed, err = s.listed.Add(override.MemberOf(r))
+	} else {
+		changed = s.listed.Remove(addr)
+	}
+	if err != nil {
+		l.reportInapplicable(s, err)
+	}
+	if changed {
+		l.changes.add(s, listingChanged)
+	}
+}
+
+// retryAdditions adds the servers that did not fit the previous declaration of a service.
+func (l *loop) retryAdditions(s *service) {
+	for _, addr := range s.commands.Added() {
+		if s.server(addr) != nil {
+			continue
+		}
+		if _, isListed := s.listed.Added(addr); !isListed {
+			l.followMembership(s, addr)
+		}
+	}
+}
+
+// readCommands gives a new server the marks, the force and the weight that commands have set for it.
+func (l *loop) readCommands(s *service, srv *server.Server) {
+	addr := srv.Addr()
+	current, discarded := s.commands.EndAbsence(addr, srv.Name())
+	for _, r := range discarded {
+		l.logDiscarded(s, r)
+	}
+	if len(current) == 0 {
+		current = s.marks[addr]
+	}
+	s.storeMarks(addr, s.commands.Marks(addr, current))
+	srv.SetForce(s.commands.Force(addr))
+	s.readWeight(srv)
+}
+
+// beginAbsence keeps the operators' commands for a server that its source no longer lists. A server that the policy
+// declared, or that a command added, was removed on purpose and is not expected back.
+func (s *service) beginAbsence(srv *server.Server, now time.Time) {
+	isDiscovered := srv.Origin() != "" && srv.Origin() != model.OriginAdded
+	if isDiscovered {
+		s.commands.BeginAbsence(srv.Addr(), model.Absence{Name: srv.Name(), Since: now, Out: s.markOf(srv.Addr()).Out})
+	}
+}
+
+// reportChange writes a change to the event history or the log, before it takes effect.
+func (l *loop) reportChange(s *service, c override.Change) {
+	srv := s.roster.Find(c.Server)
+	switch c.Cause {
+	case override.Received, override.Expired:
+		l.journalCommand(s, c.Key, c.After)
+	case override.Invalidated:
+		if c.Before != nil && !c.Before.Absence.Since.IsZero() {
+			l.logDiscarded(s, c.Before)
+		}
+	case override.Ignored:
+		if c.Setting == override.Weight && srv != nil {
+			l.reportInapplicable(s, fmt.Errorf("server %v: weight %d replaces a declared weight of %d, which is %d here",
+				c.Server, c.After.Weight, c.After.Declared, srv.Declared().Destination.Weight))
+		}
+	}
+}
+
+// endings has the kind of entry in the event history for the end of a command. A command itself has that of its verb.
+var endings = map[override.Setting]history.Kind{
+	override.Marks:      history.Resume,
+	override.Weight:     history.Weight,
+	override.Membership: history.Remove,
+	override.Force:      history.Unforced,
+}
+
+// journalCommand adds a command or its end to the event history. It leaves out a mark that is about to change the state
+// of its server, because that gets an entry of its own.
+func (l *loop) journalCommand(s *service, k override.Key, c model.Command) {
+	if k.Server == override.AllServers {
+		l.journalClosure(s, c)
+		return
+	}
+	kind := cmp.Or(history.Kind(c.Do), endings[k.Setting])
+	srv := s.roster.Find(k.Server)
+	if k.Setting == override.Marks {
+		after := s.commands.Marks(k.Server, s.marks[k.Server])
+		changesState := srv != nil && after.InEffect().Kind != s.markOf(k.Server).Kind
+		switch {
+		case kind == history.Resume:
+			c.Why = override.ResumeReason(c.Why, after)
+		case changesState && after.InEffect().Owner == k.Owner:
+			return
+		}
+	}
+	subject := s.subject(srv)
+	subject.Addr = k.Server.String()
+	subject.Server = cmp.Or(subject.Server, c.Name, subject.Addr)
+	l.events.journal.Add(l.name, subject, kind, c.Why, c.By)
+}
+
+func (l *loop) reportInapplicable(s *service, err error) {
+	l.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
+	l.events.addToJournal(s, history.Failed, "command from another director: "+err.Error())
+}
+
+// logDiscarded logs that a command is discarded, because its server has not returned.
+func (l *loop) logDiscarded(s *service, r *override.Record) {
+	l.log.Info("server has not returned; discarding its administrative state",
+		"service", s.decl.Name, "server", r.Absence.Name, "state", r.Do)
+}

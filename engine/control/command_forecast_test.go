@@ -1,0 +1,144 @@
+package control
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/ipvs"
+)
+
+// forecastText returns the refusal or the sentences of a forecast.
+func forecastText(t *testing.T, e *Engine, o Order) string {
+	t.Helper()
+	f, err := e.Forecast(t.Context(), o)
+	must(t, err)
+	text := f.Refusal
+	for _, effect := range f.Effects {
+		text += effect.Text + "\n"
+	}
+	return text
+}
+
+func TestAForecastChangesNothing(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, farm(passes))
+		advance(time.Second)
+		before := firstServiceStatus(t, e)
+
+		for want, o := range map[string]Order{
+			"may finish":              {Do: DoDrain, Server: "b"},
+			"will be cut within 5m":   {Do: DoDrain, Server: "b", Deadline: "5m"},
+			"will be cut immediately": {Do: DoMaintenance, Server: "b"},
+			"will go to":              {Do: DoForce, Server: "b", For: "1h"},
+			"will be refused":         {Do: DoClose, Service: before.Service},
+			"but keep is 9":           {Do: DoDrain, Server: "b", Keep: "9"},
+			"is neither drained":      {Do: DoResume, Server: "b"},
+			"unknown server":          {Do: DoDrain, Server: "b", Within: &[]string{"other"}},
+			"no forecast for weight":  {Do: DoWeight, Server: "b", Weight: new(1)},
+		} {
+			if got := forecastText(t, e, o); !strings.Contains(got, want) {
+				t.Errorf("the forecast of %+v is %q, want %q", o, got, want)
+			}
+		}
+
+		if after := firstServiceStatus(t, e); !reflect.DeepEqual(after.Servers, before.Servers) {
+			t.Errorf("the servers are now %+v, want %+v", after.Servers, before.Servers)
+		}
+	})
+}
+
+func TestAForecastCallsOnlyAPurePolicyFunction(t *testing.T) {
+	for isPure, want := range map[bool]string{false: "Only the policy function", true: "will go to " + ipvstest.RIP(9).String()} {
+		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+			config, calls := farm(passes), 0
+			config.Services[0].DeciderTraits.IsPure = isPure
+			config.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) {
+				calls++
+				return []ipvs.Destination{ipvstest.Dest("9=1")}, nil
+			})
+			mustLoad(t, e, config)
+			advance(time.Second)
+			calls = 0
+
+			got := forecastText(t, e, Order{Do: DoDrain, Server: "b"})
+
+			if wasCalled := calls > 0; wasCalled != isPure || !strings.Contains(got, want) {
+				t.Errorf("after %d calls, the forecast is %q, want %q", calls, got, want)
+			}
+		})
+	}
+}
+
+func TestTheFingerprintOfAForecastIgnoresTheTimeThatRemains(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, farm(passes))
+		advance(time.Second)
+		drain := Order{Do: DoDrain, Server: "b", By: "maria"}
+		forecast := func() Forecast {
+			f, err := e.Forecast(t.Context(), drain)
+			must(t, err)
+			return f
+		}
+		alone := forecast()
+		_, err := e.Order(t.Context(), Order{Do: DoDrain, Server: "b", By: "alice", For: "1h"})
+		must(t, err)
+		first := forecast()
+
+		advance(time.Minute)
+		drain.Why = "new kernel"
+		later := forecast()
+
+		hasSameText := reflect.DeepEqual(first.Effects, later.Effects)
+		if alone.Fingerprint == first.Fingerprint || later.Fingerprint != first.Fingerprint || hasSameText {
+			t.Errorf("alone: %+v\nafter a colleague's drain: %+v\na minute later: %+v", alone, first, later)
+		}
+	})
+}
+
+func TestWithoutAForecastOfTheClientsAnyOtherServerChangesTheFingerprint(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		config := farm(passes)
+		web := &config.Services[0]
+		web.Servers = append(web.Servers, model.Server{Name: "c", Destination: ipvstest.Dest("3=1")})
+		web.Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) { return selectUp(v).Members, nil })
+		mustLoad(t, e, config)
+		advance(time.Second)
+		drain := Order{Do: DoDrain, Server: "a"}
+		before, err := e.Forecast(t.Context(), drain)
+		must(t, err)
+
+		_, err = e.Order(t.Context(), Order{Do: DoMaintenance, Server: "b"})
+		must(t, err)
+		after, err := e.Forecast(t.Context(), drain)
+		must(t, err)
+
+		if after.Fingerprint == before.Fingerprint {
+			t.Errorf("the fingerprint has stayed, although only one server would be left: %+v", after)
+		}
+	})
+}
+
+func TestOtherServersDoNotChangeTheFingerprintOfAReopen(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, farm(passes))
+		advance(time.Second)
+		_, err := e.Order(t.Context(), Order{Do: DoClose, Service: "web"})
+		must(t, err)
+		reopen := Order{Do: DoReopen, Service: "web"}
+		before, err := e.Forecast(t.Context(), reopen)
+		must(t, err)
+
+		_, err = e.Order(t.Context(), Order{Do: DoMaintenance, Server: "b"})
+		must(t, err)
+		after, err := e.Forecast(t.Context(), reopen)
+		must(t, err)
+
+		if reflect.DeepEqual(before.Effects, after.Effects) || after.Fingerprint != before.Fingerprint {
+			t.Errorf("got %+v and then %+v, want other effects with the same fingerprint", before, after)
+		}
+	})
+}

@@ -1,0 +1,99 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/jobs"
+	"luavs/engine/model/history"
+	"luavs/engine/status"
+)
+
+// A JobRequest names a job to run outside its schedule, or work to cancel. Its JSON form is what the admin socket
+// accepts.
+type JobRequest struct {
+	Name string `json:"name"`
+	// Policy is the path or file name of the policy. If it is empty, all policies are searched.
+	Policy string `json:"policy,omitempty"`
+	// By names the operator in the event history.
+	By string `json:"-"`
+}
+
+// SelectsPolicy reports whether the request applies to the policy with a path.
+func (r JobRequest) SelectsPolicy(path string) bool { return selectsPolicy(r.Policy, path) }
+
+// selectsPolicy reports whether the path or file name that an operator has given selects the policy with a path. An
+// empty one selects all policies.
+func selectsPolicy(given, path string) bool {
+	return given == "" || given == path || given == filepath.Base(path)
+}
+
+// RunJob runs a job now, and waits for the result. If ctx ends first, the run continues.
+func (e *Engine) RunJob(ctx context.Context, r JobRequest) (status.JobRun, error) {
+	var result <-chan status.JobRun
+	err := e.do(ctx, func(loops loopSet) error {
+		l, err := r.findLoop(ctx, loops)
+		if err != nil {
+			return err
+		}
+		return l.doBeforeCycle(ctx, func() (err error) {
+			result, err = l.jobs.RunNow(r.Name, r.By)
+			return err
+		})
+	})
+	if errors.Is(err, jobs.ErrNotFound) {
+		return status.JobRun{}, r.notFound()
+	}
+	if err != nil {
+		return status.JobRun{}, err
+	}
+	select {
+	case run := <-result:
+		return run, nil
+	case <-ctx.Done():
+		return status.JobRun{}, fmt.Errorf("stopped waiting for job %s: %w", r.Name, context.Cause(ctx))
+	}
+}
+
+// findLoop returns the loop whose policy has the job. It is an error if none has, or several.
+func (r JobRequest) findLoop(ctx context.Context, loops loopSet) (*policyLoop, error) {
+	var policies []string
+	for name, l := range loops {
+		err := l.read(ctx, func() {
+			if r.SelectsPolicy(name) && l.jobs.Has(r.Name) {
+				policies = append(policies, name)
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	switch len(policies) {
+	case 0:
+		return nil, jobs.ErrNotFound
+	case 1:
+		return loops[policies[0]], nil
+	}
+	slices.Sort(policies)
+	return nil, fmt.Errorf("several policies have a job %q; choose one with --policy: %s",
+		r.Name, strings.Join(policies, ", "))
+}
+
+func (r JobRequest) notFound() error {
+	if r.Policy != "" {
+		return fmt.Errorf("there is no job %q in %s; luavs jobs lists them", r.Name, r.Policy)
+	}
+	return fmt.Errorf("there is no job %q; luavs jobs lists them", r.Name)
+}
+
+// UseJobKeeper preserves the schedules and last results of tracked jobs across restarts. Call it before Run.
+func (e *Engine) UseJobKeeper(k history.Keeper) { e.registry.jobs.UseKeeper(k) }
+
+// UseVIPs makes jobs wait for the first election of each vrrp. The function must not wait for a policy. Call UseVIPs
+// before Run.
+func (e *Engine) UseVIPs(all func() []vrrp.Status) { e.registry.elections.VIPs = all }

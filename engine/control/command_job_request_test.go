@@ -1,0 +1,14 @@
+package control
+
+import (
+	"testing"
+)
+
+func TestAPolicyIsSelectedByItsPathOrFileName(t *testing.T) {
+	const path = "/etc/luavs/web.lua"
+	for given, want := range map[string]bool{"": true, path: true, "web.lua": true, "mail.lua": false} {
+		if got := selectsPolicy(given, path); got != want {
+			t.Errorf("%q: got %v, want %v", given, got, want)
+		}
+	}
+}

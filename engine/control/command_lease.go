@@ -1,0 +1,59 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/engine/pool/override"
+	"luavs/ipvs"
+)
+
+// This file passes the leases of rolls to the store of commands. A lease is for a service and changes no server, so
+// it has no row in verbs and no entry in the event history.
+
+// BeginRun leases the machines of a roll job, on behalf of package rolling.
+func (c *control) BeginRun(ctx context.Context, key ipvs.ServiceKey, run override.Run) error {
+	return c.command(ctx, key, func(l *loop, s *service) error { return s.commands.BeginRun(run, l.groupStatus()) })
+}
+
+// Lease changes the lease of a roll job that has begun. It also works for a replaced policy, so that a roll can give
+// back its lease when a reload has cancelled it.
+func (c *control) Lease(ctx context.Context, key ipvs.ServiceKey, do override.LeaseVerb, owner model.Owner) error {
+	return c.l.doBeforeCycle(ctx, func() error {
+		s := c.l.services.declared[key]
+		if s == nil {
+			return model.ErrNotInForce
+		}
+		// A lease lasts as long as its drains, so those of a run that has just ended are settled first.
+		c.l.settleRuns(s)
+		return s.commands.Lease(do, owner, c.l.groupStatus())
+	})
+}
+
+func (o Order) isLease() bool {
+	do := override.LeaseVerb(o.Do)
+	return do == override.DoAcquire || do == override.DoRelease
+}
+
+// lease carries out the order with which "luavs roll" changes its lease.
+func (o Order) lease(ctx context.Context, loops loopSet) error {
+	if !o.owner().IsRunningRoll() || len(o.Owner) > model.MaxOwnerName {
+		return errors.New("claim: want the owner of a running luavs roll")
+	}
+	services, err := collectWith(ctx, loops, everyServer, (*policyLoop).serviceTargets)
+	if err != nil {
+		return err
+	}
+	found := filter(o.visible(services), o.matchesService)
+	if len(found) != 1 {
+		return fmt.Errorf("claim: want one virtual server, but %q matches %d", checks.OneLine(o.Service), len(found))
+	}
+	t := found[0]
+	return t.loop.doBeforeCycle(ctx, func() error {
+		s := t.loop.services.declared[t.key.service]
+		return s.commands.Lease(override.LeaseVerb(o.Do), o.owner(), t.loop.groupStatus())
+	})
+}

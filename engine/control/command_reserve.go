@@ -1,0 +1,76 @@
+package control
+
+import (
+	"fmt"
+	"net/netip"
+
+	"luavs/engine/model"
+)
+
+// A capacity describes the effect of taking some servers of a service out of rotation.
+type capacity struct {
+	// before and after count the dependable servers, as [supply] defines them.
+	before, after int
+	// losesLast is true if the service has dependable servers, and all of them are taken out.
+	losesLast   bool
+	losesQuorum bool
+	// mayFailOpen is true if fail_open could give the clients to failed servers.
+	mayFailOpen bool
+}
+
+// capacityWithout returns the capacity that would remain without the leaving servers.
+func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) {
+	available := s.currentSupply()
+	c.before = len(available.dependable)
+	c.after = c.before
+	remainingWeight := available.totalWeight
+	for addr := range leaving {
+		if available.dependable[addr] {
+			c.after--
+		}
+		remainingWeight -= available.weights[addr]
+	}
+
+	c.losesLast = c.before > 0 && c.after == 0
+	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && remainingWeight < s.floor().Weight
+	hasSorryServer := len(s.decl.Adds) > 0 || s.decl.SorryPage != nil
+	c.mayFailOpen = c.losesLast && s.facts().FailOpen().MayReplace(leaving, hasSorryServer)
+	if c.losesQuorum && hasSorryServer {
+		// Below the quorum, the sorry server replaces the remaining servers.
+		c.after = 0
+	}
+	return c
+}
+
+// warning returns a warning for the operator if the service loses its last server or its quorum, and otherwise "".
+func (c capacity) warning(service string) string {
+	switch {
+	case c.mayFailOpen:
+		return "this takes the last healthy server of " + service + " out of rotation; fail_open may give its clients to failed servers"
+	case c.losesLast:
+		return "this takes the last healthy server of " + service + " out of rotation"
+	case c.losesQuorum:
+		return "this takes " + service + " below its quorum"
+	}
+	return ""
+}
+
+// checkReserve returns an error that matches [model.ErrKeep] if too few servers would stay. Taking out a server that
+// gets no clients is never refused, so that a broken one can be repaired.
+func (s *service) checkReserve(keep model.Reserve, c capacity) error {
+	needed := keep.Of(len(s.roster.Listed()))
+	if c.after == c.before || c.after >= needed {
+		return nil
+	}
+	limit := keep.String()
+	if keep.IsPercent {
+		limit = fmt.Sprintf("%v (%d)", keep, needed)
+	}
+	effect := "have"
+	if c.losesQuorum && !c.losesLast {
+		effect = "lose its quorum and have"
+	}
+	return fmt.Errorf("%w: %s would %s %d of %d servers in rotation, but keep is %s; "+
+		"nothing was changed; take out fewer servers, wait for others to come back, or lower keep",
+		model.ErrKeep, label(s.key().String(), s.decl.Name), effect, c.after, len(s.roster.Listed()), limit)
+}

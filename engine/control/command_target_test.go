@@ -1,0 +1,48 @@
+package control
+
+import (
+	"slices"
+	"testing"
+
+	"luavs/engine/model"
+	"luavs/internal/testkit/ipvstest"
+)
+
+func TestANameMeansTheListedServer(t *testing.T) {
+	const oldAddr, newAddr = "192.168.0.4:80", "192.168.0.4:81"
+	var listed commandTarget
+	listed.Server, listed.Addr = "web4", newAddr
+	removed, absent, drained := listed, listed, listed
+	removed.Addr, removed.removed = oldAddr, true
+	drained.mark.Kind = model.MarkDrain
+	absent.Addr, absent.absent, absent.mark = oldAddr, true, drained.mark
+	elsewhere := removed
+	elsewhere.key.service = ipvstest.VIP(2)
+
+	type servers = []commandTarget
+	for name, test := range map[string]struct {
+		verb, server string
+		candidates   servers
+		want         []string
+	}{
+		"weight":                    {DoWeight, "web4", servers{listed, removed}, []string{newAddr}},
+		"weight by IP":              {DoWeight, "192.168.0.4", servers{listed, removed}, []string{newAddr}},
+		"remove":                    {DoRemove, "web4", servers{listed, elsewhere}, []string{newAddr}},
+		"drain":                     {DoDrain, "web4", servers{listed, removed}, []string{newAddr}},
+		"drain by address":          {DoDrain, oldAddr, servers{listed, removed}, []string{oldAddr}},
+		"drain of the machine":      {DoDrain, "192.168.0.4", servers{listed, removed}, []string{newAddr, oldAddr}},
+		"drain without a successor": {DoDrain, "web4", servers{listed, elsewhere}, []string{newAddr, oldAddr}},
+		"resume":                    {DoResume, "web4", servers{drained, absent}, []string{newAddr}},
+		"resume after a rebuild":    {DoResume, "web4", servers{listed, absent}, []string{oldAddr}},
+	} {
+		targets, err := Order{Do: test.verb, Server: test.server}.resolve(test.candidates)
+
+		var got []string
+		for _, target := range targets {
+			got = append(got, target.Addr)
+		}
+		if err != nil || !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v, %v; want %v", name, got, err, test.want)
+		}
+	}
+}

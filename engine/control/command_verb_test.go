@@ -1,0 +1,158 @@
+package control
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"slices"
+	"strings"
+	"testing"
+
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/ipvs"
+)
+
+// The tests in this file read constants from the source code, so that they also cover verbs, events and states that
+// are added later.
+
+// constants returns the declaration of each constant at the top level of a Go file.
+func constants(t *testing.T, path string) (specs []*ast.ValueSpec) {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+	must(t, err)
+
+	for _, decl := range file.Decls {
+		group, ok := decl.(*ast.GenDecl)
+		if !ok || group.Tok != token.CONST {
+			continue
+		}
+		for _, spec := range group.Specs {
+			specs = append(specs, spec.(*ast.ValueSpec))
+		}
+	}
+	if len(specs) == 0 {
+		t.Fatalf("%s has no constants", path)
+	}
+	return specs
+}
+
+// stringConstants returns the values of the string constants that a Go file declares.
+func stringConstants(t *testing.T, path string) (values []string) {
+	t.Helper()
+	for _, spec := range constants(t, path) {
+		if len(spec.Values) != 1 {
+			continue
+		}
+		literal, ok := spec.Values[0].(*ast.BasicLit)
+		if ok && literal.Kind == token.STRING {
+			values = append(values, strings.Trim(literal.Value, `"`))
+		}
+	}
+	if len(values) == 0 {
+		t.Fatalf("%s has no string constants", path)
+	}
+	return values
+}
+
+// loadFarmWithDrainedServer activates a farm, adds a server to it and drains that server. It returns the server's
+// address. Every verb but force applies to it: only an added one can be removed, and only a drained one resumed.
+func loadFarmWithDrainedServer(t *testing.T, e *Engine) string {
+	t.Helper()
+	config := farm(passes)
+	config.Services[0].Join = func(m model.Member) (model.Server, error) {
+		return model.Server{Name: m.Addr.String(), Destination: ipvs.Destination{Addr: m.Addr, Weight: 1}}, nil
+	}
+	mustLoad(t, e, config)
+
+	server := ipvstest.RIP(9).String()
+	mustOrder(t, e, Order{Do: DoAdd, Server: server})
+	mustOrder(t, e, Order{Do: DoDrain, Server: server})
+	return server
+}
+
+// A verb names what an operator's command does, such as "drain".
+func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
+	const operator = "maria"
+	for _, name := range stringConstants(t, "command_verb.go") {
+		if name == DoYield {
+			continue // This verb applies to a VIP, and not to a server.
+		}
+		t.Run(name, func(t *testing.T) {
+			withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+				server := loadFarmWithDrainedServer(t, e)
+				command := Order{Do: name, Server: server, By: operator}
+				if verbOf(name).fields.has(needsWeight) {
+					command.Weight = new(7)
+				}
+				if name == DoForce {
+					mustOrder(t, e, Order{Do: DoResume, Server: server})
+					command.For = "1h"
+				}
+				if verbOf(name).scope == wholeService {
+					command.Server, command.Service = "", ipvstest.VIP(1).String()
+					mustOrder(t, e, Order{Do: DoClose, Service: command.Service})
+				}
+
+				mustOrder(t, e, command)
+
+				var kinds []history.Kind
+				for _, entry := range e.Journal().Find(history.Query{}).Entries {
+					if entry.By == operator {
+						kinds = append(kinds, entry.Kind)
+					}
+				}
+				want := history.Kind(name)
+				if !slices.Contains(kinds, want) {
+					t.Errorf("the operator's entries in the event history are %q, want %q among them", kinds, want)
+				}
+				expectKnownKind(t, name)
+			})
+		})
+	}
+}
+
+// expectKnownKind expects that the event history can describe an entry whose kind has this name.
+func expectKnownKind(t *testing.T, name string) {
+	t.Helper()
+	if !history.Kind(name).IsKnown() {
+		t.Errorf("%q has no row in the table of journal/kind.go", name)
+	}
+}
+
+func TestTheEventHistoryKnowsEachOfItsOwnKinds(t *testing.T) {
+	for _, name := range stringConstants(t, "journal/kind.go") {
+		expectKnownKind(t, name)
+	}
+}
+
+func TestTheEventHistoryKnowsEachEventThatItRecords(t *testing.T) {
+	notRecorded := []model.EventKind{
+		model.EventStop,        // The program that runs the engine sends this event, so the engine never sees it.
+		model.EventQuorumFound, // A quorum that was there from the start is no news.
+		model.EventResolved,    // The history records the end of a problem as "cleared".
+	}
+
+	for _, name := range stringConstants(t, "model/event.go") {
+		if !slices.Contains(notRecorded, model.EventKind(name)) {
+			expectKnownKind(t, name)
+		}
+	}
+}
+
+func TestTheEventHistoryKnowsEachStateByANameOfItsOwn(t *testing.T) {
+	// The constants of this file are the states, which are numbered from 0.
+	states := constants(t, "health/state.go")
+
+	seen := map[string]bool{}
+	for number, constant := range states {
+		name := model.State(number).String()
+
+		if seen[name] {
+			t.Errorf("%v is printed as %q, want a name that no other state has", constant.Names, name)
+		}
+		seen[name] = true
+		expectKnownKind(t, name)
+	}
+}

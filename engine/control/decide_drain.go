@@ -1,0 +1,389 @@
+package control
+
+import (
+	"cmp"
+	"log/slog"
+	"net/netip"
+	"time"
+
+	"luavs/engine/health/server"
+	"luavs/engine/model"
+	"luavs/engine/pool/roster"
+	"luavs/engine/rotation"
+	"luavs/engine/rotation/drain"
+	"luavs/ipvs"
+	"luavs/ipvs/plan"
+	"luavs/ipvs/sorrypage"
+)
+
+// A destination that leaves the rotation drains: it stays in the kernel with weight 0 until its connections have
+// finished or a deadline has passed. Package drain tracks that. This file starts drains and reports their end.
+//
+// The function that starts a drain depends on why the destination leaves:
+//
+//   - A decision has left it out: drainDepartures, which calls startGraces if no ordinary drain applies.
+//   - It has a mark, which is a drain or maintenance that someone has requested: drainMarked.
+//   - Its server no longer belongs to the service: removeServers, which calls drainRemoved unless the server has
+//     to stay until the next decision.
+//
+// All but startGraces end in startDrain. In this file, "registry" means the system that a source of service
+// discovery reads, such as Consul. A registry can report a server as failing, independently of the director's checks.
+
+// drainDepartures starts the drains of the destinations that leave the rotation.
+func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
+	if len(all) == 0 {
+		return
+	}
+	now := time.Now()
+	var withGrace []rotation.Departure
+	for _, d := range all {
+		addr := d.Destination.Addr
+		if d.MayDrain {
+			l.startDrain(s, d.Destination, s.roster.Find(addr), now)
+		}
+		if d.GraceCause != drain.NoCause && !s.hasDrain(addr) {
+			withGrace = append(withGrace, d)
+		}
+	}
+	if len(withGrace) > 0 {
+		l.startGraces(s, withGrace, now)
+	}
+}
+
+// shortenSorryDrains limits the drains of the sorry servers that real servers replace. Clients with keep-alive would
+// otherwise see the outage continue for the whole drain time.
+func (s *service) shortenSorryDrains(r rotation.Rotation) {
+	if !s.sysctls.ExpireFlows {
+		// The kernel would drop their packets silently, so they would hang instead of reconnecting.
+		return
+	}
+	for _, d := range r.Departures {
+		addr := d.Destination.Addr
+		if s.hasDrain(addr) && s.sorryServers.IsReplaced(s.facts(), addr, r.Members) {
+			s.drains.SetGrace(addr, drain.ShortGrace, time.Now())
+		}
+	}
+}
+
+// hasDrain reports whether the destination with an address has left the rotation, and its removal is not complete.
+func (s *service) hasDrain(addr netip.AddrPort) bool {
+	return s.drains.StateOf(addr) != drain.InRotation
+}
+
+// hasOrdinaryDrain is like hasDrain, but false for a grace.
+func (s *service) hasOrdinaryDrain(addr netip.AddrPort) bool {
+	return s.hasDrain(addr) && !s.drains.IsGrace(addr)
+}
+
+// startGraces lets destinations finish their connections, although no drain time applies to them. Their deadline follows
+// from [rotation.Service.Grace], which updateGraces applies. Those without connections are removed immediately.
+func (l *loop) startGraces(s *service, all []rotation.Departure, now time.Time) {
+	// The counters of the last reading are seconds old, so they are only used if the kernel cannot be read or no longer
+	// has the service. Neither is logged here, because the periodic reading reports both.
+	entry := s.actual
+	table, err := l.table.Table(s.key())
+	if err == nil && len(table) == 1 {
+		entry = &table[0]
+	}
+	for _, departure := range all {
+		d := plan.DestinationAt(entry, departure.Destination.Addr)
+		// The kernel counts a connection as inactive during its handshake.
+		if d != nil && d.Active+d.Inactive > 0 {
+			l.drainsOf(s).StartGrace(d, departure.GraceCause, now)
+			l.watchDrains(now)
+		}
+	}
+}
+
+// updateGraces brings the end of each grace forward as far as the present condition of its destination requires.
+func (s *service) updateGraces(now time.Time) {
+	for _, addr := range s.drains.Graces() {
+		s.drains.SetGrace(addr, s.facts().Grace(addr), now)
+		srv := s.roster.Find(addr)
+		if s.leavesWhileDown(srv) {
+			s.drains.EndBy(addr, now.Add(s.facts().TimeToFinish(srv)))
+		}
+	}
+}
+
+// leavesWhileDown reports whether a server, which may be nil, has only its time to finish when it drains. A drain that
+// began while the server was healthy keeps its own deadline, because a graceful shutdown may fail the checks.
+func (s *service) leavesWhileDown(srv *server.Server) bool {
+	if srv == nil || srv.Health() != model.StateDown || srv.CanFinish() || s.hasOrdinaryDrain(srv.Addr()) {
+		return false
+	}
+	mayShutDown := s.drains.IsGrace(srv.Addr()) && s.facts().FinishesRequests(srv)
+	return mayShutDown || srv.Responds()
+}
+
+// drainMarked starts or updates the drain of a server that is marked as drained or in maintenance.
+func (l *loop) drainMarked(s *service, srv *server.Server, now time.Time) {
+	drainedAt := srv.Mark().Out
+	hasFinished := !s.hasDrain(srv.Addr()) && !drainedAt.IsZero()
+	if hasFinished {
+		return
+	}
+	// A running drain takes over the mark if that does not change its effect. Otherwise it has to start again.
+	updated := s.drains.FollowMark(srv.Addr(), srv.Mark())
+	if updated {
+		return
+	}
+	d := srv.Configured()
+	// After a restart, only the kernel knows how a removed server is reached.
+	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil && srv.Removed() {
+		d = inKernel.Destination
+	}
+	l.startDrain(s, d, srv, now)
+}
+
+// sorryPageDrain is how long the sorry page may finish its requests once a server is up again.
+const sorryPageDrain = 10 * time.Second
+
+// newRemoval returns the facts that determine how long a destination may drain. The server is nil if the address does
+// not belong to one.
+func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Removal {
+	r := drain.Removal{Spec: s.decl.Spec, InKernel: s.mayHave(addr), Drain: s.decl.Drain}
+	// The sorry page is not a server, so srv is nil for it and this minimum stays. It gets no minimum if the kernel
+	// keeps clients tied to a destination with weight 0, because they would not reach the recovered servers meanwhile.
+	if s.decl.IsSorryPage(addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
+		r.Drain = max(r.Drain, sorryPageDrain)
+	}
+	if srv == nil {
+		return r
+	}
+	r.Mark = srv.Mark()
+	// A removed server without a drain time follows its virtual server, so that one edit can set drain and remove it.
+	hasOwnDrain := srv.Declared().Drain > 0 || srv.Declared().NoDrain
+	if hasOwnDrain || s.removing || s.server(addr) != nil {
+		r.Drain = srv.Declared().Drain
+	}
+	// A server that is down is removed without a drain. Its health is left unknown in two cases, so that its
+	// connections may finish: an ordinary drain that is already running is not ended here, and a server that is full or
+	// passes its own checks can probably still serve, whatever its registry says.
+	if !s.hasOrdinaryDrain(addr) && !srv.CanFinish() {
+		r.Health = srv.Health()
+	}
+	return r
+}
+
+// startDrain starts the drain of a destination, unless there is nothing to wait for. The server is nil if the address
+// does not belong to one.
+func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, now time.Time) {
+	removal := s.newRemoval(d.Addr, srv)
+	// A server that is down but still responds may finish. If it is merely deselected, startGraces sees to that.
+	isDeselected := srv != nil && !srv.IsMarked() && !srv.Removed()
+	mayFinish := s.leavesWhileDown(srv) && !isDeselected
+	if mayFinish {
+		removal.Health = model.StateUnknown
+	}
+	endOfGrace := s.drains.Deadline(d.Addr)
+	started := l.drainsOf(s).Start(d, removal, now)
+	if started == nil {
+		return
+	}
+	if mayFinish {
+		// A command does not prolong the grace of a server that is down, because its repair waits for the drain.
+		s.drains.EndBy(d.Addr, cmp.Or(endOfGrace, now.Add(s.facts().TimeToFinish(srv))))
+	}
+	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil {
+		started.Count(inKernel, s.isSticky())
+	}
+	l.watchDrains(now)
+
+	// The drain of a marked server is logged by recordTransition.
+	if started.State() == drain.Draining && !started.IsMarked() {
+		l.log.Debug("server draining", "service", s.decl.Name, "server", serverName(srv, d.Addr),
+			"reason", started.Why, "deadline", timeText(started.Until))
+	}
+}
+
+// drainsOf returns the drains of a service, and creates the list on first use.
+func (l *loop) drainsOf(s *service) *drain.List {
+	if s.drains == nil {
+		s.drains = drain.NewList(&l.queue, func() { l.changes.add(s, rotationChanged) })
+	}
+	return s.drains
+}
+
+// ensureDeadline gives a deadline to a drain that has none. It is for servers that an operator can no longer resume.
+func (s *service) ensureDeadline(addr netip.AddrPort, srv *server.Server, now time.Time) {
+	removal := s.newRemoval(addr, srv)
+	// The servers of a deleted virtual server are still listed, and have only their drain time.
+	isRemoved := s.server(addr) == nil
+	if isRemoved && s.facts().FinishesRequests(srv) {
+		removal.Drain = cmp.Or(removal.Drain, drain.GraceTime)
+	}
+	s.drains.EnsureDeadline(addr, removal, now)
+}
+
+// unmarkDrains handles servers whose mark has ended, but which are still draining: their drains continue as ordinary
+// ones, with a deadline. Call it only after an up-to-date decision has been applied. That has cancelled the drains of
+// the servers that it selects, so the remaining drains belong to servers that the policy does not want.
+func (s *service) unmarkDrains(now time.Time) {
+	for _, addr := range s.drains.Marked() {
+		srv := s.server(addr)
+		if srv == nil || srv.IsMarked() {
+			continue
+		}
+		// The decision is not final for a server that has yet to pass its checks after the resume, has no result
+		// at all, or only waits for its registry to report it as healthy.
+		mayReturn := srv.IsResuming() || srv.Health() == model.StateUnknown || srv.CanFinish()
+		if mayReturn {
+			continue
+		}
+		isDown := srv.Health() == model.StateDown
+		s.drains.Unmark(addr, s.newRemoval(addr, srv), isDown, now)
+	}
+}
+
+// failsOwnChecks reports whether the director's own checks have found the server with an address down, and it may
+// not finish its connections.
+func (s *service) failsOwnChecks(addr netip.AddrPort) bool {
+	srv := s.roster.Find(addr)
+	return srv != nil && srv.Health() == model.StateDown && !srv.CanFinish() && !s.leavesWhileDown(srv)
+}
+
+// mustLoseClients reports whether the drain of a server that still gets clients must end because of its checks. A
+// removed server with weight 0 is expected to fail them as it shuts down, so it stays unless it is dead.
+func (s *service) mustLoseClients(addr netip.AddrPort) bool {
+	if !s.failsOwnChecks(addr) {
+		return false
+	}
+	srv := s.roster.Find(addr)
+	// The roster's phase cannot tell, because it is not Sticky yet at the first reading after a restart.
+	mayShutDown := srv.Removed() && !srv.IsMarked() && !plan.HasWeight(s.actual, addr)
+	return !mayShutDown || srv.IsDead()
+}
+
+// failsRegistryAndOwnChecks reports whether an unmarked server has failed both in its registry and in the director's
+// own checks. The drain of such a server should be cut short: the drain time does not apply to a server that fails its
+// own checks, and it should make no difference that the registry noticed first.
+func (s *service) failsRegistryAndOwnChecks(addr netip.AddrPort) bool {
+	srv := s.server(addr)
+	return srv != nil && srv.FailsInRegistry() && !srv.IsMarked() && s.failsOwnChecks(addr)
+}
+
+// resumeDrain continues a drain that began before the process started.
+func (l *loop) resumeDrain(s *service, d model.Drain, now time.Time) {
+	l.drainsOf(s).Resume(d, s.markOf(d.Destination.Addr))
+	l.watchDrains(now)
+	l.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr,
+		"reason", d.Why, "deadline", timeText(d.Until))
+}
+
+// drainLogLevel returns the log level for the end of a drain. An operator who has run "luavs drain" waits for this
+// line, unless the drain had nothing to wait for and ended at once. The end of any other drain is already logged as a
+// change of the kernel's table.
+func drainLogLevel(dr *drain.Drain) slog.Level {
+	if dr.IsMarked() && dr.HasWaited() {
+		return slog.LevelInfo
+	}
+	return slog.LevelDebug
+}
+
+// finishDrains reports the drained destinations that the kernel has deleted.
+func (l *loop) finishDrains(s *service) {
+	s.drains.Hold(l.drainsAwaitingRepair(s))
+	if s.hasDoubtfulDrain() {
+		return
+	}
+	for _, dr := range s.drains.Finish(s.actual) {
+		addr := dr.Destination.Addr
+		srv := s.roster.Find(addr)
+		l.log.Log(l.ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
+			"reason", dr.Reason(), "active", dr.Active)
+		if srv != nil && srv.IsMarked() {
+			l.recordDrained(s, srv)
+		}
+		if dr.Cause().IsAnnounced() {
+			l.raiseDrained(s, dr.Destination, dr.Reason())
+		}
+	}
+}
+
+// raiseDrained records the event for the end of a drain. The sorry page has none, because a handler would take the
+// director's own address for that of a server.
+func (l *loop) raiseDrained(s *service, d ipvs.Destination, reason string) {
+	e := event{kind: model.EventDrained, service: s, server: s.server(d.Addr), reason: reason}
+	if e.server == nil {
+		id, wasServer := l.registry.departed.Find(s.key(), d.Addr)
+		// The declaration cannot tell, because an edit may have deleted the page.
+		isSorryPage := !wasServer && d.Addr == sorrypage.Destination(s.key()).Addr
+		if isSorryPage {
+			return
+		}
+		// The machines of a deleted virtual server may be in use on another port. A handler that destroys drained
+		// machines by their name, tags or origin must not recognize them.
+		if s.removing {
+			id = roster.Identity{Service: s.key(), Addr: d.Addr}
+		}
+		e.view = departedView(id)
+		e.view.Destination = d
+	}
+	l.events.record(e)
+}
+
+// hasDoubtfulDrain reports whether a destination that is being removed may be in the kernel, although the known entry
+// lacks it. It may still get clients then. The next poll of the drains will tell.
+func (s *service) hasDoubtfulDrain() bool {
+	for addr := range s.maybeAdded {
+		if s.hasDrain(addr) {
+			return true
+		}
+	}
+	return false
+}
+
+// serverName returns the name of a server for the log, or the address if srv is nil.
+func serverName(srv *server.Server, addr netip.AddrPort) string {
+	if srv == nil {
+		return addr.String()
+	}
+	return srv.Name()
+}
+
+// deadlineText says for the log when the remaining connections of a marked server are cut off.
+func (s *service) deadlineText(srv *server.Server) string {
+	deadline, immediateReason := s.newRemoval(srv.Addr(), srv).Deadline(time.Now())
+	if immediateReason != "" {
+		return "now"
+	}
+	return timeText(deadline)
+}
+
+// timeText formats a deadline for the log.
+func timeText(t time.Time) string {
+	if t.IsZero() {
+		return "none"
+	}
+	return t.Format(time.RFC3339)
+}
+
+// watchDrains starts to poll the connection counts of draining destinations. readDrains stops it when none is left.
+func (l *loop) watchDrains(now time.Time) {
+	isScheduled := l.drainsDue.Index().Taken()
+	if isScheduled {
+		return
+	}
+	l.drainsDue.Run = func(now time.Time) {
+		l.reader.drainsRequested = true
+		l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
+	}
+	l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
+}
+
+// drainPollInterval is how often the connections of draining destinations are read.
+const drainPollInterval = time.Second
+
+// drainRemoved drains a server that is being removed. If it is draining already, that drain continues with a deadline.
+func (l *loop) drainRemoved(s *service, srv *server.Server, now time.Time) {
+	addr := srv.Addr()
+	srv.SetMark(model.Mark{})
+	if s.hasDrain(addr) {
+		s.ensureDeadline(addr, srv, now)
+		return
+	}
+	if d, inRotation := plan.Find(s.members, addr); inRotation {
+		l.startDrain(s, d, srv, now)
+	}
+}

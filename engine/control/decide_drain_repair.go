@@ -1,0 +1,26 @@
+package control
+
+import (
+	"net/netip"
+	"slices"
+
+	"luavs/engine/model"
+	"luavs/engine/pool/override"
+)
+
+// A roll updates a server once its drain has finished on every director. That drain therefore does not finish while a
+// remedy is repairing the machine. No further repair begins meanwhile, because remedies leave a drained server alone.
+
+// drainsAwaitingRepair returns the servers of a service whose drain has to wait for that reason, sorted.
+func (l *loop) drainsAwaitingRepair(s *service) []netip.AddrPort {
+	rolled := filter(s.drains.Marked(), func(addr netip.AddrPort) bool {
+		return slices.ContainsFunc(s.marks[addr], override.IsOfRoll)
+	})
+	if len(rolled) == 0 {
+		return nil
+	}
+	running := l.config.work.List()
+	return filter(rolled, func(addr netip.AddrPort) bool {
+		return slices.ContainsFunc(running, func(w model.Work) bool { return w.Repairs == addr.Addr() })
+	})
+}

@@ -1,0 +1,79 @@
+package control
+
+import (
+	"net/netip"
+	"slices"
+
+	"luavs/engine/model"
+	"luavs/engine/rotation/localnode"
+	"luavs/ipvs"
+	"luavs/ipvs/plan"
+)
+
+// The hashing schedulers sh, mh and dh map clients to servers by the order of the destinations in the kernel. Directors
+// only agree on that mapping if they keep the destinations in the same order; see package hashorder.
+
+// sortDestinations restores the order of a service's destinations, or records why that has to wait.
+func (l *loop) sortDestinations(s *service) {
+	kernel, hasOrder := l.kernel.(plan.HashOrderKernel)
+	maySort := hasOrder && s.isManaged() && l.arrangement(s, localnode.Active).MaySort
+	if !maySort {
+		return
+	}
+	if plan.NeedsHashOrder(s.decl.Spec) {
+		// Sorting moves clients to other servers, so a single director keeps the order that it found in the kernel. In
+		// a cluster the destinations are sorted anyway, because other directors may have found a different order.
+		s.hashOrder.Managed = s.hashOrder.Managed || l.group != nil
+		l.changes.add(s, progressChanged)
+	}
+
+	// A VRRP backup that is pinned to its local server hashes nothing, and moving a destination would break the pin.
+	entry := s.actual
+	if l.table.PinnedTo(s.key()).IsValid() {
+		entry = nil
+	}
+	hintBefore := s.hashOrder.Hint()
+	moved, err := s.hashOrder.Sort(kernel, entry, s.hasDrain)
+	if err != nil {
+		if s.hashOrder.Hint() != hintBefore {
+			l.log.Warn("cannot restore the hash order; will retry", "service", s.decl.Name, "err", err)
+		}
+		s.uncertain = true
+		s.kernelError = err.Error()
+		l.retryRejected([]ipvs.ServiceKey{s.key()})
+		return
+	}
+	if moved > 0 {
+		l.log.Info("hash order restored", "service", s.decl.Name, "moved", moved)
+	}
+}
+
+// earlyServers returns the servers that may enter the rotation before the first decision. Sorting deletes destinations
+// and adds them again, which existing clients can rule out. In such a service the servers enter in address order, so
+// that no sorting is needed: a server waits for all lower addresses that may yet enter.
+func (l *loop) earlyServers(s *service) []ipvs.Destination {
+	early := s.roster.Listed().Early()
+	_, hasOrder := l.kernel.(plan.HashOrderKernel)
+	clientsPreventSorting := s.sysctls.ExpireFlows || s.decl.Spec.Persistence > 0
+	mustEnterInOrder := hasOrder && plan.NeedsHashOrder(s.decl.Spec) && clientsPreventSorting
+	if !mustEnterInOrder {
+		return early
+	}
+	if !s.listed.Polled() {
+		return nil
+	}
+
+	var undetermined []netip.AddrPort
+	for _, srv := range s.roster.Listed() {
+		// A policy function may add even a failed server, with weight 0.
+		mayEnter := !srv.Answered() || s.decl.Decider != nil
+		if mayEnter && srv.Health() != model.StateUp {
+			undetermined = append(undetermined, srv.Addr())
+		}
+	}
+	if len(undetermined) == 0 {
+		return early
+	}
+	first := slices.MinFunc(undetermined, netip.AddrPort.Compare)
+	return plan.Exclude(early, func(a netip.AddrPort) bool { return a.Compare(first) > 0 })
+}

@@ -1,0 +1,212 @@
+package control
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"luavs/engine/config"
+	"luavs/engine/health/server"
+	"luavs/engine/model"
+	"luavs/engine/pool/roster"
+	"luavs/ipvs"
+)
+
+// A successor is an observer that continues the work of the observer that it replaces, such as pending handlers.
+// TakeOver must not block. It returns hints for the operator about what the reload has left undone.
+type successor interface {
+	TakeOver(previous model.Observer) (hints []string)
+}
+
+// A preparer is an observer that has to settle the identities of its config's jobs and checks, which depend on the
+// previous version of the policy. Prepare is called before any use of the config, and must not block.
+type preparer interface{ Prepare() }
+
+// A restorer is an observer that continues from the previous process. Restore is called for the first config of a loop,
+// and must not block.
+type restorer interface{ Restore() }
+
+// activate makes a config active. Services, servers and checks keep their state if the config declares them again, with
+// the same key, address or ID respectively. The code of the previous config begins nothing new.
+func (l *loop) activate(c config.Config) {
+	if c.Handle != nil && c.Restarted == "" {
+		l.log.Info("policy applied")
+	}
+	if p, ok := c.Observer.(preparer); ok {
+		p.Prepare()
+	}
+	isFirst := l.config.generation == 0
+	// The loop of a deleted policy lasts while its services drain, but without any code.
+	hadNoCode := l.config.handle == nil && l.events.observer == nil
+	l.replaceCode(c, isFirst)
+
+	l.monitors.Configure(c)
+	const isNewConfig = true
+	finishAssigning := l.monitors.BeginAssign(isNewConfig)
+	l.declare(c.Services)
+	l.tracks.Declare(c.Tracks, l.monitors, l.config.since)
+	finishAssigning()
+
+	l.windows.Declare(c.Windows, time.Now())
+	l.declarePaths()
+	l.declareObserved()
+	l.jobs.Declare(c.Jobs, c.Group)
+	l.readAfterReload()
+
+	l.counters.Loads++
+	kind := model.EventReload
+	if hadNoCode {
+		kind = model.EventStart
+	}
+	l.events.record(event{kind: kind})
+}
+
+// replaceCode retires the code of the previous config, and connects the code of the new one to the loop.
+func (l *loop) replaceCode(c config.Config, isFirst bool) {
+	// The new handle is connected first, because a queued event can reach the new code as soon as it has the work.
+	previous := l.config
+	l.setHandle(c.Handle, c.Services)
+	isFinishing := l.config.work.Replace(c.Work)
+	if !isFinishing && previous.handle != c.Handle {
+		previous.disconnect()
+	}
+	l.startGeneration()
+
+	l.config.since = time.Now()
+	l.config.restarted = c.Restarted
+	l.config.problems = c.Problems
+	l.config.dismiss = c.Dismiss
+	l.config.usage = c.Usage
+	l.config.console = c.Console
+	l.config.remedies = c.Remedies
+	l.config.notifiers = c.Notifiers
+	l.config.isUnedited = c.IsUnedited
+	l.jobs.StopAll()
+
+	l.config.hints = c.Hints
+	if next, ok := c.Observer.(successor); ok && !isFirst {
+		l.config.hints = slices.Concat(c.Hints, next.TakeOver(l.events.observer))
+	}
+	if first, ok := c.Observer.(restorer); ok && isFirst {
+		first.Restore()
+	}
+	l.events.observer = c.Observer
+}
+
+// declare replaces the declared services of the loop, and removes those that are not declared
+// any more.
+func (l *loop) declare(decls []model.Service) {
+	dropped := maps.Clone(l.services.declared)
+	sequence := make([]ipvs.ServiceKey, len(decls))
+	for i := range decls {
+		sequence[i] = decls[i].Spec.ServiceKey
+		delete(dropped, sequence[i])
+		l.declareService(&decls[i])
+	}
+	l.services.sequence = sequence
+
+	now := time.Now()
+	for s := range l.services.inOrder() {
+		l.updateServers(s, now)
+		l.changes.add(s, inputChanged)
+	}
+
+	hold := l.registry.isHolding.Load()
+	for key, s := range dropped {
+		delete(l.services.declared, key)
+		delete(l.ignored, key)
+		for _, srv := range s.roster.All() {
+			l.stopRecovery(srv)
+		}
+		l.removeService(s, hold, l.config.since)
+	}
+}
+
+// declareService applies the declaration of one service, which may be declared already, new, or being removed.
+func (l *loop) declareService(decl *model.Service) {
+	key := decl.Spec.ServiceKey
+	var restored []model.Added
+	s, wasDeclared := l.services.declared[key]
+	if !wasDeclared {
+		s, restored = l.takeBack(key)
+		if s == nil {
+			s, restored = l.newService(key)
+		}
+		l.services.declared[key] = s
+	}
+
+	l.redeclare(s, decl, restored)
+	if s.phase == phaseUnread {
+		s.restoreRemoved(l.registry.peek(key), l.monitors, l.config.since)
+	}
+	l.retryAdditions(s)
+	l.restoreTakenBack(s, l.config.since)
+	s.assumeDrainingUp()
+	l.changes.add(s, countersChanged)
+	if !wasDeclared {
+		// This comes last, because it makes the service visible to other goroutines.
+		l.services.views.Store(key, s)
+	}
+}
+
+// newService returns a service with its commands, and the servers that it had from commands and sources before a
+// restart, in another policy, or before it was removed for a short time.
+func (l *loop) newService(key ipvs.ServiceKey) (s *service, restored []model.Added) {
+	saved := l.registry.peek(key)
+	serviceCommands, remains := l.registry.commands.Open(key, saved)
+	s = &service{policy: l.name, commands: serviceCommands, lastGood: remains.Decision}
+	return s, s.restoreMarks(cmp.Or(saved, &remains))
+}
+
+// updateServers updates each server of a service after its checks were declared again.
+func (l *loop) updateServers(s *service, now time.Time) {
+	if s.isManaged() {
+		for _, srv := range s.roster.All() {
+			l.updateServer(srv, s, now)
+			l.catchUpCombiner(srv, s)
+		}
+		l.rerunLuaChecks(s)
+	}
+}
+
+// redeclare gives a service a new declaration, and keeps its state. The restored servers are those from the saved state
+// that were added or discovered at run time.
+func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added) {
+	s.decl = decl
+	// A call of the previous policy function may still be running, but callPolicy drops its result.
+	s.deciding = false
+	s.decisionError = ""
+	s.noneCompetes = false
+	s.reopenWaits()
+	l.paces.end(s)
+
+	now := l.config.since
+	l.registry.sourceless.noteLists(s, restored)
+	l.sources.Declare(&s.listed, decl, s.roster.Listed(), restored, now)
+	all, rejected := s.listed.Resolve()
+	l.recordIgnored(s, rejected)
+	slowStart := s.joinsSlowly(all)
+	next, removed := s.roster.Listed().Match(all,
+		func(srv *server.Server, d server.Declaration) { l.redeclareServer(s, srv, d, now) },
+		func(d server.Declaration) *server.Server { return l.newServer(s, d, slowStart, now) })
+	s.roster.SetListed(next)
+	for _, id := range l.registry.noteUnlisted(s, restored) {
+		l.registry.sourceless.add(l, s, departedView(id))
+	}
+	for _, srv := range removed {
+		l.registry.sourceless.add(l, s, srv.View(s.actual))
+	}
+	l.removeServers(s, removed, now)
+	for _, srv := range s.roster.Removed() {
+		l.redeclareServer(s, srv, roster.Redeclaration(decl, srv), now)
+	}
+}
+
+// redeclareServer gives a server a new declaration, and keeps its state.
+func (l *loop) redeclareServer(s *service, srv *server.Server, d server.Declaration, now time.Time) {
+	l.stopRecovery(srv)
+	srv.Redeclare(s.decl, d)
+	srv.Assign(l.monitors, now)
+	l.scheduleRecovery(srv, now)
+}

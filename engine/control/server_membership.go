@@ -1,0 +1,161 @@
+package control
+
+import (
+	"slices"
+	"time"
+
+	"luavs/engine/health/datapath"
+	"luavs/engine/health/server"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/ipvs/plan"
+)
+
+// originText says where a server comes from.
+func originText(srv *server.Server) string {
+	switch srv.Origin() {
+	case "":
+		return "declared in the policy file"
+	case model.OriginAdded:
+		return "added by luavs add or the policy's code"
+	}
+	return "listed by " + srv.Origin()
+}
+
+// sourceListed is called after each run of a discovery source; see [membership.Env].
+func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) {
+	s := l.services.declared[decl.Spec.ServiceKey]
+	if isNewResult {
+		l.changes.add(s, inputChanged)
+	}
+	if listChanged || slices.ContainsFunc(s.roster.Listed(), s.mustAbandon) {
+		l.changes.add(s, listingChanged)
+	} else {
+		// A resume overrides the drain or maintenance in a server's entry only until the next list, even an equal one.
+		l.applyListedMarks(s, everyEntry)
+	}
+	l.changes.add(s, countersChanged)
+	l.retainInRotation(s)
+}
+
+// sourceFailed records the failure of a discovery source in the event history.
+func (l *loop) sourceFailed(decl *model.Service, problem string) {
+	s := l.services.declared[decl.Spec.ServiceKey]
+	l.events.addToJournal(s, history.Failed, problem)
+}
+
+// retainInRotation handles a discovery source that fails at startup. The source may have listed the servers that the
+// kernel has in rotation, so those become servers of the service until the source responds.
+func (l *loop) retainInRotation(s *service) {
+	if !s.isManaged() || s.isSettled() {
+		return
+	}
+	changed := s.listed.RetainInRotation(s.actual)
+	if changed {
+		l.changes.add(s, listingChanged)
+	}
+}
+
+// updateMembership creates and removes servers in the services whose lists have changed. All services are updated
+// together, because finding shared checks is costly. Servers are created before others are removed, so that a check
+// that an old and a new server share keeps running.
+func (l *loop) updateMembership() {
+	if !l.changes.needs(stepMembers) {
+		return
+	}
+	type removal struct {
+		from    *service
+		servers server.List
+	}
+	var removals []removal
+	const isNewConfig = false
+	finishAssigning := l.monitors.BeginAssign(isNewConfig)
+	for s := range l.services.inOrder() {
+		if s.pending.has(stepMembers) {
+			removed := l.syncServers(s)
+			removals = append(removals, removal{from: s, servers: removed})
+			l.changes.add(s, inputChanged)
+		}
+	}
+	finishAssigning()
+
+	for s := range l.changes.needing(stepMembers) {
+		if l.services.declared[s.key()] == s {
+			l.applyListedMarks(s, everyEntry)
+			l.applyWindowMarks(s)
+			l.applyRegistryHealth(s, time.Now())
+		}
+	}
+	l.changes.done(stepMembers)
+
+	for _, r := range removals {
+		for _, srv := range r.servers {
+			l.log.Info("server removed", "service", r.from.decl.Name, "server", srv.Name(), "origin", srv.Origin())
+			l.events.record(r.from.removalEvent(srv))
+		}
+		l.removeServers(r.from, r.servers, time.Now())
+	}
+	l.declarePaths()
+}
+
+// syncServers updates the server list of a service, and returns the servers that were removed. The checks of the
+// remaining servers keep running.
+func (l *loop) syncServers(s *service) (removed server.List) {
+	// A server that is about to be removed should still drain as a mark from this cycle says.
+	l.applyMarks(s)
+
+	s.abandonGoneServers()
+	all, rejected := s.listed.Resolve()
+	l.recordIgnored(s, rejected)
+	now := time.Now()
+	slowStart := s.joinsSlowly(all)
+	next, removed := s.roster.Listed().Match(all,
+		func(srv *server.Server, d server.Declaration) {
+			srv.UpdateListing(d, now)
+			s.readWeight(srv)
+		},
+		func(d server.Declaration) *server.Server { return l.addServer(s, d, slowStart, now) })
+	s.roster.SetListed(next)
+	return removed
+}
+
+// addServer creates a server that was added or discovered while the policy is active, and reports it.
+func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now time.Time) *server.Server {
+	isReturning := s.isRemoved(d.Destination.Addr)
+	srv := l.newServer(s, d, slowStart, now)
+	switch {
+	case isReturning:
+		// Its health is known.
+	case d.AtOnce:
+		srv.Assume(model.StateUp, "in rotation before its first check (at_once)")
+	case !s.isSettled() && plan.HasWeight(s.actual, srv.Addr()):
+		srv.Assume(model.StateUp, server.WasInRotation)
+	case s.wasLeftOut(srv):
+		srv.AwaitPass()
+	}
+	l.log.Info("server added", "service", s.decl.Name, "server", srv.Name(), "origin", srv.Origin())
+	l.events.record(event{kind: model.EventAdded, service: s, server: srv, reason: originText(srv)})
+	if s.isManaged() {
+		l.updateServer(srv, s, now)
+		l.updateSharers(srv, s, now)
+		l.catchUpCombiner(srv, s)
+	}
+	return srv
+}
+
+func (s *service) removalEvent(srv *server.Server) event {
+	reason := "no longer " + originText(srv)
+	return event{kind: model.EventRemoved, service: s, server: srv, view: srv.View(s.actual), reason: reason}
+}
+
+// declarePaths requests the private services that the policy's data-path checks need; see package checkpath.
+func (l *loop) declarePaths() {
+	var requests datapath.PathRequests
+	for s := range l.services.inOrder() {
+		requests.AddService(&s.decl.Spec)
+		for _, srv := range s.roster.All() {
+			requests.AddServer(&s.decl.Spec, srv.Declared())
+		}
+	}
+	l.paths.Declare(l.name, requests)
+}

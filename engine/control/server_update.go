@@ -1,0 +1,254 @@
+package control
+
+import (
+	"log/slog"
+	"time"
+
+	"luavs/engine/health/server"
+	"luavs/engine/model"
+	"luavs/engine/model/history"
+	"luavs/ipvs/plan"
+)
+
+// updateServer recomputes the state and the weight of a server after a change of its checks or marks. It records a new
+// state in the log and the event history, and reports whether anything has changed.
+func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool {
+	l.reviewForce(s, srv)
+	forcedBefore := forcedHealthOf(srv)
+	wasPresumedStandby := srv.HasOtherRole() && !srv.WasStandby()
+	all := s.marksInForce(srv.Addr())
+	change := srv.Update(all.InEffect(), now)
+	srv.SetOtherMarks(all.Others())
+	if change.Turned {
+		l.scheduleRecovery(srv, now)
+		l.recordTransition(srv, s, change.Old, now)
+	} else {
+		l.recordForcedHealth(s, srv, forcedBefore, now)
+	}
+	if srv.Removed() {
+		return change.Any
+	}
+	confirmsStandby := wasPresumedStandby && srv.WasStandby() && !change.Turned && historyKind(srv) == history.Standby
+	if change.ChangedRole || confirmsStandby {
+		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), "")
+	}
+	if change.ChangedRole {
+		logDown(l.log, srv, transitionAttrs(srv, s, change.Old))
+	}
+	l.events.journalReweighting(s, srv, change.Reweighting, now)
+	return change.Any
+}
+
+// applyRegistryHealth updates the servers for which service discovery reports a new health. Their own checks run
+// immediately, to find the cause of a failure or to confirm a recovery.
+func (l *loop) applyRegistryHealth(s *service, now time.Time) {
+	for _, srv := range s.roster.Listed() {
+		if !s.isManaged() || !srv.HasRegistryNews(now) {
+			continue
+		}
+		l.updateServer(srv, s, now)
+		l.changes.add(s, inputChanged)
+		for _, m := range srv.Checks() {
+			m.RunNow()
+		}
+	}
+}
+
+// historyKind returns the state of a server for the event history, which distinguishes a standby and a replaced primary
+// from a server that is down.
+func historyKind(srv *server.Server) history.Kind {
+	isDown := srv.State() == model.StateDown
+	switch {
+	case isDown && srv.IsReplaced():
+		return history.Replaced
+	case isDown && srv.HasOtherRole():
+		return history.Standby
+	}
+	return history.Kind(srv.State().String())
+}
+
+// historyReason returns the reason for a server's new state as the history has it. A drain or maintenance that is
+// restored after a restart says so, because its entry would otherwise read like a second command.
+func (l *loop) historyReason(srv *server.Server, old model.State) string {
+	since := srv.Mark().Since
+	isRestored := old == model.StateUnknown && !since.IsZero() && since.Before(l.config.since)
+	if isRestored {
+		return srv.Reason() + " (restored when LuaVS restarted or reloaded)"
+	}
+	return srv.Reason()
+}
+
+// recordTransition logs a new state, and records its event. It does neither for a server that starts
+// as down before its first check.
+func (l *loop) recordTransition(srv *server.Server, s *service, old model.State, now time.Time) {
+	state := srv.State()
+	startsAsDown := old == model.StateUnknown && state == model.StateDown && !srv.Failed()
+	if startsAsDown {
+		return
+	}
+	// A removed server is expected to stop, so that is neither an event nor an outage in its history.
+	if srv.Removed() && !srv.IsMarked() {
+		l.log.Info("removed server changed state", append(transitionAttrs(srv, s, old), "state", state)...)
+		return
+	}
+
+	switch {
+	case srv.IsUpByForce():
+		// The force has an entry of its own. The outage continues, so the end of the force does not count as flapping.
+	case old == model.StateUnknown && state == model.StateUp:
+		l.events.journal.AddRoutine(now, l.name, s.subject(srv), history.Up, srv.Reason())
+	default:
+		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), l.historyReason(srv, old), srv.Mark().By)
+	}
+
+	attrs := func(more ...any) []any { return append(transitionAttrs(srv, s, old), more...) }
+	switch state {
+	case model.StateUp:
+		s.history.Ups++
+		isAssumed := old == model.StateUnknown && !srv.Answered()
+		if isAssumed {
+			l.assumedUp++
+		}
+		// After a restart, all servers in rotation are assumed to be up at once. A line for each could exceed the rate
+		// limit of journald, which would then drop the lines that follow.
+		if !isAssumed || l.assumedUp <= plan.MaxLogged {
+			l.log.Info("server up", attrs()...)
+		}
+		l.events.record(event{kind: model.EventUp, service: s, server: srv, old: old})
+	case model.StateDown:
+		s.history.Downs++
+		logDown(l.log, srv, attrs())
+		l.events.record(event{kind: model.EventDown, service: s, server: srv, old: old})
+	case model.StateDraining:
+		l.log.Info("server draining", attrs("deadline", s.deadlineText(srv))...)
+	case model.StateMaintenance:
+		l.log.Info("server in maintenance", attrs("deadline", s.deadlineText(srv))...)
+	default:
+		l.log.Info("server state is unknown", attrs()...)
+	}
+}
+
+// transitionAttrs returns the attributes that all log lines about the state of a server have.
+func transitionAttrs(srv *server.Server, s *service, old model.State) []any {
+	attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
+	// Without the former state, a resumed server would look like one that has recovered from a failure.
+	if old.IsMarked() {
+		attrs = append(attrs, "was", old)
+	}
+	return attrs
+}
+
+// logDown logs that a server is down. For a healthy standby that is not a warning, but the message is the same, because
+// scripts match it.
+func logDown(log *slog.Logger, srv *server.Server, attrs []any) {
+	attrs = append(attrs, "cause", srv.Result().Cause)
+	if srv.HasOtherRole() {
+		log.Info("server down", append(attrs, "standby", true)...)
+		return
+	}
+	log.Warn("server down", attrs...)
+}
+
+// logOmitted summarises the log lines that the cycle has left out because there were too many.
+func (l *loop) logOmitted() {
+	if l.assumedUp > plan.MaxLogged {
+		l.log.Info("servers count as up before their first check",
+			"servers", l.assumedUp, "omitted", l.assumedUp-plan.MaxLogged)
+	}
+	l.assumedUp = 0
+	l.steps.Flush()
+}
+
+// updateSharers updates the servers of other services that share a check with a server of s.
+func (l *loop) updateSharers(srv *server.Server, s *service, now time.Time) {
+	for _, m := range srv.Checks() {
+		for _, user := range m.Servers() {
+			sharer := user.(*server.Server)
+			if other := l.serviceOf(sharer); other != s && other.isManaged() {
+				l.updateAndRequestDecision(sharer, other, now)
+			}
+		}
+	}
+}
+
+// updateAndRequestDecision calls updateServer, and requests a decision if the server has changed.
+func (l *loop) updateAndRequestDecision(srv *server.Server, s *service, now time.Time) {
+	changed := l.updateServer(srv, s, now)
+	if changed {
+		l.changes.add(s, inputChanged)
+	}
+}
+
+// scheduleRecovery schedules the next update of a server: when its hold-down ends or its slow
+// start takes the next step.
+func (l *loop) scheduleRecovery(srv *server.Server, now time.Time) {
+	timer := srv.RecoveryTimer()
+	if timer == nil {
+		return
+	}
+	if timer.Run == nil {
+		timer.Run = func(now time.Time) {
+			l.updateAndRequestDecision(srv, l.serviceOf(srv), now)
+			l.scheduleRecovery(srv, now)
+		}
+	}
+	l.queue.Schedule(timer, srv.NextRecovery(now))
+}
+
+// stopRecovery cancels the timer of scheduleRecovery.
+func (l *loop) stopRecovery(srv *server.Server) {
+	if timer := srv.RecoveryTimer(); timer != nil {
+		l.queue.Remove(timer)
+	}
+}
+
+// revertFailures undoes the check failures of all servers since lastReply, when the director last heard from any
+// server. Those failures were caused by its own isolation.
+func (l *loop) revertFailures(lastReply, now time.Time) {
+	for _, s := range l.services.declared {
+		for _, srv := range s.roster.All() {
+			found, recovers := srv.RevertFailures(lastReply)
+			if !found {
+				continue
+			}
+			if recovers {
+				l.scheduleRecovery(srv, now)
+			}
+			l.changes.add(s, progressChanged)
+			l.updateAndRequestDecision(srv, s, now)
+		}
+	}
+}
+
+// newServer creates a server and starts its checks. If a removed server still has the address, that one continues
+// instead. If slowStart is true, the weight of a new server ramps up; see [service.joinsSlowly].
+func (l *loop) newServer(s *service, d server.Declaration, slowStart bool, now time.Time) *server.Server {
+	if srv := s.roster.FindRemoved(d.Destination.Addr); srv != nil {
+		l.relistServer(s, srv, d, now)
+		return srv
+	}
+	srv := server.New(s.decl, d)
+	if slowStart && !plan.HasWeight(s.actual, srv.Addr()) {
+		srv.JoinSlowly()
+	}
+	// A server that appears while the daemon is running may still be starting, and is given time for that.
+	isDaemonStart := l.config.generation == 1 && !s.isSettled()
+	if !isDaemonStart {
+		srv.BeginStartup(now)
+	}
+	if s.isSettled() {
+		srv.AwaitRegistry(now)
+	}
+	l.readCommands(s, srv)
+	if s.phase != phaseUnread {
+		srv.SetReady()
+	}
+	srv.Assign(l.monitors, now)
+	return srv
+}
+
+// joinsSlowly reports whether the new servers in a service's next list get a slow start. They do if another server that
+// is up stays to take the load in the meantime, which excludes the first list and a replacement of all servers.
+func (s *service) joinsSlowly(next []server.Declaration) bool {
+	return s.isSettled() && s.roster.Listed().KeepsOneUp(next)
+}

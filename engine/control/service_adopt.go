@@ -1,0 +1,201 @@
+package control
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"luavs/engine/health/server"
+	"luavs/engine/model"
+	"luavs/engine/rotation"
+	"luavs/engine/rotation/drain"
+	"luavs/internal/clock/schedule"
+	"luavs/ipvs"
+	"luavs/ipvs/plan"
+)
+
+// adopt starts to manage a service, given its entry in the kernel, which may be nil, and its saved state. Destinations
+// that are in rotation stay there, and count as up until a check fails. Other servers wait for a check to pass, unless
+// the saved state has their health or shows that they are new.
+func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
+	s.enter(phaseStarting)
+	s.actual = actual
+	// If the policy refuses existing entries and there is none yet, another program may still create it before us.
+	mayLoseToOthers := actual == nil && s.decl.RefuseExisting && !l.registry.owns(s.key())
+	if !mayLoseToOthers {
+		l.takeOwnership(s)
+	}
+	if s.removing {
+		l.adoptForRemoval(s, now)
+		return
+	}
+	s.applied = actual
+	l.changes.add(s, inputChanged)
+
+	saved := l.registry.take(s.key())
+	s.takenOver = actual != nil && saved == nil
+	if saved != nil {
+		s.lastGood = saved.Decision
+	}
+	// These describe the entry in the kernel, so they no longer apply if that is gone, as after a reboot.
+	if saved != nil && actual != nil {
+		s.quorum = saved.Quorum
+		s.quorumReported = saved.QuorumTold
+		s.changeStep = restoreChange(saved.Step, now)
+		s.hashOrder.Managed = saved.OrderManaged
+		s.beforeStart = rotation.RecallQuorum(saved)
+	}
+	if saved != nil && actual == nil {
+		s.beforeStart = rotation.RecallState(saved, now)
+	}
+	s.dropMarksOfFormerServers(saved)
+	l.restoreDrains(s, saved, now)
+
+	if actual != nil {
+		s.members = plan.Exclude(plan.Destinations(actual), s.hasDrain)
+		s.roster.Adopt(s.members)
+	}
+	for _, srv := range s.roster.All() {
+		l.restoreServer(srv, s, saved.Server(srv.Addr()), now)
+		l.updateSharers(srv, s, now)
+		l.updateServer(srv, s, now)
+		l.catchUpCombiner(srv, s)
+	}
+	if saved != nil {
+		// An outage may have ended while the daemon was stopped, so that only the restored state shows it.
+		s.sorryServers.Record(s.facts())
+	}
+}
+
+// restoreMarks restores the marks of a service from its saved state, which may be nil, for the sake of those that no
+// command has set, and of the progress of drains. It returns the saved servers that were added or discovered.
+func (s *service) restoreMarks(saved *model.Kept) []model.Added {
+	if saved == nil {
+		return nil
+	}
+	now := time.Now()
+	for _, k := range saved.Servers {
+		if k.Mark == nil {
+			s.restoreWaiver(k.Addr)
+			continue
+		}
+		all := append(model.MarkSet{*k.Mark}, k.OtherMarks...)
+		// A saved mark may only record that service discovery reported the server as failing. It is not restored,
+		// because the saved server list has the same information.
+		all = slices.DeleteFunc(all, func(m model.Mark) bool { return m.Failing })
+		for i := range all {
+			m := &all[i]
+			*m = restoredMark(*m, now)
+			m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
+		}
+		s.storeMarks(k.Addr, all)
+	}
+	return saved.Added
+}
+
+// dropMarksOfFormerServers drops the restored marks of servers that do not belong to the service any more.
+func (s *service) dropMarksOfFormerServers(saved *model.Kept) {
+	if saved == nil {
+		return
+	}
+	for _, k := range saved.Servers {
+		if k.Mark != nil && s.roster.Find(k.Addr) == nil {
+			delete(s.marks, k.Addr)
+		}
+	}
+}
+
+// restoredMark returns a saved mark with its times corrected for a clock that was set back; see clampToNow.
+func restoredMark(m model.Mark, now time.Time) model.Mark {
+	_, m.Expires = clampToNow(m.Since, m.Expires, now)
+	m.Since, m.Until = clampToNow(m.Since, m.Until, now)
+	return m
+}
+
+// clampToNow converts the start and the end of a saved period to the monotonic clock. If the wall clock was set back to
+// before the start, the period starts now and keeps its length. A zero end means that it never ends, and stays zero.
+func clampToNow(since, until, now time.Time) (time.Time, time.Time) {
+	since, until = schedule.Monotonic(since, now), schedule.Monotonic(until, now)
+	ahead := since.Sub(now)
+	switch {
+	case ahead <= 0:
+		return since, until
+	case until.IsZero():
+		return now, until
+	}
+	return now, until.Add(-ahead)
+}
+
+// restoreServer gives a server its initial state, from the kernel's table and from its saved state, which may be nil.
+// If the kernel does not have the service at all, the machine was restarted or the table was emptied, and the server's
+// checks start without a state.
+func (l *loop) restoreServer(srv *server.Server, s *service, k *model.KeptServer, now time.Time) {
+	l.restoreSettings(s, srv, k, now)
+	if s.actual != nil {
+		srv.Restore(k, plan.HasWeight(s.actual, srv.Addr()), plan.Has(s.postponed(), srv.Addr()))
+	} else {
+		srv.RestoreSuspended(k, now)
+	}
+	if s.key().IsMonitor() {
+		srv.RestoreMonitored(k, now)
+	}
+	if s.wasLeftOut(srv) {
+		srv.AwaitPass()
+	}
+}
+
+// wasLeftOut reports whether a server was out of rotation in a table that another program has left behind. It is only
+// true before the first decision.
+func (s *service) wasLeftOut(srv *server.Server) bool {
+	return s.takenOver && !s.isSettled() && !plan.HasWeight(s.actual, srv.Addr())
+}
+
+// restoreSettings restores the weight that was set for a server, and continues its hold-down or slow start.
+func (l *loop) restoreSettings(s *service, srv *server.Server, k *model.KeptServer, now time.Time) {
+	srv.RestoreSettings(k, now)
+	// A command may have changed since the weight was saved.
+	s.readWeight(srv)
+	l.scheduleRecovery(srv, now)
+}
+
+// restoreDrains continues the saved drains of a service with their deadlines, if the kernel still has the destination
+// at weight 0. If the server no longer belongs to the service, nobody can resume it, so a drain without a deadline is
+// given one. A drain whose destination has vanished, as at a reboot, is reported as finished.
+func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
+	if saved == nil {
+		return
+	}
+	for _, savedDrain := range saved.Drains {
+		addr := savedDrain.Addr
+		inKernel := plan.DestinationAt(s.actual, addr)
+		// The drain of a marked server starts again, and reports its own end.
+		isMarked := s.roster.Find(addr) != nil && s.markOf(addr).Kind != ""
+		if inKernel == nil && !isMarked && drain.SavedCause(savedDrain.Why).IsAnnounced() {
+			l.raiseDrained(s, ipvs.Destination{Addr: addr, Weight: savedDrain.Weight}, "no longer in the IPVS table")
+		}
+		if inKernel == nil || inKernel.Weight > 0 {
+			continue
+		}
+
+		resumed := model.Drain{Destination: inKernel.Destination, Why: savedDrain.Why}
+		resumed.Destination.Weight = savedDrain.Weight
+		resumed.Since, resumed.Until = clampToNow(savedDrain.Since, savedDrain.Until, now)
+		if deadline := s.markOf(addr).Until; !deadline.IsZero() {
+			resumed.Until = deadline
+		}
+		l.resumeDrain(s, resumed, now)
+
+		// A deselected destination that was never saved as a server is one that the policy function had added, such as
+		// a sorry server. It has not been removed from the service, so its drain continues as it was.
+		isSorryServer := s.drains.IsGrace(addr) && saved.Server(addr) == nil && !s.removing
+		if s.roster.Find(addr) == nil && !isSorryServer {
+			s.ensureDeadline(addr, formerServer(saved, s, resumed.Destination), now)
+		}
+	}
+}
+
+// formerServer rebuilds a server that no longer belongs to the service from the saved state, so that its drain time is
+// known. It returns nil if the server was not saved.
+func formerServer(saved *model.Kept, s *service, d ipvs.Destination) *server.Server {
+	return server.Former(s.decl, d, saved.Server(d.Addr))
+}

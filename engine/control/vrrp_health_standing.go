@@ -1,0 +1,87 @@
+package control
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/health/server"
+	"luavs/engine/model/history"
+)
+
+// UseObstacles tells the engine which virtual servers cannot work on this host although their checks pass. The function
+// returns a map with their keys or names, and must not wait. Call UseObstacles before Run.
+func (e *Engine) UseObstacles(find func() map[string]string) { e.findObstacles = find }
+
+// A standingTally rates the services that count, for the comparison with other directors.
+type standingTally struct {
+	isVIP     map[netip.Addr]bool
+	obstacles map[string]string
+
+	// sites leaves out the monitors.
+	all, sites ratingList
+}
+
+type ratingList struct {
+	ratings []vrrp.Rating
+
+	// lacking has the names of the services that another director may serve better.
+	lacking []string
+}
+
+// add adds a service with its ability. It must run in the service's loop.
+func (t *standingTally) add(s *service, a ability) {
+	// A large site is rated five times a second, so its keys are hashed only once.
+	if s.standingID == 0 {
+		s.standingID = vrrp.NewServiceID(s.key().String())
+	}
+	level := levelOf(s, a)
+	if t.isObstructed(s) {
+		level = vrrp.Lost
+	}
+	rating := vrrp.Rating{ID: s.standingID, Level: level, IsOnVIP: t.isVIP[s.key().Addr.Addr()]}
+	t.all.add(s, rating)
+	if !s.key().IsMonitor() {
+		t.sites.add(s, rating)
+	}
+}
+
+func (t *standingTally) isObstructed(s *service) bool {
+	if len(t.obstacles) == 0 {
+		return false
+	}
+	return t.obstacles[s.decl.Name] != "" || t.obstacles[s.key().String()] != ""
+}
+
+func (l *ratingList) add(s *service, rating vrrp.Rating) {
+	l.ratings = append(l.ratings, rating)
+	if rating.Level <= vrrp.Makeshift {
+		l.lacking = append(l.lacking, cmp.Or(s.decl.Name, s.key().String()))
+	}
+}
+
+// result returns [vrrp.Health.Standing] and [vrrp.Health.Lacks].
+func (l *ratingList) result() (standing vrrp.Standing, lacks string) {
+	slices.Sort(l.lacking)
+	return vrrp.NewStanding(l.ratings), history.List(l.lacking, len(l.lacking))
+}
+
+// levelOf goes by the latest results, and not by rise and fall, in which directors differ for a while.
+func levelOf(s *service, a ability) vrrp.Level {
+	servers := s.roster.Listed()
+	mayWork := func(srv *server.Server) bool { return srv.Passes() || !srv.Answered() }
+	switch {
+	case !s.isSettled(), !a.hasEvidence, a.fault == awaitsEvidence:
+		return vrrp.Unsure
+	case a.hasFault():
+		return vrrp.Lost
+	case a.someServe && slices.ContainsFunc(servers, (*server.Server).PassesSteadily):
+		return vrrp.Steady
+	case slices.ContainsFunc(servers, mayWork):
+		return vrrp.Unsure
+	case a.someLast:
+		return vrrp.Makeshift
+	}
+	return vrrp.Lost
+}

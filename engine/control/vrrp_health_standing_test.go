@@ -1,0 +1,64 @@
+package control
+
+import (
+	"testing"
+
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/ipvs"
+)
+
+func TestTheStandingRatesEachServiceThatCounts(t *testing.T) {
+	shop, db := serviceIn(passing, 1), onMainVIP(serviceIn(allDead, 2))
+	uplink, unchecked, unrelated := monitorIn(passing, 3), serviceIn(checkless, 4), serviceIn(allDead, 5)
+	rating := func(s model.Service, level vrrp.Level) vrrp.Rating {
+		isOnVIP := s.Spec.Addr.Addr() == ipvstest.VIP(1).Addr.Addr()
+		return vrrp.Rating{ID: vrrp.NewServiceID(s.Spec.ServiceKey.String()), Level: level, IsOnVIP: isOnVIP}
+	}
+	for name, tt := range map[string]struct {
+		obstructed string
+		wantShop   vrrp.Level
+		wantLacks  string
+	}{
+		"no obstacle":         {"", vrrp.Steady, "site2"},
+		"an obstacle by name": {shop.Name, vrrp.Lost, "site1, site2"},
+		"an obstacle by key":  {shop.Spec.ServiceKey.String(), vrrp.Lost, "site1, site2"},
+	} {
+		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+			e.UseObstacles(func() map[string]string { return map[string]string{tt.obstructed: "ip_forward is 0"} })
+			healthOf(t, e, []model.Service{shop, uplink, unchecked}, []model.Service{db, unrelated})
+
+			got, err := e.Health(t.Context(), "file0")
+
+			must(t, err)
+			want := vrrp.NewStanding([]vrrp.Rating{
+				rating(shop, tt.wantShop), rating(db, vrrp.Lost), rating(uplink, vrrp.Steady), rating(unchecked, vrrp.Unsure),
+			})
+			if got.Standing != want || got.Lacks != tt.wantLacks {
+				t.Errorf("%s: got %q, which lacks %q; want %q and %q", name, got.Standing, got.Lacks, want, tt.wantLacks)
+			}
+			want = vrrp.NewStanding([]vrrp.Rating{rating(shop, tt.wantShop), rating(db, vrrp.Lost), rating(unchecked, vrrp.Unsure)})
+			if got.SiteStanding != want || got.SiteLacks != tt.wantLacks {
+				t.Errorf("%s, without monitors: got %q, which lacks %q; want %q", name, got.SiteStanding, got.SiteLacks, want)
+			}
+		})
+	}
+}
+
+// BenchmarkHealth measures what VRRP asks five times a second, for 3,000 virtual servers.
+func BenchmarkHealth(b *testing.B) {
+	l := idleLoop(b.Context())
+	l.activate(sharingFarm(3000, 2, farmCheck(passes)))
+	l.runCycle()
+	l.reportPasses(l.services.servers())
+
+	b.ReportAllocs()
+	for b.Loop() {
+		var t healthTally
+		for _, s := range l.services.declared {
+			t.add(s, l.monitors)
+		}
+		t.result()
+	}
+}

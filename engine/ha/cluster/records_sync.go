@@ -1,0 +1,194 @@
+package cluster
+
+import (
+	"bytes"
+	"encoding/json"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/ha/etcd"
+	"luavs/engine/ha/gossip"
+)
+
+// A storedRecord is a record in etcd. It has its age at the time of writing instead of a time, because clocks may
+// differ.
+type storedRecord struct {
+	Value json.RawMessage `json:"value"`
+	By    string          `json:"by"`
+	TTL   time.Duration   `json:"ttl,omitempty"`
+	Age   time.Duration   `json:"age,omitempty"`
+	Stamp int64           `json:"stamp,omitempty"`
+}
+
+// noStamp is the stamp of a deletion, and of a record that 0.2.0 has written.
+const noStamp = 0
+
+// age returns how long ago the record was made.
+func (r Record) age() time.Duration { return max(0, time.Since(r.At)) }
+
+// text returns the value of the record's key in etcd, which is nil for a deletion.
+func (r Record) text() []byte {
+	if r.Value == nil {
+		return nil
+	}
+	return encode(storedRecord{Value: r.Value, By: r.By, TTL: r.TTL, Age: r.age(), Stamp: r.Stamp})
+}
+
+// record converts what another director has written.
+func (s storedRecord) record() Record {
+	return Record{Value: s.Value, By: checks.OneLine(s.By), TTL: s.TTL, At: time.Now().Add(-s.Age), Stamp: s.Stamp}
+}
+
+// parseRecord returns the record in an entry. One that is invalid has no value.
+func parseRecord(e etcd.Entry) Record {
+	var stored storedRecord
+	if err := json.Unmarshal(e.Value, &stored); err != nil {
+		return Record{At: time.Now()}
+	}
+	return stored.record()
+}
+
+// read takes in a key or its deletion, unless that is known already.
+func (r *Records) read(e etcd.Entry) {
+	k, ok := r.parse(e.Key)
+	if !ok {
+		return
+	}
+	s := r.slot(k)
+	exists := !isDeletion(e)
+	isStored := exists && e.Revision == s.Revision
+	if isStored || e.Revision <= s.seen {
+		return
+	}
+
+	known := s.record()
+	next := parseRecord(e)
+	switch next.Stamp {
+	case noStamp:
+		next.Stamp = max(s.Stored.Stamp+1, s.Base+1, e.Revision)
+	case known.Stamp:
+		// A TTL does not start again when its record is rewritten.
+		next.At = known.At
+	}
+	s.InUse = s.InUse && next.Stamp == known.Stamp
+	keepsUnsent := !exists && r.replacesExpiredValue(s)
+	r.store(s, next, e.Revision, exists)
+	if s.Unsent != nil && !keepsUnsent && r.yields(s) {
+		r.dropUnsent(k, s)
+	}
+	r.save(k, s)
+	r.changed = append(r.changed, k)
+}
+
+// store records that a key was written or deleted in etcd at a revision.
+func (r *Records) store(s *slot, next Record, revision int64, exists bool) {
+	existed := s.Revision != 0
+	r.g.restoreSentinel.noteChange(exists != existed)
+	s.setStored(next, revision)
+	s.Version = gossip.Version{}
+	if !exists {
+		s.Stored.By = ""
+		s.Revision = 0
+		s.Deleted = revision
+	}
+}
+
+// replacesExpiredValue reports whether a new value waits to replace one that has expired. Any director deletes the
+// expired one, and that is no change to which the new value has to yield.
+func (r *Records) replacesExpiredValue(s *slot) bool {
+	hasNewValue := !r.areOrders() && s.Unsent != nil && s.Unsent.Value != nil
+	hasExpired := s.Stored.TTL != 0 && !time.Now().Before(s.Stored.Expires())
+	return hasNewValue && hasExpired
+}
+
+// yields reports whether an unsent record gives way to the one that was just stored.
+func (r *Records) yields(s *slot) bool {
+	if s.Origin == rewritten || s.Origin == putSoon {
+		return s.Stored.Stamp >= s.Unsent.Stamp
+	}
+	isConcurrent := s.Stored.By != r.g.Name && s.Stored.Stamp > s.Base
+	if s.isForced || !isConcurrent {
+		return false
+	}
+	isTakenBack := s.Stored.TTL != 0 || s.Stored.Value == nil
+	prevails := r.isGivingOrder(s) && isTakenBack
+	return !prevails
+}
+
+// isGivingOrder reports whether the unsent change is an order that somebody has given.
+func (r *Records) isGivingOrder(s *slot) bool { return r.hasPutOrder(s) && s.Unsent.TTL == 0 }
+
+// isTakingBack reports whether the unsent change is an order with which somebody takes another back.
+func (r *Records) isTakingBack(s *slot) bool { return r.hasPutOrder(s) && s.Unsent.TTL != 0 }
+
+func (r *Records) hasPutOrder(s *slot) bool {
+	return r.areOrders() && s.Unsent != nil && s.Origin == put
+}
+
+// dropUnsent drops a change that has lost against that of another director. It warns if that undoes an order.
+func (r *Records) dropUnsent(k Key, s *slot) {
+	wasOfferedAlone := s.Origin == offered && !r.g.isConnected()
+	wasMeantToHold := s.Origin == put || wasOfferedAlone
+	if r.areOrders() && wasMeantToHold && !bytes.Equal(s.Unsent.Value, s.Stored.Value) {
+		r.g.Log.Warn("order given without etcd is dropped; another director has changed the same",
+			"service", k.Topic, "order", k.Name)
+	}
+	s.Unsent = nil
+}
+
+// takeBackPause is how long after an outage an order waits that takes another back. By then the other
+// directors have written theirs, so that a server in maintenance does not return even for a moment.
+const takeBackPause = lastRetry + time.Second
+
+// mustWait reports whether an unsent record is left for a later batch. Each renewal of the lease starts one.
+// hasBudget says whether budget was left when the present batch began.
+func (r *Records) mustWait(s *slot, hasBudget bool) bool {
+	if s.Origin == putSoon {
+		return !hasBudget
+	}
+	return r.isTakingBack(s) && !s.isForced && time.Since(r.g.listedAt) < takeBackPause
+}
+
+// write adds the unsent records that are due to a batch.
+func (r *Records) write(b *batch) {
+	r.tidy()
+	hasBudget := r.budget.isLeft()
+	for k, s := range r.unsent {
+		if b.isFull() {
+			return
+		}
+		if !r.mustWait(s, hasBudget) {
+			r.writeSlot(b, k, s)
+		}
+	}
+}
+
+func (r *Records) writeSlot(b *batch, k Key, s *slot) {
+	unsent := s.Unsent
+	sent := *unsent
+	sent.Stamp = max(sent.Stamp, s.Stored.Stamp+1)
+	w := etcd.Write{Key: r.path(k), Value: sent.text()}
+	if !s.isForced {
+		w.If = new(s.Revision)
+	}
+	if s.Origin == putSoon {
+		r.budget.spend(w)
+	}
+
+	b.add(w, func(isDone bool, revision int64) {
+		if !isDone {
+			// The record stays unsent until the watch brings the one that got there first.
+			return
+		}
+		if revision > s.seen {
+			r.store(s, sent, revision, sent.Value != nil)
+		}
+		wasChangedAgain := s.Unsent != unsent
+		if !wasChangedAgain {
+			s.Unsent = nil
+		}
+		r.save(k, s)
+		// The unsent record may have hidden a later one of another director.
+		r.changed = append(r.changed, k)
+	})
+}

@@ -1,0 +1,47 @@
+package leadership
+
+import (
+	"net/netip"
+	"slices"
+
+	"luavs/engine/ha/vrrp"
+)
+
+// electionOf returns the vrrp whose master is in charge of an address, and false if there is none. That is the vrrp
+// with the address, or else the first without addresses, whose handlers move a floating IP. The zero address, which
+// fwmark services and monitors have, belongs to the first vrrp, and so does a wildcard.
+func electionOf(vips []vrrp.Status, addr netip.Addr) (vrrp.Status, bool) {
+	isAddr := func(a vrrp.Address) bool { return a.Prefix.Addr() == addr }
+	for _, vip := range vips {
+		if slices.ContainsFunc(vip.Addresses, isAddr) {
+			return vip, electsMaster(vip)
+		}
+	}
+
+	for _, vip := range vips {
+		mayCoverAddr := !addr.IsValid() || addr.IsUnspecified() || len(vip.Addresses) == 0
+		if electsMaster(vip) && mayCoverAddr {
+			return vip, true
+		}
+	}
+	return vrrp.Status{}, false
+}
+
+// electsMaster reports whether a VIP was declared with vrrp. One from announce has no router ID and elects nobody.
+func electsMaster(vip vrrp.Status) bool { return vip.ID != 0 }
+
+// IsRelieved reports whether an eligible master serves an address, while a fault makes this director ineligible. The two
+// then differ in what they reach. A yield or a tracked check does not show that, and neither does a master that may run
+// keepalived, which never says that it is ineligible.
+func IsRelieved(vips []vrrp.Status, addr netip.Addr) bool {
+	vip, _ := electionOf(vips, addr)
+	isCause := func(t vrrp.Tracked) bool { return t.Failure() == vip.Unfit }
+	hasFault := vip.Unfit != "" && vip.Yield.Since.IsZero() && !slices.ContainsFunc(vip.Tracked, isCause)
+	return HasEligibleMaster(vips, addr) && hasFault
+}
+
+// HasEligibleMaster reports whether another director serves an address, and would say so if it were ineligible.
+func HasEligibleMaster(vips []vrrp.Status, addr netip.Addr) bool {
+	vip, _ := electionOf(vips, addr)
+	return slices.Contains(vip.Heard, vip.Master) && !vip.MasterIsUnfit
+}

@@ -1,0 +1,142 @@
+package vrrp
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/engine/model"
+)
+
+// serving returns the fitness of an eligible director with the levels of [standingOf].
+func serving(letters string) fitness {
+	f := fitness{Known: true, Standing: standingOf(letters)}
+	if strings.ContainsAny(letters, "LM") {
+		f.Lacks = "db"
+	}
+	return f
+}
+
+func TestAMasterIsOutdoneOnlyByABackupThatKeepsDoingBetter(t *testing.T) {
+	always := func(letters string) func(int) string { return func(int) string { return letters } }
+	rarely := func(rare, usual string) func(int) string {
+		return func(second int) string { return map[bool]string{true: rare, false: usual}[second%15 == 0] }
+	}
+	for _, tt := range []struct {
+		name           string
+		master, backup func(second int) string
+		seconds        int
+		want           string
+	}{
+		{"a bad link", always("M"), always("S"), 21, "10.0.0.3 can serve more; failing here: db"},
+		{"too soon", always("M"), always("S"), 20, ""},
+		{"all servers are slow", always("M"), always("M"), 60, ""},
+		{"a surge that the master feels more", rarely("U", "M"), always("S"), 60, ""},
+		{"a surge that the backup feels less", always("M"), rarely("U", "S"), 60, ""},
+	} {
+		watch, now := standingWatch{}, time.Now()
+		var own fitness
+
+		for second := range tt.seconds {
+			own = serving(tt.master(second))
+			watch.hear(now, advert{from: host(3), standing: standingOf(tt.backup(second)), hasStanding: true}, own)
+			now = now.Add(time.Second)
+		}
+
+		expect(t, tt.name, watch.whyOutdone(own), tt.want)
+	}
+}
+
+func TestABackupThatServesMoreTakesOverAndKeepsTheVIPs(t *testing.T) {
+	withKernelPair(t, testSpec(3), serving("SL"), serving("SS"), func(t *testing.T, w *segment, first, second *wiredWorker) {
+		expectStates(t, "at the end", w, Backup, Master)
+		expect(t, "moves", second.lastStatus().Moves, 1)
+		expectText(t, "why the first is ineligible", first.lastStatus().Unfit, "10.0.0.3 can serve more")
+	})
+}
+
+func TestABackupThatServesLessIsEligibleOnceItsMasterIsGone(t *testing.T) {
+	withKernelPair(t, testSpec(3), serving("SS"), serving("SL"), func(t *testing.T, w *segment, first, second *wiredWorker) {
+		expect(t, "eligible beside the master", second.lastStatus().Fit, false)
+
+		first.unplug()
+		w.pass(4500 * time.Millisecond)
+		expect(t, "state", second.lastStatus().State, Master)
+
+		w.pass(4 * time.Second)
+		expect(t, "eligible alone", second.lastStatus().Fit, true)
+	})
+}
+
+func TestOnlyADirectorThatHasSentAStandingGetsOneFromItsMaster(t *testing.T) {
+	withPriority := testSpec(3)
+	withPriority.Priority = usualPriority
+	for name, tt := range map[string]struct {
+		spec     Spec
+		greeting string
+		want     bool
+	}{
+		"this release":    {testSpec(3), standingMark, true},
+		"0.18.0":          {testSpec(3), "pass", false},
+		"keepalived":      {testSpec(3), "", false},
+		"with a priority": {withPriority, standingMark, false},
+	} {
+		in := newTestInstance(tt.spec, host(2))
+		in.machine.rules, in.machine.role = tt.spec.rules(host(2)), master
+		in.standings = standingWatch{}
+
+		in.receive(time.Now(), tt.spec.encodeWith(host(3), host(2), noPriority, tt.greeting))
+
+		expect(t, name+" gets appended bytes", len(in.encode(host(3), usualPriority).trailer()) > 0, tt.want)
+	}
+}
+
+func TestNoDirectorPreemptsAMasterThatMayDoBetter(t *testing.T) {
+	for _, tt := range []struct {
+		backup, master string
+		want           bool
+	}{
+		{"SS", "SS", true},
+		{"SL", "SL", true},
+		{"SU", "SS", false},
+		{"SL", "LS", false},
+		// The standing of a master is empty until its first results.
+		{"SS", "", true},
+		{"SL", "", false},
+	} {
+		a := advert{standing: standingOf(tt.master), hasStanding: true}
+
+		expect(t, tt.backup+" preempts "+tt.master, serving(tt.backup).allowsPreemption(a, Steady), tt.want)
+	}
+}
+
+func TestAFailedWeightedCheckCountsForMoreThanAFarm(t *testing.T) {
+	tracking := func(letters string, state model.State) fitness {
+		return serving(letters).withTracked([]Tracked{{State: state, Weight: -60}}, false)
+	}
+	const up, down = model.StateUp, model.StateDown
+	for name, tt := range map[string]struct {
+		first, second fitness
+		wantMoves     int
+	}{
+		"it fails on the master, and the backup lacks a farm": {tracking("SS", down), tracking("SL", up), 1},
+		"it fails on the backup, and the master lacks a farm": {tracking("SL", up), tracking("SS", down), 0},
+		"it fails on both, and the master lacks a farm":       {tracking("SL", down), tracking("SS", down), 1},
+	} {
+		withKernelPair(t, testSpec(3), tt.first, tt.second, func(t *testing.T, w *segment, first, second *wiredWorker) {
+			w.pass(time.Minute)
+
+			expect(t, "moves if "+name, int(second.lastStatus().Moves), tt.wantMoves)
+		})
+	}
+}
+
+func TestAFitFunctionReplacesTheMonitorsInTheStanding(t *testing.T) {
+	h := Health{Standing: standingOf("SL"), Lacks: "uplink", SiteStanding: standingOf("S")}
+	withFit := testSpec(3)
+	withFit.Fit = func(context.Context) (bool, string, error) { return true, "", nil }
+
+	expect(t, "with fit", fitnessOf("", h.concerning(withFit)), serving("S"))
+	expect(t, "without", h.concerning(testSpec(3)).Standing, standingOf("SL"))
+}

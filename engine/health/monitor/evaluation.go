@@ -1,0 +1,103 @@
+package monitor
+
+import (
+	"context"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/internal/clock/pausable"
+)
+
+// A run of a check with an evaluator has two stages. Its probe gets the response, as in any built-in check, and outlasts
+// a reload. The evaluator of the policy that is active by then decides on that response. It does so in the
+// background (evaluation_batch.go), and a reload cancels it. The run keeps its slot in the limiter through both stages.
+
+// These limits, in bytes, are for the bodies of all responses that one policy has yet to evaluate.
+const (
+	// fullBacklog is the size from which the checks with an evaluator wait instead of sending their requests.
+	fullBacklog = 64 << 20
+
+	// maxBacklog leaves room for the responses to requests that were sent before. Further ones are requested again.
+	maxBacklog = 2 * fullBacklog
+)
+
+// A responseBacklog counts the bytes of the responses that wait for their evaluator, or are being evaluated.
+type responseBacklog struct{ bytes int }
+
+func (b *responseBacklog) isFull() bool { return b.bytes >= fullBacklog }
+
+func (b *responseBacklog) hasRoomFor(size int) bool { return b.bytes+size <= maxBacklog }
+
+// An evaluation is the second stage of one run.
+type evaluation struct {
+	monitor    *Monitor
+	check      *model.Check
+	target     checks.Target
+	startedIn  *generation
+	receivedAt time.Time
+
+	// size is what the response adds to the backlog.
+	size int
+
+	// result is that of the probe, until run replaces it.
+	result checks.Result
+}
+
+// probeEnded ends a run, or else returns the evaluation that continues it, which the caller must pass to [Set.evaluate].
+func (s *Set) probeEnded(m *Monitor, result checks.Result, now time.Time) *evaluation {
+	needsEvaluation := result.Response != nil && m.check.Evaluator != nil && !m.stopped
+	if !needsEvaluation {
+		m.hasResponse = false
+		result.Response = nil
+		s.runEnded(m, result, now)
+		return nil
+	}
+
+	s.lasting.end(m)
+	if !m.local {
+		// The response proves that the network works, whatever becomes of the evaluation.
+		s.recordReplyTo(m, now)
+	}
+	m.hasResponse = true
+	size := len(result.Response.Body)
+	if !s.limiter.backlog.hasRoomFor(size) {
+		s.startNext(now)
+		s.Queue.Schedule(m, now)
+		return nil
+	}
+
+	m.hasGoroutine = true
+	s.limiter.backlog.bytes += size
+	return &evaluation{
+		monitor:    m,
+		check:      withTimeout(m.check, m.timeout()),
+		target:     checks.Target{Addr: m.addr(), Name: m.servers[0].Declared().Name},
+		startedIn:  s.generation,
+		receivedAt: now,
+		size:       size,
+		result:     result,
+	}
+}
+
+// run calls the evaluator. It may block, so the event loop must not call it.
+func (e *evaluation) run(ctx context.Context, stuck *stuckRuns) {
+	passed := e.result
+	passed.Waited = time.Since(e.receivedAt)
+	e.result = stuck.watch(pausable.Start(ctx), e.monitor, e.check, func(ctx context.Context) checks.Result {
+		return e.check.Evaluate(ctx, e.target, passed)
+	})
+}
+
+// evaluationEnded handles the result of an evaluation in the event loop. It discards one that a reload has cancelled,
+// but still passes on its slot.
+func (s *Set) evaluationEnded(e *evaluation) {
+	s.limiter.backlog.bytes -= e.size
+	e.monitor.hasGoroutine = false
+	now := time.Now()
+	if e.startedIn != s.generation {
+		s.startNext(now)
+		return
+	}
+	s.runEnded(e.monitor, e.result, now)
+}

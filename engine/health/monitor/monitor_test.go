@@ -1,0 +1,125 @@
+package monitor
+
+import (
+	"testing"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/config"
+	"luavs/engine/model"
+)
+
+const (
+	stateUp   = model.StateUp
+	stateDown = model.StateDown
+)
+
+var (
+	standby     = checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true}
+	busy        = checks.Result{Outcome: checks.Fail, Cause: checks.Status, Busy: true}
+	couldNotRun = checks.Result{Cause: checks.Local}
+)
+
+type results = []checks.Result
+
+// patientCheck returns a check that needs three results to change its state.
+func patientCheck() model.Check {
+	check := tcpCheck()
+	check.Limits = model.HealthLimits{Rise: 3, Fall: 3}
+	return check
+}
+
+// monitorAfter returns the only monitor of a new set, which has had some results at noon.
+func monitorAfter(check model.Check, history ...checks.Result) *Monitor {
+	server := newServer("192.168.0.1", check)
+	newLoop().load(config.Config{}, server)
+	report(server.monitors[0], history...)
+	return server.monitors[0]
+}
+
+func report(m *Monitor, all ...checks.Result) {
+	for _, result := range all {
+		m.owningSet().Report(m, result, noon)
+	}
+}
+
+func expect[T comparable](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %+v, want %+v", what, got, want)
+	}
+}
+
+func TestOnlyANewRunThatSupportsTheStateConfirmsIt(t *testing.T) {
+	tests := []struct {
+		name      string
+		history   results
+		since     time.Time
+		isIgnored bool
+		want      bool
+	}{
+		{name: "no run"},
+		{name: "a new run", history: results{passed}, since: noon, want: true},
+		{name: "an old run", history: results{passed}, since: noon.Add(time.Second)},
+		{name: "a contradiction", history: results{passed, refused}, since: noon},
+		{name: "an ignored failure", history: results{timedOut}, since: noon, isIgnored: true},
+	}
+	for _, tt := range tests {
+		m := monitorAfter(patientCheck(), tt.history...)
+		m.resultIgnored = tt.isIgnored
+
+		expect(t, tt.name, m.AgreesSince(tt.since), tt.want)
+		expect(t, tt.name+" is ignored", m.ResultIgnored(), tt.isIgnored)
+	}
+}
+
+func TestACheckFallsSlowlyIfItsNextRunIsFarAway(t *testing.T) {
+	tests := []struct {
+		name    string
+		history results
+		nextIn  time.Duration
+		want    bool
+	}{
+		{"a late run", results{passed, refused}, time.Hour, true},
+		{"a run in time", results{passed, refused}, longRecheckDelay, false},
+		{"no failure", results{passed}, time.Hour, false},
+		{"recovering", results{refused, passed}, time.Hour, false},
+	}
+	for _, tt := range tests {
+		m := monitorAfter(patientCheck(), tt.history...)
+		m.owningSet().Queue.Schedule(m, noon.Add(tt.nextIn))
+		expect(t, tt.name, m.IsFallingSlowly(), tt.want)
+	}
+}
+
+func TestARestoredCheckKeepsItsStateAndAdvice(t *testing.T) {
+	advice := checks.Advice{Kind: checks.SetWeight, Value: 3}
+	saved := monitorAfter(tcpCheck(), checks.Result{Outcome: checks.Pass, Advice: advice}).Kept()
+	m := monitorAfter(tcpCheck())
+
+	m.Restore([]model.KeptCheck{saved}, stateDown, "assumed")
+
+	expect(t, "the state", m.State(), stateUp)
+	expect(t, "the advice", m.Advice(), advice)
+}
+
+func TestOnlyAFirstTimeoutThatWouldTakeACheckDownIsTriedAgain(t *testing.T) {
+	tests := []struct {
+		name    string
+		initial model.Initial
+		history results
+		result  checks.Result
+		want    bool
+	}{
+		{"a timeout", model.InitialUnknown, nil, timedOut, true},
+		{"a refusal", model.InitialUnknown, nil, refused, false},
+		{"a later timeout", model.InitialUnknown, results{passed, refused, refused}, timedOut, false},
+		{"down already", model.InitialDown, nil, timedOut, false},
+		{"staying up", model.InitialFullyUp, nil, timedOut, false},
+	}
+	for _, tt := range tests {
+		check := patientCheck()
+		check.Initial = tt.initial
+		expect(t, tt.name, monitorAfter(check, tt.history...).needsSecondTry(tt.result), tt.want)
+	}
+}

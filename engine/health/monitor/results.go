@@ -1,0 +1,223 @@
+package monitor
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/model"
+)
+
+// handleResult counts a result, schedules the next run and notifies the owner.
+func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
+	isFirst := !m.hasResult
+	healthBefore := m.health
+	worseningBefore := m.worsening
+	standbyRunBefore := m.standbyRun()
+	resultBefore := m.last
+	wasAskedForRole := m.answerRoleRequest()
+
+	result = m.withReasonOfFirstTry(result)
+	result = s.ignoreBlockedReply(m, result)
+	if m.check.Tracked {
+		result = AsTracked(result)
+	}
+	m.resultIgnored = s.updateIsolation(m, result, now)
+	m.trackStandbyRun(result)
+	result = m.applyExcuse(result)
+	result = m.excuseLostHandshake(result)
+	result = m.upholdVerdict(result)
+	m.storeResult(result, now, s.results)
+	m.countResult(result)
+
+	m.countRetry(result.Outcome, isFirst, now)
+	due := m.advanceSchedule(now)
+	s.Queue.Schedule(m, due)
+	m.scheduleRetry(now)
+	m.repeatIgnoredRun(now)
+	s.rerunIfRequested(m, now)
+
+	hasChanged := m.health != healthBefore || m.worsening != worseningBefore || m.standbyRun() != standbyRunBefore
+	// The outcome of a report is saved, even if it leaves the health as it is.
+	hasNewOutcome := m.isPassive() && resultBefore != nil && resultBefore.Outcome != result.Outcome
+	s.notifyOwner(m, Checked{At: now, First: isFirst, Counted: hasChanged || hasNewOutcome})
+	s.logResult(m, result)
+	s.followSwitchover(m, resultBefore, wasAskedForRole, now)
+}
+
+// countResult updates the counters, the health, the advice and the vote of a monitor.
+func (m *Monitor) countResult(result checks.Result) {
+	m.runs++
+	m.awaitsNewCode = false
+	if result.Outcome == checks.Unknown {
+		m.errors++
+	}
+	if result.Outcome == checks.Fail && !result.Standby {
+		m.ensureFailures().count++
+	}
+	if m.State() == model.StateDown {
+		m.ensureFailures().interventions.downAt = m.At()
+	}
+	m.recent = m.recent.With(result.Outcome)
+
+	if !m.resultIgnored {
+		m.health = m.healthAfter(result)
+	}
+	m.applyAdvice(result)
+	m.vote(result)
+}
+
+// notifyOwner reports an event once for each server that shares the monitor.
+func (s *Set) notifyOwner(m *Monitor, event Checked) {
+	for _, server := range m.servers {
+		event.Server = server
+		s.owner.Checked(event)
+	}
+}
+
+func (s *Set) logResult(m *Monitor, result checks.Result) {
+	// The arguments would be allocated for each result, even if the logger discards them.
+	if !s.Log.Enabled(context.Background(), slog.LevelDebug) {
+		return
+	}
+	server := m.servers[0]
+	s.Log.Debug("check", "service", server.Service().Name, "server", server.Declared().Name, "of", len(m.servers),
+		"check", m.check.ID, "outcome", result.Outcome, "cause", result.Cause, "reason", m.last.Reason,
+		"took", result.Took)
+}
+
+// storeResult makes a result the monitor's last one.
+func (m *Monitor) storeResult(result checks.Result, endedAt time.Time, cache resultCache) {
+	if !showsNoFault(result) {
+		m.ensureFailures().lastWell = m.lastWell()
+	}
+	m.hasResult = true
+	m.lastRun = timesOf(result, endedAt)
+	if failure := m.latestFailure(); failure != nil {
+		m.ensureFailures().earlier = failure
+	}
+
+	result.Took = 0
+	result.Waited = 0
+	if m.last != nil && *m.last == result {
+		return
+	}
+	// The reason may quote the server, which could otherwise forge log lines or send escape sequences to a terminal.
+	result.Reason = checks.OneLine(result.Reason)
+	m.last = cache.intern(result)
+}
+
+// latestFailure returns the latest result that was a failure, or nil.
+func (m *Monitor) latestFailure() *checks.Result {
+	if m.last != nil && m.last.Outcome == checks.Fail {
+		return m.last
+	}
+	return m.earlierFailure()
+}
+
+// earlierFailure returns the latest failed result before the last result, or nil.
+func (m *Monitor) earlierFailure() *checks.Result {
+	if m.failures == nil {
+		return nil
+	}
+	return m.failures.earlier
+}
+
+// A failureHistory is what a monitor remembers of its failed runs.
+type failureHistory struct {
+	// earlier is the latest failed result before Monitor.last, or nil.
+	earlier *checks.Result
+
+	// firstTry is the result that was discarded for a second try, or nil.
+	firstTry *checks.Result
+
+	// count is documented at [model.CheckView.Failures].
+	count uint64
+
+	// standbyRun is the evidence for [Monitor.WasPromoted].
+	standbyRun model.StandbyRun
+
+	// hasVerdict is true if a run has failed with an explicit verdict since the last pass.
+	hasVerdict bool
+
+	// lostHandshakes is the progress towards fall that [Monitor.excuseLostHandshake] has counted.
+	lostHandshakes int32
+
+	// lastWell is [Monitor.lastWell] while the last result shows a fault.
+	lastWell time.Time
+
+	interventions interventions
+}
+
+// total returns the count, which is zero if f is nil.
+func (f *failureHistory) total() uint64 {
+	if f == nil {
+		return 0
+	}
+	return f.count
+}
+
+// clone returns a copy, which is nil if f is nil.
+func (f *failureHistory) clone() *failureHistory {
+	if f == nil {
+		return nil
+	}
+	return new(*f)
+}
+
+func (m *Monitor) ensureFailures() *failureHistory {
+	if m.failures == nil {
+		m.failures = &failureHistory{}
+	}
+	return m.failures
+}
+
+// applyAdvice updates the suggested weight after a result. The advice of a passing result applies until the next
+// passing result, or until the check is down.
+func (m *Monitor) applyAdvice(result checks.Result) {
+	needsDefault := result.Outcome == checks.Degraded && result.Advice.Kind == checks.NoAdvice
+	switch {
+	case m.health.State == model.StateDown:
+		m.setAdvice(checks.Advice{})
+	case needsDefault:
+		m.setAdvice(m.check.Degraded)
+	case isPassing(result.Outcome):
+		m.setAdvice(result.Advice)
+	}
+}
+
+// setAdvice never writes through the old pointer, because an outage or another monitor may share it.
+func (m *Monitor) setAdvice(advice checks.Advice) {
+	if advice == (checks.Advice{}) {
+		m.advice = nil
+		return
+	}
+	if advice != m.ownAdvice() {
+		m.advice = new(advice)
+	}
+}
+
+// isPassing reports whether an outcome supports the state up.
+func isPassing(outcome checks.Outcome) bool {
+	return outcome == checks.Pass || outcome == checks.Degraded
+}
+
+// maxCachedResults bounds a resultCache, because reasons that quote a server can all be different.
+const maxCachedResults = 64
+
+// A resultCache holds recent results. Most servers have equal results, so their monitors can share one copy.
+type resultCache map[checks.Result]*checks.Result
+
+// intern returns a pointer to an equal result. The caller must not write through it.
+func (c resultCache) intern(result checks.Result) *checks.Result {
+	if cached := c[result]; cached != nil {
+		return cached
+	}
+	if len(c) == maxCachedResults {
+		clear(c)
+	}
+	cached := new(result)
+	c[result] = cached
+	return cached
+}

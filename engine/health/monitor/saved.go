@@ -1,0 +1,157 @@
+package monitor
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/model"
+)
+
+// policyCode is a probe or an evaluator that consists of the policy's own code, which the ID of a check leaves out.
+type policyCode interface{ HistoryKey() string }
+
+// HistoryKey returns what identifies a check across edits of the policy if its ID is not enough, and otherwise "".
+func HistoryKey(check *model.Check) string {
+	if evaluator, ok := check.Evaluator.(policyCode); ok {
+		return evaluator.HistoryKey()
+	}
+	if probe, ok := check.Probe.(policyCode); ok {
+		return probe.HistoryKey()
+	}
+	return ""
+}
+
+// historyID is equal for a check and the one whose results it continues after a reload or a restart.
+func historyID(check *model.Check) string { return cmp.Or(HistoryKey(check), check.ID) }
+
+// KeptID returns the ID under which the check is saved.
+func (m *Monitor) KeptID() string { return historyID(m.check) }
+
+// Kept returns the state of the check that is saved across restarts.
+func (m *Monitor) Kept() model.KeptCheck {
+	explanation := m.Explanation()
+	isReported := m.isPassive() && m.hasResult && !m.resultIgnored
+	return model.KeptCheck{
+		ID:      m.KeptID(),
+		State:   m.State(),
+		Streak:  m.health.Streak,
+		Lean:    m.health.Progress,
+		Advice:  m.Advice(),
+		Reason:  explanation.Reason,
+		Cause:   explanation.Cause,
+		Standby: explanation.Standby,
+		Orphan:  explanation.Orphan,
+		Busy:    explanation.Busy,
+		Memory:  m.ownResult().Memory,
+		At:      m.lastRun.endedAt,
+
+		StandbyRun: m.standbyRun(),
+		HasVerdict: m.failures != nil && m.failures.hasVerdict,
+		Reported:   isReported,
+		Degraded:   isReported && explanation.Outcome == checks.Degraded,
+	}
+}
+
+// Restore looks up the monitor's check in the saved ones, and continues from there. If the check was not saved, it
+// calls [Monitor.Assume] with state and reason. It does nothing once the monitor has a result.
+func (m *Monitor) Restore(saved []model.KeptCheck, state model.State, reason string) {
+	if m.hasResult {
+		return
+	}
+	i := m.indexIn(saved)
+	if i < 0 {
+		// A new check must not take down another server that shares it, and that was restored as up.
+		isUpForAnother := len(m.servers) > 1 && m.health.State == model.StateUp && m.health != model.StartHealth(m.check.Initial)
+		if !isUpForAnother {
+			m.Assume(state, reason)
+		}
+		return
+	}
+
+	// The numbers come from a file, so they are clamped to their valid ranges.
+	kept := saved[i]
+	m.health = model.Health{
+		State:    kept.State,
+		Streak:   max(kept.Streak, 0),
+		Progress: min(max(kept.Lean, 0), model.FullProgress-1),
+	}
+	m.last = new(kept.Result())
+	m.lastRun = runTimes{endedAt: kept.At}
+	m.setAdvice(kept.Advice)
+	m.hasResult = kept.Reported && m.isPassive()
+}
+
+// indexIn returns the position of the monitor's check among the saved ones, or -1.
+func (m *Monitor) indexIn(saved []model.KeptCheck) int {
+	id := m.KeptID()
+	return slices.IndexFunc(saved, func(kept model.KeptCheck) bool { return kept.ID == id })
+}
+
+// RestoreDelay continues a check that was saved as up, if its last run is no older than [Monitor.TimeToFall], and
+// reports whether it did. A passive check has no delay to continue.
+func (m *Monitor) RestoreDelay(saved []model.KeptCheck, now time.Time) bool {
+	kept := m.ownSaved(saved)
+	isRecent := now.Sub(kept.At).Abs() < m.TimeToFall()
+	if kept.State != model.StateUp || !isRecent || m.health.State == model.StateDown || m.isPassive() {
+		return false
+	}
+	m.Restore(saved, kept.State, kept.Reason)
+	return true
+}
+
+// DropInitialUp lets the first result decide for a check that was saved as down, but is declared to start as up. It
+// does the same for one that was saved as unknown, which still waited for that result after an earlier restart.
+func (m *Monitor) DropInitialUp(saved []model.KeptCheck) {
+	kept := m.ownSaved(saved)
+	wasNotUp := kept.ID != "" && kept.State != model.StateUp
+	if wasNotUp && m.health.State == model.StateUp {
+		m.health = model.Health{}
+	}
+}
+
+// ownSaved returns the monitor's saved check. That is zero once the monitor has a result, or if other servers share it.
+func (m *Monitor) ownSaved(saved []model.KeptCheck) model.KeptCheck {
+	i := m.indexIn(saved)
+	if i < 0 || m.hasResult || len(m.servers) > 1 {
+		return model.KeptCheck{}
+	}
+	return saved[i]
+}
+
+// RestoreStandbyRun restores the evidence for [Monitor.WasPromoted], which unlike the health is also valid after a cold
+// start. It does nothing once the monitor has a result.
+func (m *Monitor) RestoreStandbyRun(saved []model.KeptCheck) {
+	for _, kept := range saved {
+		if kept.ID == m.KeptID() && !m.hasResult {
+			m.setStandbyRun(kept.StandbyRun)
+		}
+	}
+}
+
+// RestoreVerdict restores an explicit verdict against the server, which only a pass lifts, even after a cold start. It
+// does nothing once the monitor has a result.
+func (m *Monitor) RestoreVerdict(saved []model.KeptCheck) {
+	for _, kept := range saved {
+		if kept.ID == m.KeptID() && kept.HasVerdict && !m.hasResult {
+			m.ensureFailures().hasVerdict = true
+		}
+	}
+}
+
+// Assume sets the state of a monitor, and the reason that the status shows for it. It does nothing once the monitor has
+// a result.
+func (m *Monitor) Assume(state model.State, reason string) {
+	if !m.hasResult {
+		m.assumeHealth(model.Health{State: state}, reason)
+	}
+}
+
+// assumeHealth sets a health that no result supports. It copies the last result, which other monitors may share.
+func (m *Monitor) assumeHealth(assumed model.Health, reason string) {
+	result := m.Result()
+	result.Reason = reason
+	m.last = &result
+	m.health = assumed
+}

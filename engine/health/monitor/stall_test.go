@@ -1,0 +1,50 @@
+package monitor
+
+import (
+	"testing"
+	"time"
+
+	"luavs/checks"
+	"luavs/internal/clock/stall"
+)
+
+var stallUntilNoon = stall.Stall{Number: 1, Ended: noon}
+
+func TestOnlyFailuresThatOverlapAStallAreIgnored(t *testing.T) {
+	tests := []struct {
+		name      string
+		stall     stall.Stall
+		result    checks.Result
+		startedAt time.Time
+		want      bool
+	}{
+		{"a failure without a stall", stall.Stall{}, timedOut, noon, false},
+		{"a failure that began during the stall", stallUntilNoon, timedOut, noon.Add(-time.Minute), true},
+		{"a failure that began within the grace", stallUntilNoon, timedOut, noon.Add(stallGrace / 2), true},
+		{"a failure that began after the grace", stallUntilNoon, timedOut, noon.Add(stallGrace), false},
+		{"a pass that began during the stall", stallUntilNoon, passed, noon.Add(-time.Minute), false},
+	}
+	for _, tt := range tests {
+		set := &Set{lastStall: tt.stall}
+		result := tt.result
+		result.Took = 2 * time.Minute
+
+		got := set.ignoreAfterStall(&Monitor{}, result, tt.startedAt.Add(result.Took))
+
+		if got != tt.want {
+			t.Errorf("%s: ignored = %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestStallsCannotHideFailuresForever(t *testing.T) {
+	set := &Set{lastStall: stallUntilNoon}
+	m := &Monitor{}
+
+	for failure := 1; failure <= maxIgnoredFailures+1; failure++ {
+		got := set.ignoreAfterStall(m, timedOut, noon)
+		if want := failure <= maxIgnoredFailures; got != want {
+			t.Errorf("failure %d: ignored = %v, want %v", failure, got, want)
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package server
+
+import (
+	"time"
+
+	"luavs/engine/model"
+	"luavs/internal/clock/schedule"
+)
+
+// history is what a server remembers of its past. Automatic repairs (remedies) and rolling deployments read it instead
+// of relying on events, which they could miss during a reload or a restart. The fields without a comment are
+// documented at their counterparts in [model.ServerView].
+type history struct {
+	// startup is shared with views and saved states, so it is replaced and never modified.
+	startup *model.Startup
+
+	returned time.Time
+	downtime schedule.Stopwatch
+
+	// unconfirmed is true only while startup is set.
+	unconfirmed bool
+
+	wasStandby bool
+	promoted   time.Time
+
+	// force is here because few servers have one, and a field of its own would make every Server larger.
+	force force
+
+	// overload is documented at [Server.overload].
+	overload *overload
+
+	// failsAloneSince is [model.KeptServer.FailsAloneSince].
+	failsAloneSince time.Time
+
+	// isSameRun is true if, at the last update, a check passed in the run in which it had found the server a standby.
+	isSameRun bool
+
+	// wasOut is true if the server has been new, failed, drained or in maintenance since it was last healthy.
+	wasOut bool
+
+	// passesAgain is true if the latest checks had passed at the last update; see [Server.isRecovering].
+	passesAgain bool
+
+	// isJoining is [model.ServerView.Joining] as of the last update. It is true only while startup is set.
+	isJoining bool
+}
+
+// ensureHistory returns the server's history, allocating it on first use.
+func (srv *Server) ensureHistory() *history {
+	if srv.history == nil {
+		srv.history = &history{}
+	}
+	return srv.history
+}
+
+// BeginStartup records that the server has just been added; see [model.Startup].
+func (srv *Server) BeginStartup(now time.Time) {
+	const noGrace = 0
+	srv.ensureHistory().beginStartup(now, noGrace)
+}
+
+// beginStartup begins a new startup, during which whoever resumed the server waits up to grace for it to become
+// healthy. It never shortens a wait that began earlier.
+func (h *history) beginStartup(now time.Time, grace time.Duration) {
+	startup := &model.Startup{Since: now}
+	if h.startup != nil {
+		startup.Awaited = h.startup.Awaited
+	}
+	if grace > 0 {
+		startup.Awaited = schedule.Latest(startup.Awaited, now.Add(grace))
+	}
+
+	h.startup = startup
+	h.unconfirmed = true
+	h.wasOut = true
+}
+
+// recordMarkChange updates the history just before next replaces the mark in effect.
+func (srv *Server) recordMarkChange(next model.Mark, now time.Time) {
+	// A server may have been restarted while it was marked, so the end of a mark begins a startup. The mark of a remedy
+	// (an automatic repair) is an exception, because a remedy has its own delay between two attempts.
+	current := srv.Mark()
+	markEnds := srv.IsMarked() && current.Owner != next.Owner
+	if markEnds && current.Owner != model.OwnerRemedy {
+		srv.ensureHistory().beginStartup(now, graceAfter(current, now))
+	}
+}
+
+// graceAfter returns how long a server may take to start when a mark ends. The drain of an interrupted roll has used up
+// its grace when it expires, so a server that is still dead is then reported and repaired like any other.
+func graceAfter(m model.Mark, now time.Time) time.Duration {
+	hasExpired := !m.Expires.IsZero() && !now.Before(m.Expires)
+	if hasExpired && m.RollStopped != "" {
+		return 0
+	}
+	return m.Grace
+}
+
+// updateHistory records when the server returns to health, and ends its startup once fresh results confirm that. It
+// reports whether the server has just stopped being unconfirmed; see [Server.IsUnconfirmed].
+func (srv *Server) updateHistory(now time.Time) (justConfirmed bool) {
+	// A standby has not failed. A failure that only the registry has seen so far does not count yet either, because the
+	// server's own checks may still find that it has become a standby.
+	hasFailed := srv.failed && !srv.HasOtherRole() && !srv.registry.hasJustFailed()
+	isOut := srv.IsMarked() || hasFailed
+	if !isOut && srv.history == nil {
+		return false
+	}
+
+	h := srv.ensureHistory()
+	h.downtime.Set(hasFailed && srv.State() == model.StateDown, now)
+	justConfirmed = h.unconfirmed && srv.checksAgreeSince(h.startup.Since)
+	if justConfirmed {
+		h.unconfirmed = false
+	}
+
+	isHealthy := srv.State() == model.StateUp || srv.HasOtherRole()
+	switch {
+	case isOut:
+		h.wasOut = true
+	case isHealthy:
+		h.recordHealthy(now)
+	}
+	if h.startup != nil {
+		// Each update repeats this, because a reload or a restart may have replaced the checks.
+		srv.AwaitHealth(h.startup.Awaited, now)
+	}
+	return justConfirmed
+}
+
+// recordHealthy records that the server is up, or is a healthy standby.
+func (h *history) recordHealthy(now time.Time) {
+	if h.wasOut {
+		h.returned = now
+		h.wasOut = false
+	}
+	if !h.unconfirmed {
+		h.startup = nil
+	}
+}
+
+// IsUnconfirmed reports whether the server was added or resumed, and one of its checks has yet to confirm its state
+// with a run since then.
+func (srv *Server) IsUnconfirmed() bool { return srv.history != nil && srv.history.unconfirmed }
+
+// restoreHistory replaces the history with the saved one. A saved startup has to be confirmed again.
+func (srv *Server) restoreHistory(saved *model.KeptServer) {
+	restored := history{
+		startup:     saved.Startup,
+		returned:    saved.Returned,
+		unconfirmed: saved.Startup != nil,
+		wasStandby:  saved.WasStandby,
+		promoted:    saved.Promoted,
+
+		failsAloneSince: saved.FailsAloneSince,
+	}
+	if srv.history != nil {
+		// It comes from the store of commands.
+		restored.force = srv.history.force
+	}
+	restored.force.wasOverruled = saved.Overruled
+	srv.history = nil
+	if restored != (history{}) {
+		srv.history = new(restored)
+	}
+}

@@ -1,0 +1,223 @@
+package server
+
+import (
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/engine/model/reason"
+)
+
+// Change reports what a call of [Server.Update] has changed.
+type Change struct {
+	// Any is true if the policy has to decide again, above all because the state, health, role or weight has changed.
+	Any bool
+
+	// Turned is true if the state has changed. Old is the state before the update, whether it has changed or not.
+	Turned bool
+	Old    model.State
+
+	// ChangedRole is true if the server stays down, but has become or ceased to be a standby or a replica without a
+	// primary; see [model.DownReason].
+	ChangedRole bool
+
+	// Reweighting says why the weight of a server that stays up has changed.
+	Reweighting reason.WeightCause
+}
+
+// A snapshot holds the values from before an update that [Server.Update] compares with the new ones.
+type snapshot struct {
+	state           model.State
+	health          model.State
+	since           time.Time
+	failed          bool
+	hasWorked       bool
+	roleReason      model.DownReason
+	wasStandby      bool
+	wasPromoted     bool
+	canFinish       bool
+	response        response
+	doubt           model.Doubt
+	effectiveWeight int
+	isStarting      bool
+	isJoining       bool
+	fullWeight      int
+}
+
+func (srv *Server) snapshot() snapshot {
+	return snapshot{
+		state:           srv.state,
+		health:          srv.health,
+		since:           srv.since,
+		failed:          srv.failed,
+		hasWorked:       srv.hasWorked,
+		roleReason:      srv.roleReason,
+		wasStandby:      srv.WasStandby(),
+		wasPromoted:     srv.WasPromoted(),
+		canFinish:       srv.CanFinish(),
+		response:        srv.response(),
+		doubt:           srv.Doubt(),
+		effectiveWeight: srv.effectiveWeight,
+		isStarting:      srv.registry.isStarting(),
+		isJoining:       srv.isJoining(),
+		fullWeight:      srv.fullWeight(),
+	}
+}
+
+// Update recomputes the server's state and weight. Call it whenever one of their inputs has changed. The argument mark
+// is the drain or maintenance that is in effect from now on, or the zero Mark if there is none.
+func (srv *Server) Update(mark model.Mark, now time.Time) Change {
+	before := srv.snapshot()
+	hadFailed := srv.Failed()
+
+	if srv.HasForce() {
+		srv.endDelays()
+	}
+	srv.updateHealth(now)
+	srv.updateForceEffect()
+	srv.updateState(mark, now)
+	srv.updateRoleReason()
+	srv.updateWasStandby()
+	srv.updateOverload(now)
+	srv.updateOwnFault()
+	srv.updatePort(before.health)
+	srv.updateResponse(before.state, now)
+	srv.recordRepair(before)
+	justConfirmed := srv.updateHistory(now)
+	srv.updateJoining(now)
+
+	stateChanged := srv.state != before.state
+	if stateChanged {
+		srv.startRecovery(before, now)
+	}
+	srv.updateWeight(now)
+	srv.DropView()
+
+	// When a standby fails, its outage begins now, and not when it went down because of its role.
+	staysDown := !stateChanged && srv.state == model.StateDown && srv.health == model.StateDown
+	roleChanged := srv.roleReason != before.roleReason
+	if staysDown && roleChanged && !srv.HasOtherRole() {
+		srv.since = now
+	}
+
+	healthChanged := srv.health != before.health || srv.CanFinish() != before.canFinish || srv.Doubt() != before.doubt
+	forcedFailureChanged := srv.IsForced() && srv.Failed() != hadFailed
+	// During a hold-down the health hides a new failure, which only a decision can record as the server's own fault.
+	failsAgain := before.hasWorked && !srv.hasWorked
+	healthChanged = healthChanged || forcedFailureChanged || failsAgain
+	responseChanged := srv.response() != before.response
+	standbyChanged := roleChanged || srv.WasStandby() != before.wasStandby || srv.WasPromoted() != before.wasPromoted
+	weightChanged := srv.effectiveWeight != before.effectiveWeight || srv.fullWeight() != before.fullWeight
+
+	// The policy may have named the server a standby on the basis of old results, so it must also see the new ones.
+	confirmedDown := justConfirmed && srv.state == model.StateDown
+	startupChanged := confirmedDown || srv.isJoining() != before.isJoining
+
+	change := Change{
+		Any:         stateChanged || healthChanged || responseChanged || standbyChanged || weightChanged || startupChanged,
+		Turned:      stateChanged,
+		Old:         before.state,
+		ChangedRole: staysDown && roleChanged,
+		Reweighting: srv.reweighting(before),
+	}
+	if srv.isRelisted {
+		srv.isRelisted = false
+		return Change{Any: true, Turned: srv.State() != model.StateUnknown, Old: model.StateUnknown}
+	}
+	return change
+}
+
+// updateHealth computes the health and its reason from the checks, the registry and the hold-down.
+func (srv *Server) updateHealth(now time.Time) {
+	own := srv.checkedHealth()
+	srv.endRegistryWaits(own, now)
+	srv.updateDoubt(own, now)
+	srv.updatePromotion(own, now)
+	current := srv.applyDoubt(srv.applyRegistry(own))
+	srv.health = current.state
+	srv.reason = current.result.Reason
+
+	if srv.health == model.StateUp && srv.mustPass {
+		srv.requirePass()
+	}
+	if srv.health == model.StateUp && srv.recovery.isHeldDown(now) {
+		srv.health = model.StateDown
+		srv.reason = srv.recovery.holdDownReason()
+	}
+
+	// The flag stays set for as long as the server is down, even if its latest results are passes.
+	hasFailure := srv.failed || current.result.Outcome == checks.Fail
+	srv.failed = srv.health == model.StateDown && hasFailure
+	srv.compareWithRegistry(own.state)
+}
+
+// requirePass implements [Server.AwaitPass] for a server whose raw health is up. While that raw health rests only on the
+// initial state of the checks, it makes the health unknown.
+func (srv *Server) requirePass() {
+	var anyTime time.Time
+	if srv.isUpSince(anyTime) {
+		srv.mustPass = false
+		return
+	}
+	srv.health = model.StateUnknown
+	if !srv.service.Spec.IsMonitor() {
+		srv.reason = "out of rotation when LuaVS started; its checks have to pass first"
+	}
+}
+
+// updateState stores the mark that is now in effect, and computes the state from that mark and the health.
+func (srv *Server) updateState(mark model.Mark, now time.Time) {
+	// The first two calls compare the new mark with the old one, so they must precede SetMark.
+	srv.updateResuming(mark, now)
+	srv.recordMarkChange(mark, now)
+	srv.SetMark(mark)
+
+	state := mark.State(srv.Health())
+	switch {
+	case srv.IsMarked():
+		srv.reason = mark.Reason(srv.health, srv.reason)
+	case srv.HasForce():
+		srv.updateForce(now)
+	case srv.IsResuming():
+		// Keep draining or maintenance, so that the next change is reported as one from that state.
+		state = srv.state
+		srv.reason = "resumed; its checks have to pass first"
+	}
+
+	isFirstUpdate := srv.since.IsZero()
+	if state != srv.state || isFirstUpdate {
+		srv.state = state
+		srv.since = now
+		srv.passedOver = false
+	}
+}
+
+// State returns the state that policies and operators see. It is draining or maintenance while the server has a mark,
+// unknown while it is resuming, and otherwise the same as its health.
+func (srv *Server) State() model.State {
+	if srv.IsResuming() {
+		return model.StateUnknown
+	}
+	return srv.state
+}
+
+// Health returns the state according to the server's checks, its registry and its hold-down, regardless of any mark.
+// For a forced server it returns up, which is what the rotation has to assume; its view has the real health.
+func (srv *Server) Health() model.State {
+	if srv.IsForced() {
+		return model.StateUp
+	}
+	return srv.health
+}
+
+// Reason explains the server's state to a person.
+func (srv *Server) Reason() string { return srv.reason }
+
+// Failed reports whether the server is down because a check has failed, as opposed to having started as down.
+// A forced server has failed only if it is dead.
+func (srv *Server) Failed() bool {
+	if srv.IsForced() {
+		return srv.history.force.isDead
+	}
+	return srv.failed
+}

@@ -1,0 +1,132 @@
+package joblog
+
+import (
+	"encoding/json"
+	"iter"
+	"strings"
+	"time"
+
+	"luavs/engine/ha/cluster"
+	"luavs/engine/model"
+	"luavs/internal/clock/schedule"
+)
+
+// An activity is what one director does with a job. Only that director writes it, so unlike a claim it replaces nothing
+// of the others. It is replicated, so fields are never renamed.
+type activity struct {
+	// Claimed is the Begun of the last claim that the director has set out to make. Without it, a director of
+	// 0.18.0 does not wait for the result of the run.
+	Claimed time.Time `json:"claimed,omitzero"`
+
+	// IsBusy is true during a run. HasTasks is true if a task or a timer was left when the last run ended.
+	IsBusy   bool `json:"busy,omitempty"`
+	HasTasks bool `json:"tasks,omitempty"`
+
+	// Succeeded is when the last successful run began, which may be a manual one.
+	Succeeded time.Time `json:"succeeded,omitzero"`
+
+	// at is when the record was written, by the clock of the reader.
+	at time.Time
+}
+
+// activityOf returns false if a director has not said what it does with the job that has an ID.
+func activityOf(group *cluster.Group, job, director string) (a activity, isKnown bool) {
+	record, _ := group.Values.Get(cluster.Key{Topic: job, Name: director})
+	if err := json.Unmarshal(record.Value, &a); err != nil {
+		return activity{}, false
+	}
+	a.at = record.At
+	return a, true
+}
+
+// others returns the activities of the other directors, by name.
+func (d *Duty) others() iter.Seq2[string, activity] {
+	return func(yield func(string, activity) bool) {
+		if !d.group.IsDeclared() {
+			return
+		}
+		for _, director := range d.group.Values.Names(d.ID()) {
+			a, isKnown := activityOf(d.group, d.ID(), director)
+			if isKnown && director != d.group.Name && !yield(director, a) {
+				return
+			}
+		}
+	}
+}
+
+// announce changes the activity of this director. Any goroutine may call it.
+func (d *Duty) announce(change func(*activity)) {
+	d.announcing.Lock()
+	defer d.announcing.Unlock()
+	a, _ := activityOf(d.group, d.ID(), d.group.Name)
+	change(&a)
+	text, _ := json.Marshal(a) // it cannot fail for times of this era
+	d.group.Values.Put(cluster.Key{Topic: d.ID(), Name: d.group.Name}, text, claimTTL)
+}
+
+// HasGroup reports whether the job has the option, and the director shares its state. The receiver may be nil.
+func (d *Duty) HasGroup() bool { return d != nil && d.group.IsDeclared() }
+
+// IsShared reports whether this director takes turns with others that it can tell about the job. The receiver may be nil.
+func (d *Duty) IsShared() bool { return d.HasGroup() && !d.Charge().IsAlone }
+
+// BusyDirector names another director that is running the job, or returns "". The receiver may be nil.
+func (d *Duty) BusyDirector() string {
+	if !d.IsShared() {
+		return ""
+	}
+	for director, a := range d.others() {
+		if a.IsBusy && cluster.IsLeaseHeld(a.at) {
+			return director
+		}
+	}
+	return ""
+}
+
+// LastSuccessElsewhere returns when the last run began that has succeeded on another director, or the zero time. A time
+// in the future comes from a wrong clock, and is ignored. The receiver may be nil.
+func (d *Duty) LastSuccessElsewhere() (begun time.Time) {
+	if !d.IsShared() {
+		return begun
+	}
+	for _, a := range d.others() {
+		if a.Succeeded.Before(time.Now()) {
+			begun = schedule.Latest(begun, a.Succeeded)
+		}
+	}
+	return begun
+}
+
+// Perform calls run, and returns its error. It keeps the other directors from beginning the job meanwhile, and tells them
+// the result. Any goroutine may call it, and the receiver may be nil.
+func (d *Duty) Perform(run func() error) error {
+	if !d.IsShared() {
+		return run()
+	}
+	begun := time.Now()
+	renew := func() { d.announce(func(a *activity) { a.IsBusy = true }) }
+	stop := cluster.KeepLease(renew)
+	err := run()
+	stop()
+
+	hasTasks := d.HasTasks != nil && d.HasTasks()
+	d.announce(func(a *activity) {
+		a.IsBusy, a.HasTasks = false, hasTasks
+		if err == nil {
+			a.Succeeded = begun
+		}
+	})
+	return err
+}
+
+// MayInherit reports whether the job with an ID has set a mark on another director, which has said that its work is
+// over. No lease applies here, because one that has fallen silent during a run may still be at work on the server.
+// The group and the mark may be nil, and the ID empty.
+func MayInherit(group *cluster.Group, job string, mark *model.CommandRecord) bool {
+	if group == nil || mark == nil || job == "" || mark.Job != job {
+		return false
+	}
+	director := strings.TrimPrefix(mark.By, model.ByPolicyOn)
+	a, isKnown := activityOf(group, job, director)
+	return isKnown && director != group.Name && !a.IsBusy && !a.HasTasks
+}

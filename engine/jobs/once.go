@@ -1,0 +1,101 @@
+package jobs
+
+import (
+	"context"
+	"time"
+
+	"luavs/engine/jobs/joblog"
+)
+
+// fireOnce handles the due run of a job that only the director in charge runs.
+func (j *Job) fireOnce(now time.Time) {
+	if j.isClaiming {
+		return
+	}
+	run := j.record.Due(now)
+	// The director that still runs the job skips for all, even if it is no longer in charge.
+	isSkipped := j.duty.IsShared() && j.record.SkipIfRunning(now)
+	if isSkipped {
+		j.duty.ClaimSkipped(run.Due, now)
+		j.scheduleByRecord(now)
+		return
+	}
+
+	turn := j.duty.Decide(run, now)
+	switch turn.Action {
+	case joblog.TurnWait:
+		j.record.Wait()
+		j.set.env.Queue.Schedule(j, now.Add(joblog.TurnPoll))
+		return
+	case joblog.TurnAlone:
+		wasAbsent := j.record.MissIfAbsent()
+		if !wasAbsent {
+			j.begin(now)
+		}
+	case joblog.TurnBegin:
+		j.claimAndBegin(run.Due)
+		return
+	case joblog.TurnLeave:
+		hasEndedFailure := j.record.Leave(turn)
+		if hasEndedFailure {
+			j.duty.ForgetError()
+		}
+	case joblog.TurnMiss:
+		j.record.Miss(turn, now)
+	}
+	j.scheduleByRecord(now)
+}
+
+// claimAndBegin keeps the run due while the claim is on its way, so that a reload or a restart does not lose it.
+func (j *Job) claimAndBegin(due time.Time) {
+	env := j.set.env
+	j.isClaiming = true
+	env.Background(func(ctx context.Context) func() {
+		mayBegin := j.duty.ClaimRun(ctx, due)
+		return func() {
+			j.isClaiming = false
+			now := time.Now()
+			isInterrupted := ctx.Err() != nil || env.IsStopping() || j.isCancelled(now)
+			// A director that has failed over while its claim was waiting leaves the run to the new master.
+			isDeposed := j.standby() != ""
+			switch {
+			case j.record == nil: // the job has stopped
+			case !j.record.Due(now).Due.Equal(due): // the clock was set meanwhile
+				j.scheduleByRecord(now)
+			case isInterrupted, isDeposed, !mayBegin:
+				env.Queue.Schedule(j, now.Add(joblog.TurnPoll))
+			default:
+				j.record.Postpone() // the claim may have taken some seconds
+				j.begin(now)
+				j.scheduleByRecord(now)
+			}
+		}
+	})
+}
+
+// EndOutdatedFailures ends the failures and warnings of the jobs that have succeeded on another director since.
+func (s *Set) EndOutdatedFailures() {
+	for _, j := range s.tracked {
+		begun := j.duty.LastSuccessElsewhere()
+		hasEndedFailure := !begun.IsZero() && j.record.NoteSuccessElsewhere(begun)
+		if hasEndedFailure {
+			j.duty.ForgetError()
+		}
+	}
+}
+
+// standby says why this director is not in charge of the job. It is empty if it is.
+func (j *Job) standby() string {
+	if j.duty == nil {
+		return ""
+	}
+	return j.duty.Standby()
+}
+
+// holdUp says which run on another director keeps this one from beginning the job. It is empty if there is none.
+func (j *Job) holdUp() string {
+	if director := j.duty.BusyDirector(); director != "" {
+		return director + " is still running it"
+	}
+	return ""
+}

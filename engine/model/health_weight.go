@@ -1,0 +1,51 @@
+package model
+
+import (
+	"math"
+
+	"luavs/checks"
+)
+
+// WeightSum computes the effective weight of a server. The advice of its checks counts in this
+// order, whatever the order of the checks: the least weight that one of them sets, or the
+// configured one; the sum of what they add (keepalived's misc_dynamic); the product of their
+// factors.
+type WeightSum struct {
+	configured int
+	set        int // -1: none
+	added      int
+	Scale      float64 // the product of all factors
+}
+
+// NewWeightSum returns the sum of a server with a configured weight, without advice.
+func NewWeightSum(configured int) WeightSum {
+	return WeightSum{configured: configured, set: -1, Scale: 1}
+}
+
+// Add adds the advice of one check.
+func (w *WeightSum) Add(a checks.Advice) {
+	switch a.Kind {
+	case checks.SetWeight:
+		if w.set < 0 || a.Value < w.set {
+			w.set = a.Value
+		}
+	case checks.AddWeight:
+		w.added += a.Value
+	case checks.ScaleWeight:
+		w.Scale *= float64(a.Value) / 100
+	}
+}
+
+// Weight returns the effective weight, from 0 to the kernel's maximum (an int in struct
+// ip_vs_dest_user). A positive weight becomes 0 only if its factor is 0 %.
+func (w WeightSum) Weight() int {
+	base := w.configured
+	if w.set >= 0 {
+		base = w.set
+	}
+	base += w.added
+	if base <= 0 || w.Scale <= 0 {
+		return 0
+	}
+	return int(min(max(1, math.Round(float64(base)*w.Scale)), math.MaxInt32))
+}

@@ -1,0 +1,80 @@
+package discovery
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net/netip"
+	"slices"
+
+	"github.com/hashicorp/serf/client"
+
+	"luavs/engine/model"
+)
+
+// listing returns the servers among the members of a cluster, and reports the first invalid one to Skipped.
+func (o SerfOptions) listing(members []client.Member) model.Listing {
+	// "alive" sorts before "failed", so of two members with one address, the one that is alive counts.
+	slices.SortFunc(members, func(a, b client.Member) int {
+		return cmp.Or(cmp.Compare(a.Status, b.Status), cmp.Compare(a.Name, b.Name))
+	})
+	var servers []model.Member
+	var invalid Entries
+	for _, m := range members {
+		if !o.selects(m) {
+			continue
+		}
+		server, err := o.server(m)
+		if err != nil {
+			invalid.Skip(fmt.Sprintf("member %.60q is left out", m.Name), err)
+			continue
+		}
+		servers = append(servers, server)
+	}
+
+	o.Skipped(invalid.Strict())
+	if len(servers) == 0 {
+		// The engine keeps the last list if all entries were skipped.
+		return model.Listing{Skipped: invalid.Skipped}
+	}
+	return model.Listing{Members: firstAtEachAddr(servers)}
+}
+
+// selects reports whether a member has the required tags, and has not left.
+func (o SerfOptions) selects(m client.Member) bool {
+	for name, value := range o.Tags {
+		if m.Tags[name] != value {
+			return false
+		}
+	}
+	return m.Status == "alive" || m.Status == "failed"
+}
+
+// server converts a member, whose tags have its port, weight and state.
+func (o SerfOptions) server(m client.Member) (model.Member, error) {
+	ip, _ := netip.AddrFromSlice(m.Addr)
+	ip = ip.Unmap()
+	isAllowed := slices.ContainsFunc(o.From, func(network netip.Prefix) bool { return network.Contains(ip) })
+	if !isAllowed {
+		return model.Member{}, fmt.Errorf("%v is not in from", ip)
+	}
+
+	port, isPort := integerUpTo(math.MaxUint16, cmp.Or(m.Tags[fieldPort], "0"))
+	weight, isWeight := integerUpTo(math.MaxInt32, cmp.Or(m.Tags[fieldWeight], "1"))
+	if !isPort || !isWeight {
+		return model.Member{}, fmt.Errorf("tags port and weight: want integers, got %.20q and %.20q",
+			m.Tags[fieldPort], m.Tags[fieldWeight])
+	}
+	mark := model.MarkKind(m.Tags[fieldState])
+	if mark != "" && mark != model.MarkDrain && mark != model.MarkMaintenance {
+		return model.Member{}, fmt.Errorf("tag state: want drain, maintenance or no such tag, got %.20q", mark)
+	}
+
+	values := map[string]any{}
+	for name, value := range m.Tags {
+		values[name] = value
+	}
+	tags, err := ParseTags(values)
+	addr := netip.AddrPortFrom(ip, uint16(port))
+	return model.Member{Name: m.Name, Addr: addr, Weight: weight, Mark: mark, Tags: tags}, err
+}

@@ -1,0 +1,143 @@
+package override
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"luavs/engine/ha/cluster"
+	"luavs/engine/model"
+)
+
+// A roll has a lease on the virtual server that it rolls, and no other roll may drain there. In the other virtual
+// servers of its machines it locks only the servers that it drains, so rolls of different machines can run together.
+
+// A LeaseVerb says what a roll does with its lease. It is also the verb of the order that "luavs roll" sends.
+type LeaseVerb string
+
+const (
+	// DoAcquire takes or renews a lease.
+	DoAcquire LeaseVerb = "claim"
+	// DoRelease ends a lease as soon as the roll has no drain in the virtual server. For a roll without a lease it
+	// changes nothing, and its refusal tells that roll that another one has the lease.
+	DoRelease LeaseVerb = "unclaim"
+)
+
+// LeaseTime is how long a lease lasts unless it is renewed, so that nobody has to clean up after a killed roll.
+const LeaseTime = 30 * time.Second
+
+// leaseRecordTime is how long the shared record is kept, which must cover the drain and update of a server.
+const leaseRecordTime = 7 * 24 * time.Hour
+
+// A lease without an owner has ended. Its JSON form is sent to other directors.
+type lease struct {
+	Owner model.Owner `json:"owner,omitempty"`
+	// EndsWithDrain is true if the lease needs no renewal, and lasts as long as its owner has a drain.
+	EndsWithDrain bool `json:"ends_with_drain,omitempty"`
+	since         time.Time
+}
+
+// localRolls is the state of rolls in memory. It is not saved: "luavs roll" renews its lease, and a job ends with the
+// daemon.
+type localRolls struct {
+	// lease counts only while this director shares nothing.
+	lease lease
+	runs  []Run
+	// interruptions has the last interruption of each drain.
+	interruptions map[Key]interruption
+}
+
+func (sc *ServiceCommands) local() *localRolls {
+	if sc.rolls == nil {
+		sc.rolls = &localRolls{interruptions: map[Key]interruption{}}
+	}
+	return sc.rolls
+}
+
+// Lease changes the lease of a roll, unless another roll has one. The group is nil if this director shares nothing.
+func (sc *ServiceCommands) Lease(do LeaseVerb, owner model.Owner, group *cluster.Status) error {
+	if sc.lastLease().Owner != owner {
+		err := sc.checkLease(Key{Owner: owner}, group)
+		if err != nil || do == DoRelease {
+			return err
+		}
+	}
+	switch {
+	case do == DoAcquire:
+		sc.setLease(lease{Owner: owner, since: time.Now()})
+	case len(sc.drainsOf(owner)) > 0:
+		sc.setLease(lease{Owner: owner, EndsWithDrain: true})
+	default:
+		sc.setLease(lease{})
+	}
+	return nil
+}
+
+// checkLease returns an error if another roll has drained the same server, or has the lease. Two directors may each
+// have admitted a roll before they heard of the other. If those repeat their drains, all admit the older one.
+func (sc *ServiceCommands) checkLease(drain Key, group *cluster.Status) error {
+	holder := sc.leaseHolder(group)
+	contested := sc.markRecords(drain.Server)
+	if holder != "" {
+		contested = activeRecords(sc.records, Marks)
+	}
+	for _, r := range contested {
+		if KeyOf(r) == drain {
+			return nil
+		}
+		if r.Owner == drain.Owner || !IsOfRoll(markOf(r)) {
+			continue
+		}
+		if err := BlocksRolls(markOf(r), r.Server.String(), r.Server.Addr(), group); err != nil {
+			return err
+		}
+	}
+	if holder == "" || holder == drain.Owner {
+		return nil
+	}
+	return fmt.Errorf("%w is running in %s; wait until it has finished, or for %v if it was killed",
+		ErrAnotherRoll, sc.service, LeaseTime)
+}
+
+// leaseHolder returns the roll that has the lease and may still be running, or "".
+func (sc *ServiceCommands) leaseHolder(group *cluster.Status) model.Owner {
+	l := sc.lastLease()
+	isRenewed := !l.EndsWithDrain && time.Since(l.since) < LeaseTime
+	isOver := !isRenewed && len(sc.drainsOf(l.Owner)) == 0
+	isAbandoned := IsRollJob(l.Owner) && !isJobOfLiveDirector(l.Owner, group)
+	if isOver || isAbandoned {
+		return ""
+	}
+	return l.Owner
+}
+
+func (sc *ServiceCommands) drainsOf(roll model.Owner) []*Record {
+	return slices.DeleteFunc(activeRecords(sc.records, Marks), func(r *Record) bool { return r.Owner != roll })
+}
+
+// leaseKey returns a key without an address, so no version takes the shared record for the command of a server.
+func (t *topic) leaseKey() cluster.Key { return cluster.Key{Topic: t.name, Name: "roll"} }
+
+func (sc *ServiceCommands) setLease(l lease) {
+	sc.local().lease = l
+	if shared := sc.shared(); shared != nil {
+		// A lease is plain data, which always encodes.
+		text, _ := json.Marshal(l)
+		shared.records.Put(shared.leaseKey(), text, leaseRecordTime)
+	}
+}
+
+// lastLease returns the zero lease if there has been none, or its shared record is invalid.
+func (sc *ServiceCommands) lastLease() lease {
+	shared := sc.shared()
+	if shared == nil {
+		return sc.local().lease
+	}
+	record, _ := shared.records.Get(shared.leaseKey())
+	l := lease{since: record.At}
+	if err := json.Unmarshal(record.Value, &l); err != nil {
+		return lease{}
+	}
+	return l
+}

@@ -1,0 +1,181 @@
+package override
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/ha/cluster"
+	"luavs/engine/model"
+	"luavs/engine/model/problem"
+)
+
+// A mark is replicated, but its run is known only to the director that has set it. If that director dies, the others
+// must still warn of a server that nobody will resume. Each director therefore publishes the runs of its marks.
+
+const (
+	// runsTopic is followed by the virtual server. The name of a value is DIRECTOR/SERVER/OWNER.
+	runsTopic = "luavs runs/"
+
+	// runTTL removes the values of a director or a virtual server that is gone for good.
+	runTTL = 400 * 24 * time.Hour
+)
+
+// A sharedRun says that the run of a mark has not finished. Other versions read it, so fields are never renamed.
+type sharedRun struct {
+	// Stamp is that of the mark, so that the value says nothing about a later one.
+	Stamp int64 `json:"stamp"`
+
+	// Title and Warning are as in [model.RunRecord].
+	Title   string `json:"title,omitempty"`
+	Warning string `json:"warning,omitempty"`
+
+	// IsDismissed is set by another director, on which an operator has dismissed the warning.
+	IsDismissed bool `json:"dismissed,omitempty"`
+}
+
+// SharedRuns are the runs of all directors that are responsible for the marks of one virtual server.
+type SharedRuns struct {
+	Commands *ServiceCommands
+
+	// Group is nil if this director shares nothing.
+	Group *cluster.Group
+
+	// IsBackup reports whether another director has the clients. A backup that has lost contact with that director must
+	// not take it for dead.
+	IsBackup func() bool
+}
+
+func (s SharedRuns) isShared() bool { return s.Commands != nil && s.Group != nil }
+
+func (s SharedRuns) topic() string { return runsTopic + s.Commands.service }
+
+// directorOf returns the director whose policy has set a mark, or "" for any other record.
+func directorOf(r *Record) string {
+	director, isPolicy := strings.CutPrefix(r.By, model.ByPolicyOn)
+	if !isPolicy || !isActive(r) || KeyOf(r).Setting != Marks {
+		return ""
+	}
+	return director
+}
+
+func (s SharedRuns) keyOf(r *Record) cluster.Key {
+	return cluster.Key{Topic: s.topic(), Name: directorOf(r) + "/" + r.Server.String() + "/" + string(r.Owner)}
+}
+
+// read returns the published run of a mark, and false if there is none.
+func (s SharedRuns) read(r *Record) (run sharedRun, exists bool) {
+	if directorOf(r) == "" {
+		return sharedRun{}, false
+	}
+	value, _ := s.Group.Values.Get(s.keyOf(r))
+	err := json.Unmarshal(value.Value, &run)
+	if err != nil || run.Stamp != r.Stamp {
+		return sharedRun{}, false
+	}
+	return run, true
+}
+
+func (s SharedRuns) write(r *Record, run sharedRun) {
+	// Marshal cannot fail for strings, numbers and booleans.
+	text, _ := json.Marshal(run)
+	s.Group.Values.Put(s.keyOf(r), text, runTTL)
+}
+
+// Publish tells the other directors which runs of this one have not finished. It leaves out rolls, whose drains the
+// next director in charge settles by itself.
+func (s SharedRuns) Publish() {
+	if !s.isShared() {
+		return
+	}
+	unfinished := map[cluster.Key]bool{}
+	for _, r := range s.Commands.records {
+		isUnfinished := hasRun(r) || hasWarning(r)
+		if !isUnfinished || r.Run.Kind == model.RunRoll || directorOf(r) != s.Group.Name {
+			continue
+		}
+		unfinished[s.keyOf(r)] = true
+		before, _ := s.read(r)
+		now := sharedRun{Stamp: r.Stamp, Title: r.Run.Title, Warning: r.Run.Warning, IsDismissed: before.IsDismissed}
+		if now != before {
+			s.write(r, now)
+		}
+	}
+	for _, name := range s.Group.Values.Names(s.topic()) {
+		key := cluster.Key{Topic: s.topic(), Name: name}
+		value, _ := s.Group.Values.Get(key)
+		if strings.HasPrefix(name, s.Group.Name+"/") && value.Value != nil && !unfinished[key] {
+			s.Group.Values.Put(key, nil, 0)
+		}
+	}
+}
+
+// Warnings is like [ServiceCommands.Warnings], but also has the marks that other directors have left behind, and lacks
+// those that were dismissed there.
+func (s SharedRuns) Warnings() []problem.Problem {
+	all := s.Commands.Warnings()
+	if !s.isShared() {
+		return all
+	}
+	for _, r := range s.Commands.records {
+		run, exists := s.read(r)
+		if !exists {
+			continue
+		}
+		p := leftOut(r, s.evidence(r, run))
+		if run.IsDismissed {
+			all = slices.DeleteFunc(all, func(own problem.Problem) bool { return own.Key() == p.Key() })
+		} else if p.Evidence != "" {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// evidence says why a mark of another director needs a warning. It is empty if it needs none.
+func (s SharedRuns) evidence(r *Record, run sharedRun) string {
+	director := directorOf(r)
+	switch {
+	case director == s.Group.Name, run.IsDismissed:
+		return ""
+	case run.Warning != "":
+		return "on " + director + ", " + checks.OneLine(run.Warning)
+	case s.isGone(director):
+		return checks.OneLine(run.Title) + " has not finished on " + director + ", which cannot be reached"
+	}
+	return ""
+}
+
+// isGone reports whether a director is missing, unless it is this one that may have lost contact.
+func (s SharedRuns) isGone(director string) bool {
+	status := s.Group.Status()
+	if status == nil || s.IsBackup() {
+		return false
+	}
+	isPresent := func(name string) bool {
+		return slices.ContainsFunc(status.Directors, func(d cluster.Director) bool { return d.Name == name })
+	}
+	return isPresent(s.Group.Name) && !isPresent(director)
+}
+
+// Dismiss is like [ServiceCommands.Dismiss], but ends the warnings on all directors.
+func (s SharedRuns) Dismiss() []string {
+	dismissed := s.Commands.Dismiss()
+	if !s.isShared() {
+		return dismissed
+	}
+	for _, r := range s.Commands.records {
+		run, exists := s.read(r)
+		if !exists {
+			continue
+		}
+		if evidence := s.evidence(r, run); evidence != "" {
+			dismissed = append(dismissed, dismissalOf(leftOut(r, evidence)))
+			run.IsDismissed = true
+			s.write(r, run)
+		}
+	}
+	return dismissed
+}

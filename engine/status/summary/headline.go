@@ -1,0 +1,248 @@
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/engine/status"
+)
+
+// A Headline is the verdict as the terminal and the dashboard show it. It names all that is wrong, and leaves the causes
+// to the lines and problems below it. Scripts read the verdict of an [Outlook] instead, so these words may change.
+type Headline struct {
+	// Condition is that of the outlook.
+	Condition Condition `json:"condition"`
+	Title     string    `json:"title"`
+
+	// Text says whether clients are served, if that is known.
+	Text string `json:"text"`
+}
+
+// addGlance sets Pair or Directors, and Headline. It gets all rows of a small site with their lines, and none of a large one.
+func (o *Outlook) addGlance(s status.Status, rows []Row) {
+	lines := directorLinesOf(s)
+	if len(lines) > pairSize {
+		o.Directors = lines
+	} else {
+		o.Pair = lines
+	}
+	for i, g := range o.Open {
+		o.Open[i].InLines = isInDirectorLines(g.Problem, lines)
+	}
+	switch {
+	case s.Stopping != nil:
+		o.Headline = Headline{o.Condition, o.Title, o.Text}
+	case o.Condition == Bad:
+		o.Headline = o.outageHeadline(rows)
+	default:
+		o.Headline = o.calmHeadline(s, rows)
+	}
+}
+
+// outageHeadline names only what affects clients.
+func (o *Outlook) outageHeadline(rows []Row) Headline {
+	var outages clauses
+	for _, r := range rows {
+		switch {
+		case r.FailingOpen:
+			outages.add(r.Name, failsOpen) // The lines of its servers have the cause.
+		case r.Condition == Bad:
+			outages.add(r.Name, r.Summary)
+		}
+	}
+	isMonitor := func(r Row) bool { return r.Condition == Bad && r.Monitor }
+	isIsolation := func(g ProblemGroup) bool { return g.Name == problem.Isolated }
+	isVacancy := func(g ProblemGroup) bool { return g.Name == problem.NoMaster && g.Evidence == o.Text }
+	isUnserved := func(g ProblemGroup) bool { return g.Name == problem.VIPUnserved && g.Evidence == o.Text }
+	switch {
+	case slices.ContainsFunc(o.Open, isIsolation):
+		return Headline{Bad, o.Title, o.asSeenHere(AffectedText(nil))}
+	case slices.ContainsFunc(o.Open, isVacancy):
+		return Headline{Bad, o.Title, AffectedText(nil)}
+	case slices.ContainsFunc(o.Open, isUnserved):
+		return Headline{Bad, o.Title, AffectedText(nil) + ", unless the check is wrong"}
+	case o.topic != aboutRows || len(outages) == 0:
+		return Headline{Bad, o.Title, o.Text}
+	}
+	h := Headline{Condition: Bad, Title: strings.Join(outages.texts("virtual server"), ", ")}
+	if !slices.ContainsFunc(rows, isMonitor) { // A critical monitor has no clients of its own.
+		h.Text = o.asSeenHere(o.outageClientsText(rows))
+	}
+	return h
+}
+
+// outageClientsText says what the clients of the bad rows get. There must be at least one. It does not call clients
+// affected while they reach a server, because only its check may be broken.
+func (o *Outlook) outageClientsText(rows []Row) string {
+	var outcomes clauses
+	for _, r := range rows {
+		if r.Condition == Bad {
+			outcomes.add(r.Name, string(cmp.Or(r.outcome, areAffected)))
+		}
+	}
+	first := outcomes[0]
+	switch {
+	case len(o.Findings) > 0: // A fault of the network can keep clients from any server.
+		return AffectedText(nil)
+	case len(outcomes) > 1:
+		return outcomesText(outcomes)
+	case outcome(first.summary) == areAffected:
+		return AffectedText(nil)
+	case len(first.subjects) > 1:
+		return "Their clients " + first.summary
+	}
+	return "Its clients " + first.summary
+}
+
+// asSeenHere qualifies a sentence about clients on a backup, which cannot know it from its own checks.
+func (o *Outlook) asSeenHere(sentence string) string {
+	if o.Pair == nil || o.Pair[0].Role == vrrp.Master {
+		return sentence
+	}
+	return "This is the backup; " + strings.ToLower(sentence[:1]) + sentence[1:] + " if " + o.Pair[1].Name + " sees the same"
+}
+
+// calmHeadline is for a director whose clients are not known to be affected.
+func (o *Outlook) calmHeadline(s status.Status, rows []Row) Headline {
+	h := Headline{Condition: o.Condition}
+	titles := append(closureTitles(rows, s.Now), o.directorTitles()...)
+	for _, l := range o.DirectorLines() {
+		if l.summary != "" {
+			titles = append(titles, l.title())
+		}
+	}
+	isLarge := len(rows) == 0
+	if isLarge && o.topic == aboutRows {
+		h.Title, h.Text = strings.Join(append([]string{o.Title}, titles...), ", "), o.Text
+		return h
+	}
+	if o.Condition != Well {
+		titles = append(titles, troubleTitles(rows, o.Domain)...)
+	}
+	h.Title = cmp.Or(strings.Join(titles, ", "), o.Title)
+	h.Text = o.clientsText(s, rows)
+	return h
+}
+
+// problemsOfPeer are the kinds that a headline names by the [DirectorLine] of the peer.
+var problemsOfPeer = []problem.Name{problem.PeerUnreachable, problem.DirectorStopped, problem.PeerDiffers}
+
+// directorTitles returns what is wrong with the director, unless the lines of the directors say that better.
+func (o *Outlook) directorTitles() []string {
+	isVague := o.topic == aboutRows || o.topic == aboutNothing || o.topic == aboutOtherProblem
+	hasLines := o.DirectorLines() != nil
+	isAboutLine := o.topic == aboutYield || o.topic == aboutDirectorLine
+	isInLines := hasLines && isAboutLine
+	if !isVague && !isInLines {
+		return []string{o.Title}
+	}
+	isUnnamed := func(g ProblemGroup) bool {
+		isNamedByLines := hasLines && slices.Contains(problemsOfPeer, g.Name)
+		return g.Service == "" && !g.InLines && !isNamedByLines
+	}
+	if slices.ContainsFunc(o.Open, isUnnamed) {
+		return []string{hasOtherProblem}
+	}
+	return nil
+}
+
+// clientsText says whether clients are served, and how many servers are up.
+func (o *Outlook) clientsText(s status.Status, rows []Row) string {
+	servers := o.Totals.ProvenText()
+	forced, stillServing := forcedAgainstChecks(rows)
+	if forced > 0 {
+		servers += fmt.Sprintf(", %d only by force", forced)
+	}
+	switch master := o.otherMaster(); {
+	case o.topic == aboutStart, len(s.Policies) == 0:
+		return o.textOfNoProblem()
+	case s.OnlyVIPs && o.Totals.Servers == 0:
+		return holdersText(s)
+	case s.OnlyVIPs: // The servers are those of monitors.
+		return holdersText(s) + "; " + servers
+	case master != "":
+		return "Clients go through " + master + "; " + servers
+	case slices.ContainsFunc(rows, isClosed):
+		return closedClientsText(rows)
+	case len(stillServing) > 0:
+		return o.Domain.List(stillServing, len(stillServing)) + " still " + agree("gets clients", len(stillServing)) + "; " + servers
+	case o.Condition == Well || !isKnownToBeServed(s, o.Open, rows):
+		return servers
+	}
+	return "Clients are served; " + servers
+}
+
+// forcedAgainstChecks counts the servers that are up although their checks fail, and names those that get clients.
+func forcedAgainstChecks(rows []Row) (count int, withClients []string) {
+	for _, r := range rows {
+		for _, l := range r.Lines {
+			if l.State != forcedState || l.checked != model.StateDown {
+				continue
+			}
+			count++
+			if l.Clients == getsClients {
+				withClients = append(withClients, l.Name)
+			}
+		}
+	}
+	return count, distinct(withClients)
+}
+
+// textOfNoProblem returns Text, unless that is the error of a file, which displays show in full below.
+func (o *Outlook) textOfNoProblem() string {
+	if slices.ContainsFunc(o.Open, func(g ProblemGroup) bool { return g.Name == problem.PolicyRejected }) {
+		return "No policy is active"
+	}
+	return o.Text
+}
+
+// otherMaster returns the name of the peer if that is master.
+func (o *Outlook) otherMaster() string {
+	if o.Pair == nil || o.Pair[0].Role == vrrp.Master || o.Pair[1].Role != vrrp.Master {
+		return ""
+	}
+	return o.Pair[1].Name
+}
+
+// doubtfulProblems are the warnings under which clients may well be failing.
+var doubtfulProblems = []problem.Name{
+	problem.VIPUnconfirmed, problem.OutageUnconfirmed, problem.ServiceForeign, problem.ServiceContested,
+}
+
+// isKnownToBeServed reports whether this director has clients, and serves all of them. That no outage is known does
+// not prove it.
+func isKnownToBeServed(s status.Status, open []ProblemGroup, rows []Row) bool {
+	isDoubt := func(g ProblemGroup) bool { return slices.Contains(doubtfulProblems, g.Name) }
+	isBackup := func(vip vrrp.Status) bool { return vip.State != vrrp.Master }
+	isUnproven := func(r Row) bool {
+		lacksPasses := !r.Monitor && !checksConfirmRotation(r.Lines)
+		return r.Starting || r.closure.isReopening || lacksPasses
+	}
+	isBalanced := func(r Row) bool { return !r.Monitor }
+	if slices.ContainsFunc(open, isDoubt) || slices.ContainsFunc(s.VIPs, isBackup) || hasUnloadedFile(s) || isIncomplete(s) {
+		return false
+	}
+	return slices.ContainsFunc(rows, isBalanced) && !slices.ContainsFunc(rows, isUnproven)
+}
+
+// checksConfirmRotation reports whether a server that gets clients here passes its checks, and none fails them. The
+// condition of a row cannot tell that, because a force counts as up, and an outage can be silenced.
+func checksConfirmRotation(lines []ServerLine) bool {
+	servesWith := func(verdict model.State) bool {
+		return slices.ContainsFunc(lines, func(l ServerLine) bool { return l.Clients == getsClients && l.checked == verdict })
+	}
+	return servesWith(model.StateUp) && !servesWith(model.StateDown)
+}
+
+// hasUnloadedFile reports whether a policy file was rejected, and has no earlier version that is still active.
+func hasUnloadedFile(s status.Status) bool {
+	return slices.ContainsFunc(DirectorProblems(s), func(p problem.Problem) bool {
+		isItsPolicy := func(policy status.PolicyStatus) bool { return policy.Name == p.Part }
+		return p.Name == problem.PolicyRejected && !slices.ContainsFunc(s.Policies, isItsPolicy)
+	})
+}

@@ -1,0 +1,258 @@
+package summary
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/engine/rotation"
+	"luavs/engine/status"
+	"luavs/ipvs"
+	"luavs/ipvs/proxy"
+)
+
+// A link is one of the things that the clients of a virtual server need.
+type link int
+
+const (
+	// serversLink is a rotation with a healthy server, and the quorum. Only its lack makes a director ineligible.
+	serversLink link = iota + 1
+
+	// weightLink is that most new clients reach servers that have not failed. A forgotten closure also breaks it.
+	weightLink
+
+	// networkLink is that a director holds the VIP, and that packets pass to the servers and back.
+	networkLink
+)
+
+// A gap is a missing link. The zero gap means that clients are served.
+type gap struct {
+	link link
+
+	// condition is Bad if the gap is certain, and Warn if it is suspected.
+	condition Condition
+
+	// effect follows the name of the virtual server.
+	effect string
+
+	// outcome is empty if the gap is only suspected.
+	outcome outcome
+}
+
+// An outcome is what becomes of the clients of a virtual server. It follows "clients".
+type outcome string
+
+const (
+	areAffected    outcome = "are affected"
+	areRefused     outcome = "are refused"
+	goToFailing    outcome = "still go to the failing servers"
+	getSorryServer outcome = "get the sorry server"
+	getSorryPage   outcome = "get the sorry page"
+)
+
+const (
+	sendsToFailed   = "sends clients to servers that are down"
+	isOnSorryPage   = "is on its sorry page"
+	rejectedByProxy = "cannot be set up in the proxy"
+)
+
+// gapOf answers whether the clients of a virtual server are served. The row has its totals and troubles.
+func (r *Row) gapOf(s *status.ServiceStatus) gap {
+	hasOwnClients := hasHadTimeToStart(s) && !s.Leaving && !s.Foreign && !s.Monitor
+	if hasOwnClients && s.Closure != nil && s.Closure.Overdue {
+		return gap{weightLink, Bad, overdueSummary, areAffected}
+	}
+	if hasOwnClients && s.Closure == nil && !s.Reopening {
+		if isFailingOpen(s) && !r.hasHealthyMajority(s) {
+			return gap{weightLink, Bad, failingOpenEffect(s), goToFailing}
+		}
+		if effect, outcome := r.outage(s); effect != "" {
+			return gap{serversLink, Bad, effect, outcome}
+		}
+		if failsHalfOfClients(s) {
+			return gap{weightLink, Bad, sendsToFailed, goToFailing}
+		}
+		if hasProxyOutage(s) {
+			return gap{weightLink, Bad, "has clients that the proxy does not serve", areAffected}
+		}
+	}
+	switch {
+	case s.VIPProblem == problem.NoMaster:
+		return gap{networkLink, Bad, "has no director that holds its VIP", areAffected}
+	case len(s.Findings) > 0:
+		return gap{networkLink, Bad, diagnosedSummary(s.Findings), areAffected}
+	case s.VIPProblem == problem.VIPUnconfirmed:
+		return gap{link: networkLink, condition: Warn, effect: "may lack its VIP"}
+	}
+	return gap{}
+}
+
+// hasHadTimeToStart reports whether a lack of servers is an outage, rather than the normal wait for the first results.
+func hasHadTimeToStart(s *status.ServiceStatus) bool {
+	isOverdue := s.View != nil && s.View.StartOverdue
+	return s.Settled || isOverdue
+}
+
+func hasProxyOutage(s *status.ServiceStatus) bool { return s.Proxy != nil && s.Proxy.Outage != "" }
+
+// failsHalfOfClients reports whether at least half of the new clients are sent to servers that fail them.
+func failsHalfOfClients(s *status.ServiceStatus) bool {
+	hasFailed := serversThatFailClients(s)
+	switch traffic := trafficSplitOf(s, hasFailed); {
+	case traffic.favoursFailed():
+		return true
+	case traffic.avoidsFailed():
+		return false
+	}
+	return weightsFavourFailed(s, hasFailed)
+}
+
+// weightsFavourFailed predicts from the scheduler and the weights whether failed servers get half of the new clients.
+func weightsFavourFailed(s *status.ServiceStatus, hasFailed map[string]bool) bool {
+	failed, healthy := weightsOf(s, hasFailed)
+	if prefersHeaviest(s.Scheduler) {
+		return failed > healthy // Of equal servers, either may get all clients.
+	}
+	return failed >= healthy
+}
+
+// weightsOf returns the weights of the failed and of the other servers in rotation, as the scheduler sees them.
+func weightsOf(s *status.ServiceStatus, hasFailed map[string]bool) (failed, healthy int) {
+	for _, m := range s.Members {
+		if hasFailed[m.Addr] {
+			failed = addWeight(s.Scheduler, failed, m.Weight)
+		} else {
+			healthy = addWeight(s.Scheduler, healthy, m.Weight)
+		}
+	}
+	return failed, healthy
+}
+
+// serversThatFailClients returns the addresses of the failed servers in rotation. It leaves out those whose clients the
+// proxy sends to another server, unless there are so many that it can run out of attempts.
+func serversThatFailClients(s *status.ServiceStatus) map[string]bool {
+	failed, refusing := map[string]bool{}, map[string]bool{}
+	servers := s.AllServers()
+	for i := range servers {
+		srv := &servers[i]
+		if !srv.Failed || !srv.Serving || awaitsDecision(s, srv) {
+			continue
+		}
+		if slices.ContainsFunc(srv.Checks, cannotConnect) {
+			refusing[srv.Addr] = true
+		} else {
+			failed[srv.Addr] = true
+		}
+	}
+	if !retriesRefusals(s) || len(refusing) >= proxy.MaxRefusals {
+		maps.Copy(failed, refusing)
+	}
+	return failed
+}
+
+// addWeight returns the weight of a group of servers with one more, as a scheduler sees it.
+func addWeight(scheduler string, group, weight int) int {
+	switch {
+	case prefersHeaviest(scheduler):
+		return max(group, weight)
+	case scheduler == "rr", scheduler == "lc", scheduler == "dh":
+		return group + min(1, weight)
+	}
+	return group + weight
+}
+
+// prefersHeaviest reports whether a scheduler sends all clients to the server with the highest weight until that is
+// full, which a dead one never is.
+func prefersHeaviest(scheduler string) bool { return scheduler == "fo" || scheduler == "ovf" }
+
+// retriesRefusals reports whether a client that a server refuses gets another one. The proxy does that for TCP, but it
+// passes on a wrong response.
+func retriesRefusals(s *status.ServiceStatus) bool { return s.ServedAt != "" && isTCP(s) }
+
+func isTCP(s *status.ServiceStatus) bool {
+	key, _ := ipvs.ParseServiceKey(s.Service)
+	return key.Protocol == ipvs.TCP
+}
+
+func cannotConnect(c status.CheckStatus) bool {
+	return c.Cause == string(checks.Refused) || c.Cause == string(checks.Unreachable)
+}
+
+// awaitsDecision reports whether the policy function has yet to see the state of a server. Every server that fails is in
+// rotation for that moment.
+func awaitsDecision(s *status.ServiceStatus, srv *status.ServerStatus) bool {
+	addr, err := netip.ParseAddrPort(srv.Addr)
+	return err == nil && s.View != nil && s.View.Assess(addr).Undecided
+}
+
+// outage says how a virtual server lacks servers, or "", and what its clients get.
+func (r *Row) outage(s *status.ServiceStatus) (effect string, _ outcome) {
+	serving, guests := 0, 0
+	hasFormerServers, hasPage, servesPage := false, false, false
+	for _, m := range s.Members {
+		serving += min(1, m.Weight)
+		if isFormerServer(s, m) {
+			hasFormerServers = true
+		} else if m.Guest {
+			guests += min(1, m.Weight)
+		}
+		if m.SorryPage {
+			hasPage, servesPage = true, m.Weight > 0
+		}
+	}
+	removedWorks := slices.ContainsFunc(s.Removed, isKnownToServe)
+	removedFails := slices.ContainsFunc(s.Removed, func(srv status.ServerStatus) bool { return srv.Failed })
+	pool := rotation.Pool{
+		IsRejected: isRefusedByKernel(s), IsEmpty: serving == 0, HasOnlyGuests: serving == guests,
+		SomeUp: r.Up > 0, SomeOut: len(r.Troubles) > 0 || removedFails, HasStandIn: len(s.Kept) > 0 || removedWorks,
+		LacksQuorum: s.Quorum == model.QuorumLost,
+	}
+	switch pool.Shortage() {
+	case rotation.RejectedByKernel:
+		if s.Proxy != nil {
+			return rejectedByProxy, areAffected
+		}
+		return "was rejected by the kernel", areAffected
+	case rotation.NoServer:
+		return "has no server in rotation", areAffected
+	case rotation.OnlySorryServer:
+		if hasPage {
+			return isOnSorryPage, getSorryPage
+		}
+		return "is on its sorry server", getSorryServer
+	case rotation.NoQuorum:
+		return "has too few servers up", areAffected
+	case rotation.NoneUp:
+		if hasFormerServers {
+			return "has no server that is known to be up", areAffected
+		}
+		return sendsToFailed, goToFailing
+	}
+	// Other guests may be what the policy intends, but the page is an error even while the policy reports a quorum.
+	if servesPage && pool.HasOnlyGuests {
+		return isOnSorryPage, getSorryPage
+	}
+	return "", ""
+}
+
+// isKnownToServe reports whether a server gets clients, and its checks say that it works.
+func isKnownToServe(srv status.ServerStatus) bool {
+	return srv.Serving && isUp(&srv) && !srv.Unchecked
+}
+
+// isFormerServer reports whether a member is a removed server that still serves, until its replacement is up or
+// max_change lets it go.
+func isFormerServer(s *status.ServiceStatus, m status.MemberStatus) bool {
+	if !m.Guest {
+		return false
+	}
+	return slices.Contains(s.Kept, m.Addr) || slices.Contains(s.Postponed, m.Addr)
+}
+
+// isRefusedByKernel reports whether the kernel lacks what a virtual server needs to serve any client.
+func isRefusedByKernel(s *status.ServiceStatus) bool {
+	return s.View != nil && s.View.Rejected != nil && rotation.RefusesClients(s.View.Rejected, s.View.Members)
+}

@@ -1,0 +1,109 @@
+// Package docs gives the project's tests access to the manual. It is for those tests only:
+// it is not part of the Go API of LuaVS, and may change in any release.
+//
+// A test finds a part of a page by a named marker, so that headings and prose can be
+// rewritten freely. A marker is an HTML comment on a line of its own:
+//
+//	<!-- test: name -->
+//
+// It marks the code block, table or paragraph that follows it. To mark more than that,
+// close the range with a second comment:
+//
+//	<!-- end: name -->
+package doctest
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// The pages are not embedded, so that go test repeats only the packages that have read a changed page.
+var pages = os.DirFS(filepath.Join(moduleRoot(), "docs"))
+
+// moduleRoot returns the nearest directory with a go.mod at or above the one in which the test has started.
+// Without one, reading a page fails.
+func moduleRoot() string {
+	dir, _ := os.Getwd()
+	for dir != filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+		dir = filepath.Dir(dir)
+	}
+	return dir
+}
+
+// Pages returns the names of all pages, such as "how-to/deploy.md".
+func Pages() []string {
+	// Glob fails only on a malformed pattern.
+	top, _ := fs.Glob(pages, "*.md")
+	nested, _ := fs.Glob(pages, "*/*.md")
+	return append(top, nested...)
+}
+
+// Page returns the text of a page. The test fails if there is no such page.
+func Page(t testing.TB, name string) string {
+	t.Helper()
+	text, err := fs.ReadFile(pages, name)
+	if err != nil {
+		t.Fatalf("docs: %v", err)
+	}
+	return string(text)
+}
+
+// Snippet returns the marked part of a page. A single code block is returned without its
+// fences. The test fails if the marker is missing, is repeated or marks nothing.
+func Snippet(t testing.TB, page, marker string) string {
+	t.Helper()
+	text, err := marked(Page(t, page), marker)
+	if err != nil {
+		t.Fatalf("docs/%s: <!-- test: %s -->: %v", page, marker, err)
+	}
+	return text
+}
+
+var codeBlock = regexp.MustCompile("(?ms)^```([^\n]*)\n(.*?)^```$")
+
+// Blocks returns the contents of the fenced code blocks whose opening fence is followed by
+// exactly the given language, such as "lua" or "lua exec".
+func Blocks(text, language string) []string {
+	var blocks []string
+	for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
+		if block[1] == language {
+			blocks = append(blocks, block[2])
+		}
+	}
+	return blocks
+}
+
+func marked(page, marker string) (string, error) {
+	parts := strings.Split(page, "<!-- test: "+marker+" -->\n")
+	if count := len(parts) - 1; count != 1 {
+		return "", fmt.Errorf("the marker appears %d times, want once", count)
+	}
+	text, _, isRange := strings.Cut(parts[1], "<!-- end: "+marker+" -->")
+	if !isRange {
+		text = firstElement(text)
+	}
+	if strings.TrimSpace(text) == "" {
+		return "", errors.New("the marker marks nothing")
+	}
+	return text, nil
+}
+
+// firstElement returns the contents of the code block that starts the text, or else the
+// lines up to the first empty one.
+func firstElement(text string) string {
+	text = strings.TrimLeft(text, "\n")
+	if block := codeBlock.FindStringSubmatch(text); block != nil && strings.HasPrefix(text, block[0]) {
+		return block[2]
+	}
+	lines, _, _ := strings.Cut(text, "\n\n")
+	return strings.TrimSuffix(lines, "\n") + "\n"
+}

@@ -1,0 +1,119 @@
+package callback
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"luavs/engine/model/problem"
+	"luavs/engine/store"
+	"luavs/engine/store/identity"
+)
+
+// A restart does not repeat past events either, so the errors of handlers are saved until they end.
+
+// maxSavedErrors limits the saved errors of one policy.
+const maxSavedErrors = 100
+
+// A savedError is the last error of a handler. Other releases read it, so fields are never renamed.
+type savedError struct {
+	// Name and Sketch are as in [Handler]. Family is a hash of its code and trigger.
+	Name   string          `json:"name"`
+	Sketch identity.Sketch `json:"sketch"`
+	Family string          `json:"family"`
+
+	Text string `json:"text"`
+}
+
+// SavedErrors is where one policy keeps the errors of its handlers.
+type SavedErrors struct {
+	Records store.Records
+	Policy  string
+
+	// Handlers returns the handlers of the policy. Any goroutine may call it.
+	Handlers func() []Handler
+}
+
+func savedFamilyOf(h Handler) string {
+	sum := sha256.Sum256([]byte(familyOf(h)))
+	return hex.EncodeToString(sum[:])
+}
+
+// Restore takes over the errors that the previous process has saved. A handler whose code has changed starts without an
+// error.
+func (l *ErrorLog) Restore(from SavedErrors) {
+	// A missing or damaged record only means that the problems are resolved.
+	var all []savedError
+	_ = json.Unmarshal(from.Records.Recall()[from.Policy], &all)
+	if len(all) == 0 {
+		return
+	}
+
+	families := map[string][]Handler{}
+	for _, h := range from.Handlers() {
+		family := savedFamilyOf(h)
+		families[family] = append(families[family], h)
+	}
+	for _, saved := range all {
+		family := families[saved.Family]
+		at := slices.IndexFunc(family, func(h Handler) bool { return h.Name == saved.Name })
+		if at < 0 {
+			// An edit has moved the handler to another line.
+			at = slices.IndexFunc(family, func(h Handler) bool { return h.Sketch == saved.Sketch })
+		}
+		if at >= 0 {
+			l.record(family[at].Name, failure{text: saved.Text, problem: problem.FunctionFailed, isInherited: true})
+		}
+	}
+}
+
+// KeepSaving saves the errors of the handlers now, and after each change until [ErrorLog.StopSaving].
+func (l *ErrorLog) KeepSaving(to SavedErrors) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.saveTo = &to
+	l.saved = l.errorsToSave()
+	l.writeSaved()
+}
+
+// StopSaving leaves the record to the next version of the policy.
+func (l *ErrorLog) StopSaving() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.saveTo = nil
+}
+
+// saveIfChanged writes nothing for the errors of other functions, such as jobs. The caller holds mu.
+func (l *ErrorLog) saveIfChanged() {
+	if l.saveTo == nil {
+		return
+	}
+	if all := l.errorsToSave(); !slices.Equal(all, l.saved) {
+		l.saved = all
+		l.writeSaved()
+	}
+}
+
+func (l *ErrorLog) errorsToSave() (all []savedError) {
+	if len(l.last) == 0 {
+		return nil
+	}
+	for _, h := range l.saveTo.Handlers() {
+		f := l.last[h.Name]
+		if f.problem == problem.FunctionFailed {
+			all = append(all, savedError{Name: h.Name, Sketch: h.Sketch, Family: savedFamilyOf(h), Text: f.text})
+		}
+	}
+	slices.SortFunc(all, func(a, b savedError) int { return strings.Compare(a.Name+a.Family, b.Name+b.Family) })
+	return all[:min(len(all), maxSavedErrors)]
+}
+
+func (l *ErrorLog) writeSaved() {
+	var record any
+	if len(l.saved) > 0 {
+		record = l.saved
+	}
+	l.saveTo.Records.Keep(l.saveTo.Policy, record)
+}

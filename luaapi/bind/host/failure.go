@@ -1,0 +1,105 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/internal/clock/pausable"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/lua/vm"
+)
+
+// A Failure is an error outside the policy, such as a refused connection, with its
+// cause. Lua functions return its reason and its cause; try ends the task with it.
+type Failure struct {
+	Cause  checks.Cause
+	Reason string
+
+	// Killed is as in [checks.Result].
+	Killed bool
+}
+
+// Error returns the reason.
+func (f *Failure) Error() string { return f.Reason }
+
+// Result returns the check result for a check that ends with this failure. A local
+// failure says nothing about the server: the result is unknown.
+func (f *Failure) Result() checks.Result {
+	outcome := checks.Fail
+	if f.Cause == checks.Local {
+		outcome = checks.Unknown
+	}
+	return checks.Result{Outcome: outcome, Cause: f.Cause, Reason: checks.OneLine(f.Reason), Killed: f.Killed}
+}
+
+// ReturnError returns nil and the reason to Lua, and the cause if there is one.
+func ReturnError(L *lua.LState, err error) int {
+	L.Push(lua.LNil)
+	L.Push(lua.LString(err.Error()))
+	var f *Failure
+	if errors.As(err, &f) {
+		noteFailure(vm.Context(L), f)
+		L.Push(lua.LString(f.Cause))
+		return 3
+	}
+	return 2
+}
+
+// noteFailure records a failed call if its task works for a health check.
+func noteFailure(ctx context.Context, f *Failure) {
+	rememberKill(ctx, f)
+	if _, isOfCheck := CheckDeadline(ctx); isOfCheck {
+		pausable.Of(ctx).NoteFailure()
+	}
+}
+
+// ValidCauses are the causes that Lua code can return.
+var ValidCauses = []string{
+	string(checks.Body), string(checks.Local), string(checks.Protocol), string(checks.Refused),
+	string(checks.Status), string(checks.TLS), string(checks.Timeout), string(checks.Unreachable),
+	string(checks.Verdict),
+}
+
+// ReadFailure returns the failure for a reason and a cause, both of which may be nil.
+func ReadFailure(reason, cause lua.LValue) (*Failure, error) {
+	f := &Failure{Cause: checks.Verdict, Reason: "no reason given"}
+	if lua.LVCanConvToString(reason) {
+		f.Reason = reason.String()
+	}
+	if cause == lua.LNil {
+		return f, nil
+	}
+	word := lua.LVAsString(cause)
+	if !slices.Contains(ValidCauses, word) {
+		return nil, errors.New("unknown cause " + args.Show(cause) + args.Hint(word, ValidCauses))
+	}
+	f.Cause = checks.Cause(word)
+	return f, nil
+}
+
+// NewTry returns the Lua function try(value, reason, cause). It returns its arguments,
+// unless the value is nil or false: then it ends the task with a [Failure]. Lua code that
+// catches it gets the reason as a string.
+func NewTry(L *lua.LState) *lua.LFunction {
+	return L.NewFunction(func(L *lua.LState) int {
+		if lua.LVAsBool(L.Get(1)) {
+			return L.GetTop()
+		}
+		raised := vm.AsRaised(L, L.Get(2))
+		passesOnCaughtError := raised != L.Get(2) && L.Get(3) == lua.LNil
+		if passesOnCaughtError {
+			L.Error(raised, 0)
+		}
+		f, err := ReadFailure(L.Get(2), L.Get(3))
+		if err != nil {
+			L.RaiseError("try: %v", err)
+		}
+		f.Killed = passesOnKill(vm.Context(L), f)
+		L.Error(&lua.LUserData{Value: f, Metatable: lua.LNil}, 0)
+		return 0
+	})
+}

@@ -1,0 +1,54 @@
+// Package unwatched notices when a policy function reads a value whose changes do not call that function again.
+package misuse
+
+import (
+	"context"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/ipvs"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/lua/vm"
+)
+
+// UnwatchedReads records such values for one call of a policy function. The VM lock guards it.
+type UnwatchedReads struct {
+	service ipvs.ServiceKey
+	first   string
+}
+
+type readsKey struct{}
+
+// RecordUnwatched returns the context for a call of the policy function of a virtual server.
+func RecordUnwatched(ctx context.Context, service ipvs.ServiceKey) (context.Context, *UnwatchedReads) {
+	r := &UnwatchedReads{service: service}
+	return context.WithValue(ctx, readsKey{}, r), r
+}
+
+// NoteUnwatched records a read, unless it happens outside a policy function or in a built-in policy.
+func NoteUnwatched(L *lua.LState, what string) {
+	r, isRecorded := vm.Context(L).Value(readsKey{}).(*UnwatchedReads)
+	if !isRecorded || r.first != "" {
+		return
+	}
+	if code, _ := vm.Caller(L); code != nil && !strings.HasPrefix(code.SourceName, host.LibraryPrefix) {
+		r.first = what
+	}
+}
+
+// NoteUnwatchedService records a read of the state of a virtual server, unless that is the function's own.
+func NoteUnwatchedService(L *lua.LState, service ipvs.ServiceKey) {
+	if r, isRecorded := vm.Context(L).Value(readsKey{}).(*UnwatchedReads); isRecorded && r.service != service {
+		NoteUnwatched(L, "another virtual server or monitor")
+	}
+}
+
+// Hint returns advice for the author of the function, or "" if it has read no such value.
+func (r *UnwatchedReads) Hint() string {
+	if r.first == "" {
+		return ""
+	}
+	return "the policy function reads " + r.first + ", whose changes do not call it again; " +
+		`to follow them, set every, as in policy = { every = "5s", decide = f }`
+}

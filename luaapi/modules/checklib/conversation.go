@@ -1,0 +1,121 @@
+package checklib
+
+import (
+	"slices"
+	"strconv"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/luaapi/bind/args"
+)
+
+// readHex reads bytes in hexadecimal digits. A dot matches any digit.
+func readHex(f *args.Fields, name string) checks.Hex {
+	if !f.Has(name) {
+		return checks.Hex{}
+	}
+	return parseHex(f, name, f.String(name, "00"))
+}
+
+// readExpectedHex reads expect_hex: one sequence of bytes, or a list of which all must be found.
+func readExpectedHex(f *args.Fields) checks.Hex {
+	const name = "expect_hex"
+	if f.Value(name).Type() != lua.LTTable {
+		return readHex(f, name)
+	}
+	texts := f.Strings(name)
+	if len(texts) == 0 {
+		f.Mistake(name, `want bytes such as "0d0a", or a list of them`)
+		return checks.Hex{}
+	}
+	all := parseHex(f, name, texts[0])
+	for _, text := range texts[1:] {
+		all = all.And(parseHex(f, name, text))
+	}
+	return all
+}
+
+func parseHex(f *args.Fields, name, text string) checks.Hex {
+	h, err := checks.ParseHex(text)
+	if err != nil {
+		f.Mistake(name, "%v", err)
+	}
+	return h
+}
+
+// readSend reads the data to send: send, or send_hex.
+func readSend(f *args.Fields) []byte {
+	text := f.String("send", "")
+	hex := readHex(f, "send_hex")
+	data, exact := hex.Bytes()
+	switch {
+	case !exact:
+		f.Mistake("send_hex", "want exact bytes; a dot works only in expect_hex")
+	case len(data) > 0 && text != "":
+		f.Mistake("send_hex", "cannot be combined with send")
+	case len(data) > 0:
+		return data
+	}
+	return []byte(text)
+}
+
+// readStep reads one step of a conversation.
+func readStep(f *args.Fields) checks.Step {
+	return checks.Step{
+		Send:        readSend(f),
+		Expect:      []byte(f.String("expect", "")),
+		ExpectMatch: readPattern(f, "expect_match"),
+		ExpectHex:   readExpectedHex(f),
+	}
+}
+
+var stepFields = []string{"send", "send_hex", "expect", "expect_match", "expect_hex"}
+
+// readSteps reads a conversation: the fields of one step, or steps, a list of
+// tables with these fields.
+func readSteps(f *args.Fields) []checks.Step {
+	single := readStep(f)
+	given := slices.ContainsFunc(stepFields, f.Has)
+	if !f.Has("steps") {
+		if !given {
+			return nil
+		}
+		return []checks.Step{single}
+	}
+	if given {
+		f.Mistake("steps", "cannot be combined with send and expect; write them as steps")
+	}
+	sub := f.Sub("steps")
+	if sub == nil {
+		return nil
+	}
+	if items := sub.List(); len(items) > 0 {
+		steps := stepsIn(sub, items)
+		for i := range steps {
+			steps[i].DiscardRest = f.Value("rules") == lua.LString("haproxy")
+		}
+		return steps
+	}
+	f.Mistake("steps", `want a list such as { { expect = "220" }, { send = "QUIT\r\n" } }`)
+	return nil
+}
+
+// stepsIn reads the items of a list of steps.
+func stepsIn(f *args.Fields, items []lua.LValue) (steps []checks.Step) {
+	for i, item := range items {
+		place := strconv.Itoa(i + 1)
+		table, ok := item.(*lua.LTable)
+		if !ok {
+			if item != lua.LNil {
+				f.Mistake(place, `want a table such as { send = "PING" } or { expect = "PONG" }, got %s`, args.ShowType(item))
+			}
+			continue
+		}
+		steps = append(steps, readStep(f.Item(i+1)))
+		if first, _ := table.Next(lua.LNil); first == lua.LNil {
+			f.Mistake(place, "neither sends nor expects anything")
+		}
+	}
+	return steps
+}

@@ -1,0 +1,107 @@
+package checklib
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/settings"
+)
+
+// readHTTP reads check.http {...}.
+func readHTTP(f *args.Fields, to Route) Probe {
+	return newHTTP(f, to, readRequest(f, to))
+}
+
+// readHTTPS reads check.https {...}.
+func readHTTPS(f *args.Fields, to Route) Probe {
+	set := readRequest(f, to)
+	set.TLS, set.TLSSettings = true, settings.ReadTLSSettings(f)
+	return newHTTP(f, to, set)
+}
+
+func newHTTP(f *args.Fields, to Route, set checks.HTTP) Probe {
+	if to.ViaService && set.Through.IsValid() {
+		f.Mistake("through", `cannot be combined with via = "service"`)
+	}
+	probe, err := checks.NewHTTP(set)
+	return accepted(f, probe, err)
+}
+
+// readRequest reads the request, and the conditions for its response.
+func readRequest(f *args.Fields, to Route) checks.HTTP {
+	rules := readAnswerRules(f)
+	return checks.HTTP{
+		Route:           to.Route,
+		Proxy:           settings.ReadProxyProtocol(f),
+		Through:         settings.ReadProxyAddr(f),
+		ProxyFor:        f.String("proxy_for", ""),
+		ProxyAuth:       settings.RequireUser(f, "proxy_auth", settings.ReadUser(f, "proxy_auth")),
+		Version:         checks.HTTPVersion(f.Enum("version", "", "1.0", "1.1", "2")),
+		Method:          f.String("method", ""),
+		Path:            f.String("path", ""),
+		AnyPath:         rules.anyPath,
+		Host:            f.String("host", ""),
+		Header:          readHeaders(f),
+		Auth:            settings.ReadStrictAuth(f),
+		RequestBody:     []byte(f.String("request_body", "")),
+		Redirects:       f.Int("redirects", rules.redirects, 0, checks.MaxRedirects),
+		Reuse:           f.Bool("reuse", false),
+		Status:          readStatus(f, "status", rules.status),
+		DegradedStatus:  readStatus(f, "degraded_status", ""),
+		HeaderWants:     readHeaderWants(f),
+		BodyContains:    f.String("body", ""),
+		BodyMatch:       readPattern(f, "body_match"),
+		JSON:            readJSONWants(f),
+		BodyLimit:       f.Int("body_limit", 0, 1, 16<<20),
+		KeepsResponse:   hasFunction(f),
+		PartialBody:     rules.partialBody,
+		DegradedLatency: f.Duration("degraded_latency", 0, time.Millisecond),
+		MaxLatency:      f.Duration("max_latency", 0, time.Millisecond),
+	}
+}
+
+// readHeaders reads headers: a table of strings by name.
+func readHeaders(f *args.Fields) http.Header {
+	header := http.Header{}
+	for name, value := range f.StringMap("headers") {
+		header[name] = []string{value}
+	}
+	return header
+}
+
+// readStatus reads a set of status codes: 200, "200-299,301", or a list of
+// these. Without the field it reads def; empty is no set.
+func readStatus(f *args.Fields, name, def string) checks.StatusSet {
+	text := def
+	switch v := f.Value(name).(type) {
+	case *lua.LNilType:
+		if def == "" {
+			return checks.StatusSet{}
+		}
+	case lua.LString:
+		text = string(v)
+	case lua.LNumber:
+		text = v.String()
+	case *lua.LTable:
+		var items []string
+		for i, item := range f.Sub(name).List() {
+			if !lua.LVCanConvToString(item) {
+				f.Sub(name).Mistake(strconv.Itoa(i+1), `want a status such as 200 or "200-299", got %s`, args.Show(item))
+				continue
+			}
+			items = append(items, item.String())
+		}
+		text = strings.Join(items, ",")
+	}
+	set, err := checks.ParseStatusSet(text)
+	if err != nil {
+		f.Mistake(name, "%v", err)
+	}
+	return set
+}

@@ -1,0 +1,245 @@
+package notify
+
+import (
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine/model/problem"
+	"luavs/engine/status/summary"
+	"luavs/luaapi/bind/object"
+)
+
+// These are the kinds of messages and alerts. Receivers match on them, so they never change.
+const (
+	kindProblem  = "problem"
+	kindResolved = "resolved"
+	kindNote     = "note"
+	kindTest     = "test"
+)
+
+// A severity says how urgent an alert is. The words are those of PagerDuty and of most Prometheus rules.
+type severity string
+
+const (
+	critical          = severity(problem.Critical)
+	warning           = severity(problem.Warning)
+	info     severity = "info"
+)
+
+// An alertName is the name of a problem, such as "server-down". For a note or a test it equals the kind.
+type alertName string
+
+// nameRemoved names a resolved problem whose real name is unknown, because only its ID was saved.
+const nameRemoved alertName = "removed"
+
+// An alert is the machine-readable form of one problem or note. Between the first message and the one that resolves the
+// problem only Kind and Summary change, so that a receiver can match the two.
+type alert struct {
+	Kind     string    `json:"kind"`
+	Name     alertName `json:"name"`
+	Key      string    `json:"key"`
+	Severity severity  `json:"severity"`
+	Service  string    `json:"service"`
+	Server   string    `json:"server"`
+
+	// Director is empty if the alert belongs to a whole cluster or VRRP pair.
+	Director string `json:"director"`
+	Summary  string `json:"summary"`
+}
+
+// subject names what the alert is about, such as "web1 in shop".
+func (a alert) subject() string {
+	return problem.Problem{ServiceName: a.Service, Server: a.Server}.Subject()
+}
+
+// problemName returns the name of the problem that the alert is about.
+func (a alert) problemName() problem.Name { return problem.Name(a.Name) }
+
+// isUnnamed reports whether the alert is empty, which happens when the store had room only for the ID of its problem.
+func (a alert) isUnnamed() bool { return a.Key == "" }
+
+func (a alert) isCriticalProblem() bool { return a.Kind == kindProblem && a.Severity == critical }
+
+// sentence returns a finished text about the alert as a statement.
+func (a alert) sentence(text string) summary.Statement {
+	return summary.Statement{Subject: a.Service, Effect: text, IsSentence: true}
+}
+
+const resolvedPrefix = "Resolved: "
+
+// resolvedAs returns the alert that resolves a, with a new summary.
+func (a alert) resolvedAs(summary string) alert {
+	a.Kind = kindResolved
+	a.Summary = resolvedPrefix + summary
+	return a
+}
+
+// An origin is the sender of alerts. It is part of their keys, so that the alerts of different policies and directors
+// stay apart at the receiver. The director is empty if several directors must produce the same keys.
+type origin struct {
+	director, policy string
+
+	// site takes the place of the director in the keys of joint problems that name no virtual server. Without it, all
+	// pairs with a file of the same name would resolve each other's alerts. It may be empty.
+	site string
+
+	// policies is [model.ProblemList.Policies], on which the [commonID] of a problem depends.
+	policies map[string]bool
+}
+
+func (o origin) isCommon() bool { return o.director == "" }
+
+// idOf returns the ID under which the origin reports a problem.
+func (o origin) idOf(p problem.Problem) problemID {
+	if o.isCommon() {
+		return commonID(p.Key(), o.policies)
+	}
+	return idOf(p.Key())
+}
+
+func checksum(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
+
+func (o origin) keyOf(id problemID) string {
+	return fmt.Sprintf("luavs-%08x%s", checksum(o.director+" "+o.policy), id.keySuffix())
+}
+
+// keySuffix returns the part of a problem's key that is the same for all origins.
+func (id problemID) keySuffix() string { return fmt.Sprintf("-%08x", id) }
+
+// identify returns the alert with its Key and Director filled in.
+func (o origin) identify(a alert, id problemID) alert {
+	a.Key = o.keyOf(id)
+	a.Director = o.director
+	return a
+}
+
+// oneOffAlert returns the alert for a note or a test. No later alert resolves it.
+func (o origin) oneOffAlert(kind, text string) alert {
+	a := alert{Kind: kind, Name: alertName(kind), Severity: info, Summary: text}
+	id := problemID(checksum(kind + " " + text))
+	return o.identify(a, id)
+}
+
+// ownOrigin returns the origin of the alerts that concern this director alone.
+func (n *Notifier) ownOrigin() origin {
+	o := origin{policy: filepath.Base(n.host.Name)}
+	if list := n.problemList(); list != nil {
+		o.director = list.Director
+	}
+	if o.director == "" {
+		// An error leaves the name empty, which only makes the keys less specific.
+		o.director, _ = os.Hostname()
+	}
+	return o
+}
+
+// commonOrigin returns the origin of the alerts that any director of the pair or cluster may resolve.
+func (n *Notifier) commonOrigin(policies map[string]bool) origin {
+	o := origin{policy: filepath.Base(n.host.Name), policies: policies}
+	if n.host.VIPs == nil {
+		return o
+	}
+	for _, vip := range n.host.VIPs() {
+		if len(vip.Addresses) > 0 {
+			o.site = vip.Addresses[0].Prefix.Addr().String()
+			break
+		}
+	}
+	return o
+}
+
+// A notification is a message with its alerts. It repeats some fields of the first alert, which is the one that the
+// subject describes. Its JSON form is the body that notify.webhook sends.
+type notification struct {
+	Message
+	Key      string   `json:"key"`
+	Severity severity `json:"severity"`
+	Service  string   `json:"service"`
+	Server   string   `json:"server"`
+	Alerts   []alert  `json:"alerts"`
+
+	// headline is a shorter subject for mail, without the addresses, times and causes of critical problems. It is empty
+	// unless the message is a summary.
+	headline string
+}
+
+// newNotification combines a message with its alerts, of which there must be at least one.
+func newNotification(message Message, alerts []alert) notification {
+	first := alerts[0]
+	return notification{
+		Message:  message,
+		Key:      first.Key,
+		Severity: first.Severity,
+		Service:  first.Service,
+		Server:   first.Server,
+		Alerts:   alerts,
+	}
+}
+
+func (m notification) beginsCriticalProblem() bool {
+	return m.Kind == kindProblem && m.Severity == critical
+}
+
+// notificationOf returns a notification whose text has one line for each alert.
+func notificationOf(alerts ...alert) notification {
+	var summaries []string
+	for _, a := range alerts {
+		summaries = append(summaries, a.Summary)
+	}
+	message := Message{Kind: alerts[0].Kind, Subject: summaries[0], Text: strings.Join(summaries, "\n")}
+	return newNotification(message, alerts)
+}
+
+// table returns the notification as a Lua table, with the same keys as its JSON form.
+func (m notification) table(L *lua.LState) *lua.LTable {
+	table := object.StringTable(L, map[string]string{
+		"kind":     m.Kind,
+		"subject":  m.Subject,
+		"text":     m.Text,
+		"host":     m.Host,
+		"policy":   m.Policy,
+		"key":      m.Key,
+		"severity": string(m.Severity),
+		"service":  m.Service,
+		"server":   m.Server,
+	})
+	alerts := object.List(L, m.Alerts, func(a alert) lua.LValue { return a.table(L) })
+	table.RawSetString("alerts", alerts)
+	return table
+}
+
+// table returns the alert as a Lua table, with the same keys as its JSON form.
+func (a alert) table(L *lua.LState) *lua.LTable {
+	return object.StringTable(L, map[string]string{
+		"kind":     a.Kind,
+		"name":     string(a.Name),
+		"key":      a.Key,
+		"severity": string(a.Severity),
+		"service":  a.Service,
+		"server":   a.Server,
+		"director": a.Director,
+		"summary":  a.Summary,
+	})
+}
+
+// alertFor returns the alert for a problem, without a summary.
+func (o origin) alertFor(p problem.Problem) alert {
+	a := alert{
+		Kind:     kindProblem,
+		Name:     alertName(p.Name),
+		Severity: severity(p.Severity),
+		Service:  p.ServiceName,
+		Server:   p.Server,
+	}
+	id := o.idOf(p)
+	a = o.identify(a, id)
+	if o.isCommon() && p.Name.Kind().Joint && p.Service == "" {
+		a.Key = origin{director: o.site, policy: o.policy}.keyOf(id)
+	}
+	return a
+}

@@ -1,0 +1,189 @@
+package notify
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/textproto"
+	"strconv"
+	"strings"
+	"time"
+
+	"luavs/internal/feed"
+	"luavs/internal/textfmt"
+	"luavs/luaapi/lua/vm"
+)
+
+const (
+	// The delay after a failed delivery starts at firstRetryDelay, and doubles up to maxRetryDelay.
+	firstRetryDelay = 10 * time.Second
+	maxRetryDelay   = 5 * time.Minute
+
+	// maxCriticalRetryDelay replaces maxRetryDelay while a critical problem is undelivered.
+	maxCriticalRetryDelay = 30 * time.Second
+
+	// maxRetryAfter limits how long a receiver can postpone messages with a Retry-After header.
+	maxRetryAfter = time.Hour
+)
+
+// A backoff spaces out the attempts to deliver something. Its zero value means that nothing has failed.
+type backoff struct {
+	failures    int
+	nextAttempt time.Time
+
+	// notBefore is the earliest time that the receiver allows with Retry-After. Even urgent messages respect it.
+	notBefore time.Time
+
+	// admitsNews is true if the failure was a refusal of single messages, which delays only their own retries.
+	admitsNews bool
+
+	// err describes the last failure for the status.
+	err error
+}
+
+// fail records a failed attempt. The next one is at most maxDelay away, unless the receiver asks for a longer delay.
+func (b *backoff) fail(err error, maxDelay time.Duration) {
+	b.failures++
+	b.err = fmt.Errorf("%w; will retry", err)
+	delay := feed.Backoff{First: firstRetryDelay, Max: maxDelay}.Delay(b.failures)
+
+	if response, ok := errors.AsType[*statusError](err); ok {
+		b.notBefore = time.Now().Add(response.retryAfter)
+		if response.retryAfter > delay {
+			delay = response.retryAfter
+			shown := textfmt.ShortDuration(delay.Round(time.Second))
+			b.err = fmt.Errorf("%w after %s, as the receiver asks", b.err, shown)
+		}
+	}
+	b.nextAttempt = time.Now().Add(delay)
+}
+
+// expedite allows the next attempt as soon as the receiver does, and starts over with the shortest delay.
+func (b *backoff) expedite() {
+	b.failures = 0
+	b.nextAttempt = b.notBefore
+}
+
+// admitNews allows an attempt for new messages if the failure does not concern them. The delays keep growing.
+func (b *backoff) admitNews() {
+	if b.admitsNews {
+		b.nextAttempt = b.notBefore
+	}
+}
+
+func (b *backoff) isWaiting() bool { return time.Now().Before(b.nextAttempt) }
+
+// A statusError is an HTTP response other than 2xx.
+type statusError struct {
+	status int
+
+	// excerpt is the start of the body, as the function [excerpt] formats it.
+	excerpt string
+
+	// retryAfter is the delay that the Retry-After header asks for, or zero.
+	retryAfter time.Duration
+}
+
+func (e *statusError) Error() string {
+	isRedirect := e.status/100 == 3
+	if isRedirect {
+		return fmt.Sprintf("status %d: the URL redirects; use the final URL", e.status)
+	}
+	return fmt.Sprintf("status %d%s", e.status, e.excerpt)
+}
+
+// errMailRejected marks the error for a mail that the server has read and then refused permanently.
+var errMailRejected = errors.New("the mail was rejected")
+
+// isContentRejection reports whether a receiver has rejected the content of one message, and so may accept others.
+func isContentRejection(err error) bool {
+	if errors.Is(err, errMailRejected) {
+		return true
+	}
+	response, ok := errors.AsType[*statusError](err)
+	if !ok || response.retryAfter > 0 {
+		return false
+	}
+	switch response.status {
+	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		return true
+	}
+	return false
+}
+
+// An unsentError is a failure before any part of the message has left, such as a refused connection.
+type unsentError struct{ error }
+
+func (e unsentError) Unwrap() error { return e.error }
+
+func isUnsent(err error) bool {
+	_, ok := errors.AsType[unsentError](err)
+	return ok
+}
+
+// mayHaveArrived reports whether a receiver may have acted on a message whose delivery has failed. It has not if the
+// message has never left, or was refused. A status from 500 on may come from a gateway that has given up.
+func mayHaveArrived(err error) bool {
+	if response, ok := errors.AsType[*statusError](err); ok {
+		return response.status >= http.StatusInternalServerError
+	}
+	_, isMailReply := errors.AsType[*textproto.Error](err)
+	_, isRefusal := errors.AsType[*refusedError](err)
+	return !isUnsent(err) && !isMailReply && !isRefusal
+}
+
+// A functionError is the failure of the function of notify.call, or of the body function of a webhook.
+type functionError struct{ error }
+
+func (e functionError) Unwrap() error { return e.error }
+
+// mayBeUnknownIncident reports whether a resolution may have failed because its receiver has no such incident.
+func mayBeUnknownIncident(err error) bool {
+	if response, ok := errors.AsType[*statusError](err); ok {
+		return response.status == http.StatusNotFound
+	}
+	_, isFunction := errors.AsType[functionError](err)
+	return isFunction && !policyWasReplaced(err)
+}
+
+func policyWasReplaced(err error) bool {
+	return errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed)
+}
+
+// isTransient reports whether a receiver has responded that it is overloaded or broken for now.
+func isTransient(err error) bool {
+	response, ok := errors.AsType[*statusError](err)
+	if !ok {
+		return false
+	}
+	return response.status == http.StatusTooManyRequests || response.status >= http.StatusInternalServerError
+}
+
+func isRateLimit(err error) bool {
+	response, ok := errors.AsType[*statusError](err)
+	return ok && response.status == http.StatusTooManyRequests
+}
+
+// retryAfterOf returns the delay that the response from a URL asks for, or zero. The header names are in lower case.
+func retryAfterOf(url string, header func(name string) string) time.Duration {
+	unit := time.Second
+	// Discord counts milliseconds, unless the URL has a version, as in /api/v10/webhooks/.
+	isUnversionedDiscord := strings.Contains(url, "/api/webhooks/") && header("x-ratelimit-reset-after") != ""
+	if isUnversionedDiscord {
+		unit = time.Millisecond
+	}
+	return parseRetryAfter(header("retry-after"), unit)
+}
+
+// parseRetryAfter returns the delay that a Retry-After header asks for (RFC 9110, 10.2.3), or zero.
+func parseRetryAfter(value string, unit time.Duration) time.Duration {
+	date, err := http.ParseTime(value)
+	if err == nil {
+		delay := max(0, time.Until(date))
+		return min(delay, maxRetryAfter)
+	}
+	// On an error, ParseUint returns zero for what is not a number, and the maximum for a number that is too large.
+	// Both are the right result here.
+	count, _ := strconv.ParseUint(value, 10, 32)
+	return min(time.Duration(count)*unit, maxRetryAfter)
+}

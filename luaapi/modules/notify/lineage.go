@@ -1,0 +1,129 @@
+package notify
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"luavs/engine/model/problem"
+	"luavs/engine/store/identity"
+)
+
+// A lineage is what all versions of a notifier share, from one reload to the next. A delivery outlasts a reload, so the
+// versions take turns, and none loads the saved problems while an earlier one can still change them.
+type lineage struct {
+	newest atomic.Pointer[Notifier]
+
+	// turn is full during a run. It guards the fields below.
+	turn chan struct{}
+
+	// lastSettings has the settings of the version that has run last.
+	lastSettings identity.Sketch
+
+	// pausedUntil is when minInterval has passed since the last delivered message.
+	pausedUntil time.Time
+
+	// lastSeenPaused is the last run during an operator's pause, and holdsNews the result of [Notifier.followPause].
+	lastSeenPaused time.Time
+	holdsNews      bool
+
+	// retries delays the next attempt after a failure that would hit any message, such as a timeout.
+	retries backoff
+
+	// refusals lets the messages that the receiver refuses take turns.
+	refusals refusals
+
+	// overloads does the same for those that get 5xx or 429. That may be a rate limit, whose next slot belongs to a page,
+	// so they take turns only within the classes of [criticalFirst].
+	overloads refusals
+
+	// relievedAt says for each outage when this director was last relieved of it; see [Notifier.withoutRelieved].
+	relievedAt map[problem.Key]time.Time
+
+	// hasUnseenFailure is true if a delivery has failed after a reload, when the status no longer shows its version.
+	hasUnseenFailure bool
+
+	// lateStarts has the outages of the servers that have not become healthy within their grace.
+	lateStarts map[problem.Key]lateStart
+
+	// recoveries makes the end of a critical problem urgent.
+	recoveries recoveryWatch
+
+	// responsibility decides which problems this director reports, and which it leaves to another director.
+	responsibility responsibility
+
+	// refreshed says how far an unfinished refresh has got.
+	refreshed refreshProgress
+
+	// offline has the pages that may be due to this director's link, and tenures the evidence for those of the others.
+	offline offlinePages
+	tenures tenures
+}
+
+func newLineage(first *Notifier) *lineage {
+	l := &lineage{turn: make(chan struct{}, 1), offline: newOfflinePages()}
+	l.newest.Store(first)
+	return l
+}
+
+// TakeOver continues the same notifier in the previous version of the policy. A reload is no change of the problems, so
+// even frequent ones delay no message. TakeOver must precede the first [Notifier.Run], and does not block.
+func (n *Notifier) TakeOver(previous *Notifier) {
+	previous.mu.Lock()
+	first, last, covered := previous.firstChange, previous.lastChange, previous.coveredChecksum
+	notes, moved := slices.Clone(previous.notes), maps.Clone(previous.movedNotes)
+	previous.mu.Unlock()
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lineage = previous.lineage
+	n.newest.Store(n)
+	n.coveredChecksum = covered
+	if n.notes == nil {
+		n.notes, n.movedNotes = notes, moved
+	}
+	if !first.IsZero() {
+		n.firstChange, n.lastChange = first, last
+	}
+}
+
+// wasEdited reports whether a version with other settings has replaced this one.
+func (n *Notifier) wasEdited() bool { return n.newest.Load().settings != n.settings }
+
+// awaitTurn waits until no other version runs. Unless it returns false, the caller must call [lineage.endTurn].
+func (n *Notifier) awaitTurn(ctx context.Context) bool {
+	select {
+	case n.turn <- struct{}{}:
+	case <-ctx.Done():
+		return false
+	}
+	if n.newest.Load() != n {
+		n.endTurn()
+		return false
+	}
+	if n.settings != n.lastSettings {
+		// Retry-After was the response to other settings, such as a wrong token.
+		n.lastSettings = n.settings
+		n.retries.notBefore = time.Time{}
+		// The receiver has even the refreshed alerts with the former settings.
+		n.refreshed = nil
+	}
+	if !n.hasRun {
+		// The edit may have corrected the notifier, or shortened its pause.
+		n.hasRun = true
+		n.retries.expedite()
+		n.pausedUntil = time.Now().Add(min(time.Until(n.pausedUntil), n.minInterval))
+		n.restoreRefresh()
+	}
+	return true
+}
+
+func (l *lineage) endTurn() { <-l.turn }
+
+// handOnFailure leaves the failure of a version that was replaced during its run to the next version.
+func (n *Notifier) handOnFailure() {
+	hasFailed := n.retries.err != nil && !policyWasReplaced(n.retries.err)
+	n.hasUnseenFailure = hasFailed && n.newest.Load() != n
+}

@@ -1,0 +1,193 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/mail"
+	"slices"
+	"strings"
+	"time"
+
+	gomail "github.com/wneessen/go-mail"
+	"github.com/wneessen/go-mail/smtp"
+
+	"luavs/checks"
+	"luavs/internal/dns"
+)
+
+// maxReplies limits all replies of a mail server together, in bytes.
+const maxReplies = 1 << 20
+
+// A limitedConn is a connection whose reads go through a size limit.
+type limitedConn struct {
+	net.Conn
+	limited io.Reader
+}
+
+func (c limitedConn) Read(b []byte) (int, error) { return c.limited.Read(b) }
+
+// send delivers one mail over a new connection.
+func (m *mailer) send(ctx context.Context, message Message) error {
+	conn, err := dns.Dialer{}.DialContext(ctx, "tcp", m.server)
+	if err != nil {
+		return unsentError{err}
+	}
+	defer conn.Close()
+
+	// The SMTP client takes no context, so an expired deadline interrupts it instead.
+	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Now()) })
+	defer stop()
+
+	limited := limitedConn{Conn: conn, limited: io.LimitReader(conn, maxReplies)}
+	client, err := m.openSession(limited, message.Host)
+	if err != nil {
+		return unsentError{err}
+	}
+	return m.deliver(client, message)
+}
+
+// openSession greets the server, starts TLS and logs in. The host is the name of this director.
+func (m *mailer) openSession(conn net.Conn, host string) (*smtp.Client, error) {
+	if m.secure == implicitTLS {
+		conn = tls.Client(conn, m.tls.Config())
+	}
+	name, _, _ := net.SplitHostPort(m.server)
+	c, err := smtp.NewClient(conn, name)
+	if err != nil {
+		return nil, err
+	}
+
+	helo := cmp.Or(m.helo, greetingName(host, conn.LocalAddr()))
+	if err := c.Hello(helo); err != nil {
+		return nil, err
+	}
+	if m.secure == startTLS {
+		if err := c.StartTLS(m.tls.Config()); err != nil {
+			return nil, explainStartTLS(err)
+		}
+	}
+	if err := m.login(c, name); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// explainStartTLS adds the likely fix to an error of STARTTLS.
+func explainStartTLS(err error) error {
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		const advice = "set roots to the server's CA, or server_name to a name in its certificate"
+		return fmt.Errorf("start TLS: %w; %s", err, advice)
+	}
+	return fmt.Errorf(`start TLS: %w; for a relay without it, write tls = "none"`, err)
+}
+
+// login authenticates if a user or a password is set. It uses PLAIN, or LOGIN with a server that offers only that, as
+// Exchange does.
+func (m *mailer) login(c *smtp.Client, serverName string) error {
+	password, err := m.passwordFile.Or(m.password)
+	if err != nil {
+		return err
+	}
+	if m.user == "" && password == "" {
+		return nil
+	}
+
+	// A password must never travel to another machine in clear text.
+	const allowUnencrypted = false
+	_, list := c.Extension("AUTH")
+	offered := strings.Fields(strings.ToUpper(list))
+	if slices.Contains(offered, "LOGIN") && !slices.Contains(offered, "PLAIN") {
+		return c.Auth(smtp.LoginAuth(m.user, password, serverName, allowUnencrypted))
+	}
+	return c.Auth(smtp.PlainAuth("", m.user, password, serverName, allowUnencrypted))
+}
+
+// deliver sends a mail to all recipients that the server accepts. If the server refuses some, the mail names them, and
+// the error is a [refusedError]. It does not use [gomail.Client.Send], which sends nothing if one address is refused.
+func (m *mailer) deliver(c *smtp.Client, message Message) error {
+	from := &mail.Address{Address: cmp.Or(m.from.Address, "luavs@"+mailDomain(message.Host))}
+	if err := c.Mail(from.String()); err != nil {
+		return fmt.Errorf("from %s: %w", from.Address, err)
+	}
+
+	refused := &refusedError{reasons: map[string]error{}}
+	for _, to := range m.recipients() {
+		err := c.Rcpt(to.String())
+		if err == nil {
+			refused.delivered = true
+			continue
+		}
+		refused.reasons[to.Address] = err
+		message.Text += refusalNote(to.Address, err)
+	}
+	if !refused.delivered {
+		return refused
+	}
+
+	if err := sendData(c, m.compose(from.Address, message)); err != nil {
+		return err
+	}
+	if len(refused.reasons) > 0 {
+		return refused
+	}
+	return nil
+}
+
+// refusalNote returns the paragraph that tells the other recipients who has not received a mail.
+func refusalNote(to string, reason error) string {
+	verb := "deferred"
+	if isPermanent(reason) {
+		verb = "refused"
+	}
+	return fmt.Sprintf("\n\nThe mail server %s %s: %v", verb, to, reason)
+}
+
+// sendData transfers the content of a mail, and ends the session.
+func sendData(c *smtp.Client, content *gomail.Msg) error {
+	w, err := c.Data()
+	if err != nil {
+		return err
+	}
+	if _, err := content.WriteTo(w); err != nil {
+		return err
+	}
+	defer c.Quit()
+
+	// Close reads the server's verdict on the content.
+	err = w.Close()
+	if isPermanent(err) {
+		return fmt.Errorf("%w: %w", errMailRejected, err)
+	}
+	return err
+}
+
+// mailDomain returns a host name as mail servers accept it. Exim, for one, refuses underscores.
+func mailDomain(host string) string {
+	return cmp.Or(strings.ReplaceAll(host, "_", "-"), "localhost")
+}
+
+func (m *mailer) recipients() (all []*mail.Address) {
+	for _, to := range m.to {
+		all = append(all, &mail.Address{Address: to})
+	}
+	return all
+}
+
+func (m *mailer) compose(from string, message Message) *gomail.Msg {
+	subject := checks.OneLine("[" + message.Host + "] " + message.Subject)
+	body := fmt.Sprintf("%s\n\nSent by %s on %s.\n", message.Text, message.Policy, message.Host)
+
+	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	msg.FromMailAddress(&mail.Address{Name: cmp.Or(m.from.Name, "LuaVS"), Address: from})
+	msg.ToMailAddress(m.recipients()...)
+	msg.Subject(checks.Printable(subject, maxMailSubject))
+	// This header suppresses automatic replies, such as out-of-office notices (RFC 3834).
+	msg.SetGenHeader("Auto-Submitted", "auto-generated")
+	msg.SetBodyString(gomail.TypeTextPlain, body)
+	return msg
+}

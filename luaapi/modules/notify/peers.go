@@ -1,0 +1,130 @@
+package notify
+
+import (
+	"maps"
+
+	"luavs/engine/ha/cluster"
+	"luavs/engine/model/problem"
+)
+
+// maxSharedChanges limits the log entries and the relay requests of a director, so that each list fits into one write
+// to etcd. The next director in charge repeats a problem without an entry, and further requests wait for a report.
+const maxSharedChanges = 250
+
+// peers is this director's view of the same notifier on all directors that share. Each director publishes two values,
+// which only it writes and all others read:
+//
+//   - Its log says what it has delivered, so that no other director repeats that. A log remains valid after its
+//     director has gone.
+//   - Its state says which VRRP roles it has, and what it asks the others to deliver.
+//
+// At each run, a notifier calls [peers.syncLog] and [peers.syncStates]. Neither depends on the other.
+type peers struct {
+	group  *cluster.Group
+	file   string
+	logs   peerValues[notificationLog]
+	states peerValues[peerState]
+
+	// log merges the logs of all directors.
+	log notificationLog
+
+	// others has the names of the other connected directors. It is empty while no director has published a state.
+	others []string
+
+	// lagging has the directors that have not answered the latest ping.
+	lagging map[string]lag
+
+	// hasDelivered is true if this director has delivered something since the last syncLog. Another report must
+	// follow, because the log may have a second alert for the same problem, from a director whose file had another name.
+	hasDelivered bool
+
+	// hasNoNotes is true if the last call of [peers.publishNotes] had none.
+	hasNoNotes bool
+
+	lastStamp stamp
+}
+
+// A peerState is the current state of the notifier on one director. It counts only while that director is connected.
+type peerState struct {
+	Priorities    priorities        `json:"claims,omitempty"`
+	RelayRequests []sharedChange    `json:"offers,omitempty"`
+	Unreported    []problem.Problem `json:"sightings,omitempty"`
+
+	// WaitingNotes are those that the director has yet to send. They count only after it has gone.
+	WaitingNotes []sharedChange `json:"waiting,omitempty"`
+
+	// Joint counts even after the director has gone.
+	Joint sightings `json:"joint,omitempty"`
+
+	// Inquiry asks the others for their [tenures], and Answers has this director's responses by the name of the one that
+	// asks.
+	Inquiry stamp                   `json:"inquiry,omitempty"`
+	Answers map[string]tenureAnswer `json:"answers,omitempty"`
+
+	// Round is the number of the last ping that the director has started or answered; see [peers.ping].
+	Round uint64 `json:"round,omitempty"`
+}
+
+// newPeers returns the peers of the notifier with an ID in a policy file. It reads the logs of all files, because an
+// alert keeps its key when its file is renamed.
+func newPeers(group *cluster.Group, file, id string) *peers {
+	// These keys are stored and replicated, so they never change. Nor do the JSON keys of the values.
+	logsPrefix := cluster.Key{Topic: id, Name: "receipts/"}
+	statesPrefix := cluster.Key{Topic: id, Name: "presences/" + file + "/"}
+	return &peers{
+		group:  group,
+		file:   file,
+		logs:   peerValues[notificationLog]{group: group, prefix: logsPrefix, self: file + "/" + group.Name},
+		states: peerValues[peerState]{group: group, prefix: statesPrefix, self: group.Name},
+		log:    notificationLog{},
+	}
+}
+
+// syncStates exchanges states with the other directors, and notes which of them are connected and responsive.
+func (ps *peers) syncStates(own priorities) {
+	// Publishing comes first, because it reads all states, and sets the round that the others are expected to reach.
+	ps.publishPriorities(own)
+	ps.states.renew()
+
+	ps.others = ps.connectedPeers()
+	ps.updateLagging()
+}
+
+// publishPriorities publishes the state of this director, which also answers the latest ping. New priorities can make
+// another director responsible, so they start a new round, in which that director shows that its notifier still runs.
+func (ps *peers) publishPriorities(own priorities) {
+	next := ps.currentState()
+	if !maps.Equal(own, next.Priorities) {
+		next.Priorities = own
+		next.Round++
+	}
+	ps.states.publish(next)
+}
+
+// hasStates reports whether any director has published more than its round. In a cluster, that is rare.
+func (ps *peers) hasStates() bool {
+	for _, p := range ps.states.values {
+		if len(p.Priorities)+len(p.RelayRequests)+len(p.Unreported)+len(p.Joint)+len(p.WaitingNotes) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// connectedPeers returns the names of the other connected directors, or nil if there is no state to evaluate.
+func (ps *peers) connectedPeers() (names []string) {
+	// The status of a large cluster is expensive.
+	if !ps.hasStates() {
+		return nil
+	}
+	status := ps.group.Status()
+	if status == nil {
+		return nil
+	}
+	for _, director := range status.Directors {
+		if director.Name != ps.group.Name {
+			names = append(names, director.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,251 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"luavs/engine/ha/leadership"
+	"luavs/engine/model"
+	"luavs/engine/model/problem"
+	"luavs/ipvs"
+)
+
+// A responsibility decides which problems this director reports, and which it leaves to the leader of its cluster or to
+// the master of its VRRP pair.
+type responsibility struct {
+	// elections says which director is currently the leader of the cluster, and the master for each virtual server.
+	elections leadership.Results
+
+	// sharesCommands is true if operator commands, such as drains, are replicated to the other directors.
+	sharesCommands bool
+
+	// leftToOthers has the names of the elections whose problems another director reports.
+	leftToOthers map[string]bool
+
+	// unopposedSince says for each vrrp since when this director is a backup that nobody outranks.
+	unopposedSince map[string]time.Time
+
+	// presumed has the problems that this director, as a VRRP backup without share, assumes the master has reported.
+	presumed map[problemID]presumption
+
+	// joint follows the problems that only some directors may see.
+	joint jointProblems
+}
+
+// isStandby reports whether another director leads the cluster.
+func (resp *responsibility) isStandby() bool {
+	return resp.elections.Leader.Location == leadership.Elsewhere
+}
+
+// whoReports returns which director reports a problem. Each director reports for itself, unless the problem is of a
+// kind that all directors see alike, such as a server that is down.
+// See [responsibility.trackerForJoint] for the exception.
+func (resp *responsibility) whoReports(p problem.Problem) leadership.Result {
+	if !p.Name.Kind().Shared {
+		return leadership.Result{Location: leadership.Here, Basis: leadership.Alone}
+	}
+	if resp.isKnownOnlyHere(p) {
+		// The VRRP master may not see this problem, so it cannot be left to the master.
+		return resp.elections.Leader
+	}
+	return resp.electionFor(p)
+}
+
+// electionFor returns who is in charge of the subject of a problem.
+func (resp *responsibility) electionFor(p problem.Problem) leadership.Result {
+	// A problem has its addresses only as text, because it is also the form that releases save and publish as JSON. A
+	// problem without a virtual server yields the zero key, which stands for the policy as a whole.
+	key, _ := ipvs.ParseServiceKey(p.Service)
+	return resp.elections.For(key)
+}
+
+// electionIn names the election that decides who resolves a problem in a tracker. It is empty for a director's own.
+func (resp *responsibility) electionIn(t *tracker, p problem.Problem) string {
+	if p.Name.Kind().Joint && t.origin.isCommon() {
+		return resp.electionFor(p).Election
+	}
+	return resp.whoReports(p).Election
+}
+
+// isJoint reports whether the directors report a problem by the rules in joint.go.
+func (resp *responsibility) isJoint(p problem.Problem) bool {
+	if !resp.sharesCommands || !p.Name.Kind().Joint {
+		return false
+	}
+	isOwnCertificate := p.Name == problem.CertificateExpiring && p.Service == ""
+	return !isOwnCertificate && !resp.isKnownOnlyHere(p) && resp.electionFor(p).Basis != leadership.Alone
+}
+
+// isKnownOnlyHere reports whether the other director of a pair cannot see a problem: it concerns a server on this
+// director's loopback interface, or a drain that is not replicated.
+func (resp *responsibility) isKnownOnlyHere(p problem.Problem) bool {
+	// A problem without a real server yields the zero address, which is not a loopback address.
+	server, _ := netip.ParseAddrPort(p.Addr)
+	isLocalDrain := p.Name == problem.RollStopped && !resp.sharesCommands
+	return server.Addr().IsLoopback() || isLocalDrain
+}
+
+// isResponsibleFor reports whether this director must report a new problem. It must also do so if no director is known
+// to be in charge, because a duplicate message is better than none.
+func (resp *responsibility) isResponsibleFor(p problem.Problem) bool {
+	return resp.reportsFor(resp.whoReports(p).Election)
+}
+
+func (resp *responsibility) reportsFor(election string) bool { return !resp.leftToOthers[election] }
+
+// trackerFor returns the tracker of a report to which an open problem belongs, or nil if another director reports the
+// problem. A problem stays in the tracker in which it was first reported, so that it is resolved with the same key.
+func (resp *responsibility) trackerFor(r *report, p problem.Problem) *tracker {
+	id := idOf(p.Key())
+	switch {
+	case p.Name.Kind().Joint:
+		return resp.trackerForJoint(r, p)
+	case !p.Name.Kind().Shared:
+		return r.own
+	case r.pair.wasReported(id):
+		return r.pair
+	case r.shared.wasReported(id):
+		return r.shared
+	case !resp.isResponsibleFor(p):
+		return nil
+	}
+	if resp.whoReports(p).Basis == leadership.VRRP {
+		return r.pair
+	}
+	return r.shared
+}
+
+// trackerForJoint is trackerFor for a kind that is [problem.Kind.Joint]. Releases up to 0.16.0 have reported such
+// a problem as the director's own, which it then remains.
+func (resp *responsibility) trackerForJoint(r *report, p problem.Problem) *tracker {
+	id, inCharge := r.pair.origin.idOf(p), resp.electionFor(p)
+	switch {
+	case r.own.wasReported(idOf(p.Key())):
+		return r.own
+	case r.pair.wasReported(id):
+		return r.pair
+	case r.shared.wasReported(id):
+		return r.shared
+	case !resp.isJoint(p), resp.joint.overdue[id]:
+		return r.own
+	case !resp.reportsFor(inCharge.Election):
+		return nil
+	case inCharge.Basis == leadership.VRRP:
+		return r.pair
+	}
+	return r.shared
+}
+
+func (resp *responsibility) priorities() priorities {
+	own := priorities{}
+	for _, master := range resp.elections.Masters() {
+		own[master.Election] = priorityByLocation[master.Location]
+	}
+	return own
+}
+
+// updateReporters decides which elections are left to other directors, and reports whether that has changed. The peers
+// are nil if nothing is shared.
+func (resp *responsibility) updateReporters(ps *peers) (hasChanged bool) {
+	left := map[string]bool{}
+	unopposedSince := map[string]time.Time{}
+	if ps != nil {
+		left = ps.outranked()
+	}
+	if resp.isStandby() {
+		left[resp.elections.Leader.Election] = true
+	}
+	for _, master := range resp.elections.Masters() {
+		name := master.Election
+		if left[name] || master.Location != leadership.Elsewhere {
+			continue
+		}
+		// A master that has published no priority is disconnected or lacks the notifier, unless it has only just taken
+		// over.
+		unopposedSince[name] = cmp.Or(resp.unopposedSince[name], time.Now())
+		if ps == nil || time.Since(unopposedSince[name]) < relayDelay {
+			left[name] = true
+		}
+	}
+	hasChanged = !maps.Equal(left, resp.leftToOthers)
+	resp.leftToOthers, resp.unopposedSince = left, unopposedSince
+	return hasChanged
+}
+
+// updateResponsibility finds out which director is in charge now, and schedules a report if that has changed.
+func (n *Notifier) updateResponsibility(ctx context.Context, list *model.ProblemList) {
+	resp := &n.responsibility
+	resp.elections = n.host.Elections().Query(ctx, n.election())
+	resp.sharesCommands = n.isShared()
+	if n.host.Elections().IsCluster() {
+		// Another leader may have changed the shared record, so the next report must load it again.
+		n.reportedShared = nil
+	}
+
+	n.syncPeers()
+	hasChanged := resp.updateReporters(n.peers)
+	if hasChanged {
+		n.startGathering()
+	}
+
+	if n.peers == nil {
+		// The master runs the same notifier, so this is the longest that it waits before it sends a resolution.
+		masterDelay := maxGatherPeriods*n.gatherPeriod + n.minInterval
+		covered := n.coverage.covered(list.Open, n.host.Name)
+		covered = append(covered, likelyEscalations(covered, n.urgentAge())...)
+		resp.updatePresumed(covered, list, masterDelay)
+	} else {
+		// The notification log replaces the presumptions from before the sharing began, which nothing would end.
+		resp.presumed = nil
+	}
+}
+
+// joinPeers begins to exchange state with the other directors. It also detects that the policy file was renamed: the
+// store follows the file, and still has its former name, even if this director has reported nothing.
+func (n *Notifier) joinPeers() {
+	file := n.host.PolicyName()
+	n.peers = newPeers(n.host.Candidate.Group, file, n.Key())
+	n.remoteProblems = remoteProblems{adopted: map[problemID]bool{}}
+
+	var formerFile string
+	n.load(n.ownKey(fileName), &formerFile)
+	if formerFile == file {
+		return
+	}
+	n.peers.inherit(formerFile)
+	// inherit has already read the notification log, so the first sync will find no new entry that starts a report.
+	n.startGathering()
+	// If the store is full, the next version of the policy tries again.
+	_ = n.save(n.ownKey(fileName), file)
+}
+
+// syncPeers catches up with the other directors. Another policy file may begin or end the sharing at any time.
+func (n *Notifier) syncPeers() {
+	if !n.isShared() {
+		n.peers, n.relay = nil, relay{}
+		return
+	}
+	hasJoined := n.peers != nil && n.peers.logs.prefix.Topic == n.Key() && n.peers.file == n.host.PolicyName()
+	if !hasJoined {
+		n.joinPeers()
+	}
+	hasNewEntries := n.peers.syncLog()
+	n.peers.syncStates(n.responsibility.priorities())
+	n.syncNotes()
+	if hasNewEntries {
+		n.startGathering()
+	}
+	// If the receiver itself was failing, a relayed message proves that it works again, as a test would. Any other
+	// failure may be due to the route or the credentials of this director.
+	wasRelayed := slices.ContainsFunc(n.peers.states.own().RelayRequests, n.peers.log.hasArrived)
+	if isTransient(n.retries.err) && wasRelayed {
+		n.NoteTest()
+	}
+	// A receiver that wants refreshes lets an alert expire if they come much too late.
+	delay := min(relayDelay, n.longestDelay())
+	n.relay.update(n.peers, delay, max(relayStagger, n.Interval()))
+}

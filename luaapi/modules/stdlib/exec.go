@@ -1,0 +1,205 @@
+package stdlib
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+	"golang.org/x/sys/unix"
+
+	"luavs/checks"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/bind/misuse"
+	"luavs/luaapi/bind/object"
+	"luavs/luaapi/bind/work"
+	"luavs/luaapi/lua/vm"
+)
+
+// An ExecResult is the result of a program that has ended.
+type ExecResult struct {
+	Code           int        // exit code; -1 if a signal ended it
+	Signal         lua.LValue // such as "SIGKILL"; nil if no signal ended it
+	Stdout, Stderr string
+	OK             bool // the exit code is 0
+	Truncated      bool // it wrote more than the output limit
+	Took           float64
+
+	program string // the name, without arguments
+}
+
+// defaultOutputLimit is how many bytes of each output a run keeps, which is as much as the modules file and http read.
+const defaultOutputLimit = 1 << 20
+
+// execModule starts programs.
+type execModule struct {
+	host      *host.Host
+	slots     *host.ProcessQueue
+	discarded discardLog
+}
+
+// newExec returns the module exec.
+func newExec(h *host.Host, L *lua.LState) *lua.LTable {
+	m := &execModule{host: h, slots: host.NewProcessQueue(&h.Limits.Processes), discarded: newDiscardLog(h.Log)}
+	return L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
+		"run":   misuse.ActionWithResult(m.luaRun, failureOfResult),
+		"start": misuse.Action(m.luaStart),
+		"shell": misuse.ActionWithResult(m.luaShell, failureOfResult),
+		"quote": luaQuote,
+	})
+}
+
+// A timedCommand is a program to start, with the time for which its caller waits.
+type timedCommand struct {
+	checks.Command
+	wait time.Duration
+
+	// hasTimeout is true if the policy has written that time as the option timeout.
+	hasTimeout bool
+
+	// slotWait is how long it may first wait for a slot of limits { processes }.
+	slotWait time.Duration
+}
+
+// readCommand reads the arguments of a function that starts a program: a list, and optionally more options.
+func (m *execModule) readCommand(L *lua.LState, what string, readWait func(*args.Fields) time.Duration) timedCommand {
+	m.host.RequireActive(L, what)
+	list, ok := L.Get(1).(*lua.LTable)
+	if !ok {
+		L.RaiseError(`%s: argument 1: want a list such as { "systemctl", "restart", "nginx" }, got %s`, what, args.ShowType(L.Get(1)))
+	}
+	return misuse.ReadWithOptions(L, what, list, 2, func(f *args.Fields) timedCommand {
+		return timedCommand{
+			wait:       readWait(f),
+			hasTimeout: f.Has("timeout"),
+			Command:    m.host.Allow.Programs.Command(f, what),
+			slotWait:   host.MaxProcessWait(L, list),
+		}
+	})
+}
+
+// luaRun implements exec.run({ program, argument, ... } [, options]).
+func (m *execModule) luaRun(L *lua.LState) int {
+	command := m.readCommand(L, "exec.run", readProgramTimeout)
+	return m.run(L, command)
+}
+
+// luaShell implements exec.shell(line [, options]).
+func (m *execModule) luaShell(L *lua.LState) int {
+	const what = "exec.shell"
+	m.host.RequireActive(L, what)
+	line, f := object.ArgText(L, 1, what), args.Optional(L, 2, what)
+	timeout := readProgramTimeout(f)
+	hasTimeout := f.Has("timeout")
+	command := m.host.Allow.Programs.Settings(f)
+	f.Raise()
+	command.Args = []string{host.Shell, "-c", line}
+	return m.run(L, timedCommand{Command: command, wait: timeout, hasTimeout: hasTimeout})
+}
+
+// luaQuote implements exec.quote(word, ...), which quotes words for a shell.
+func luaQuote(L *lua.LState) int {
+	const what = "exec.quote"
+	words, size := make([]string, L.GetTop()), 0
+	for i := range words {
+		word := argWord(L, i+1, what)
+		size += len(word)
+		if size > vm.MaxString {
+			L.RaiseError("%s: the result is longer than %d bytes", what, vm.MaxString)
+		}
+		words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	L.Push(lua.LString(strings.Join(words, " ")))
+	return 1
+}
+
+// argWord returns argument n, which is a string or a number that becomes part of a command line or a URL.
+func argWord(L *lua.LState, n int, what string) string {
+	word, ok := args.Text(L.Get(n))
+	if !ok {
+		L.RaiseError("%s: argument %d: want a string or a number, got %s", what, n, args.Show(L.Get(n)))
+	}
+	return word
+}
+
+// takeSlot takes a slot for a program. The caller must free it when the program has ended.
+func (m *execModule) takeSlot(ctx context.Context, command timedCommand) error {
+	err := m.slots.Take(ctx, command.slotWait)
+	if err == nil || command.slotWait == 0 {
+		return err
+	}
+	if ctx.Err() != nil {
+		// A cancelled task gets no result, so only the log can say which program was lost.
+		reason := command.Args[0] + ": cancelled before it could start; to avoid the wait, raise limits { processes = ... }"
+		m.host.Log().Error("program failed", "err", reason)
+		return ctx.Err()
+	}
+	return fmt.Errorf("%s: gave up waiting to start: %w", command.Args[0], err)
+}
+
+// run runs a program to its end and returns the result to Lua.
+func (m *execModule) run(L *lua.LState, command timedCommand) int {
+	command.OutputLimit = cmp.Or(command.OutputLimit, defaultOutputLimit)
+	awaitOwnWrites(L)
+	var out checks.Output
+	var err error
+	var took time.Duration
+	vm.Wait(L, func(ctx context.Context) {
+		err = m.takeSlot(ctx, command)
+		if err != nil {
+			return
+		}
+		defer m.slots.Free()
+
+		if command.hasTimeout {
+			work.NoteTimeout(ctx, command.wait)
+		} else {
+			stopWatching := work.WatchProgram(ctx)
+			defer stopWatching()
+		}
+		start := time.Now()
+		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
+		ctx, cancel := context.WithTimeout(ctx, command.wait)
+		defer cancel()
+		out, err = runCommand(ctx, m.host.World, command.Command)
+		took = time.Since(start)
+	})
+	if errors.Is(err, checks.ErrStopped) {
+		reason := fmt.Sprintf("exec %s: killed, it ran longer than %v", command.Args[0], command.wait)
+		return host.ReturnError(L, &host.Failure{Cause: checks.Timeout, Reason: reason, Killed: true})
+	}
+	if err != nil {
+		return host.ReturnError(L, localFailure(err))
+	}
+	m.discarded.report(L, command.Command, out)
+	result := object.View(L, "exec result", execResultOf(command.Args[0], out, took))
+	host.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")
+	L.Push(result)
+	return 1
+}
+
+// localFailure blames the director for an error, so that a health check takes no server down for it.
+func localFailure(err error) error {
+	return &host.Failure{Cause: checks.Local, Reason: err.Error()}
+}
+
+func execResultOf(program string, out checks.Output, took time.Duration) ExecResult {
+	r := ExecResult{
+		Code:      out.ExitCode,
+		Signal:    lua.LNil,
+		Stdout:    string(out.Stdout),
+		Stderr:    string(out.Stderr),
+		OK:        out.ExitCode == 0,
+		Truncated: out.Truncated > 0,
+		Took:      took.Seconds(),
+		program:   program,
+	}
+	if out.Signal != 0 {
+		r.Signal = lua.LString(unix.SignalName(out.Signal))
+	}
+	return r
+}

@@ -1,0 +1,197 @@
+package policy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/engine/store/identity"
+	"luavs/internal/clock/pausable"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/callback"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/lua/vm"
+	"luavs/luaapi/modules/checklib"
+)
+
+// readScriptCheck reads check.lua { function(rs) ... end, every = ... }.
+func readScriptCheck(f *args.Fields, c *checkObject) {
+	c.ID = "lua"
+	c.Timing = checklib.ReadTiming(f, "check.lua")
+	c.WaitForBusyServer()
+	if len(f.List()) == 1 {
+		c.script = f.FirstFunction()
+	}
+	if c.script == nil {
+		f.Mistake("", `want one function, as in check.lua { every = "5s", function(rs) return true end }`)
+	}
+}
+
+// serverCode is the Lua function of a check, as it runs for one server.
+type serverCode struct {
+	rs *realServer
+	f  *lua.LFunction
+
+	// declared is the declaration from which the check was built.
+	declared *checkObject
+
+	// identity is nil for a kind from check.define, and for a tracked check with a name.
+	identity *identity.Declaration
+}
+
+// codeOf returns the Lua function that a check runs, or nil.
+func codeOf(c model.Check) *serverCode {
+	if evaluator, ok := c.Evaluator.(*responseFunction); ok {
+		return &evaluator.serverCode
+	}
+	if probe, ok := c.Probe.(*scriptCheck); ok {
+		return &probe.serverCode
+	}
+	return nil
+}
+
+// A scriptCheck is a probe that checks one server by calling a Lua function. It runs check.lua, and the kinds of check
+// that check.define has created.
+type scriptCheck struct {
+	serverCode
+
+	// defined holds the settings for a kind from check.define. It is nil for check.lua.
+	defined *definedCheck
+
+	// options is the table of settings that f receives if defined is set. It is created at the first run and then
+	// reused. The VM lock guards it.
+	options *lua.LTable
+}
+
+// IsScript reports whether a probe runs Lua code, whether that is built in or written by the user.
+func IsScript(probe checks.Check) bool {
+	_, ok := probe.(*scriptCheck)
+	return ok
+}
+
+// OwnScript describes a probe that runs Lua code written by the user, as in "check.lua at web.lua:3". It returns "" for
+// built-in checks.
+func OwnScript(probe checks.Check) string {
+	c, ok := probe.(*scriptCheck)
+	if !ok || !callback.IsPolicyCode(c.f) {
+		return ""
+	}
+	return fmt.Sprintf("%s at %v", c.declared.kind, c.declared.at)
+}
+
+// TakesTurns implements [pausable.Script].
+func (c *scriptCheck) TakesTurns() {}
+
+// Check implements [checks.Check].
+func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result {
+	// For check.lua {...}, c.defined is nil and there are no secrets.
+	secrets, err := c.defined.currentSecrets()
+	if err != nil {
+		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: checks.OneLine(err.Error())}
+	}
+
+	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
+		c.rs.updateName(t.Name)
+		if c.defined == nil {
+			return []lua.LValue{rs}
+		}
+		if c.options == nil {
+			c.options = c.defined.settingsTable(L)
+		}
+		for name, secret := range secrets {
+			c.options.RawSetString(name, lua.LString(secret))
+		}
+		c.defined.setTarget(L, c.options, t)
+		return []lua.LValue{rs, c.options}
+	}
+	return c.rs.rt.runCheckFunction(ctx, c.declared.kind, c.rs, c.f, arguments)
+}
+
+// runCheckFunction calls a Lua function that checks the server rs, and converts what it returns to a check result. The
+// function arguments builds the arguments from the Lua object for rs, and what names the check in the log.
+//
+// A timeout or a failed network call is a failure of the server. Any other error is a fault of the Lua code or of the
+// director, and says nothing about the server, so its outcome is unknown.
+func (rt *runtime) runCheckFunction(
+	ctx context.Context, what string, rs *realServer, f *lua.LFunction,
+	arguments func(L *lua.LState, rs lua.LValue) []lua.LValue,
+) (result checks.Result) {
+	defer func() { rt.overload.noteCheck(pausable.Of(ctx), result) }()
+	name := func() string {
+		if rs.tracked {
+			return fmt.Sprintf("%s of track %s", what, rs.name)
+		}
+		return fmt.Sprintf("%s of %v in %v", what, rs.dest.Addr, rs.service)
+	}
+
+	// If the deadline passes before the function starts, the server is not to blame.
+	hasStarted := false
+	start := func(L *lua.LState) []lua.LValue {
+		hasStarted = true
+		return arguments(L, rs.object(L))
+	}
+	readResults := func(L *lua.LState, results []lua.LValue) (err error) {
+		result, err = checklib.ParseResult(withCaughtFailure(L, results))
+		return err
+	}
+
+	ctx, progress := host.WithProgress(withDeadlineFor(ctx, f))
+	err := rt.Call(ctx, f, start, readResults)
+	switch {
+	case err == nil:
+		rt.LogResultIn(&rt.checkErrors, name, nil)
+		return progress.WithContact(result)
+	case hasStarted && errors.Is(ctx.Err(), context.DeadlineExceeded):
+		reason := checks.OneLine(progress.TimeoutReason(ctx))
+		return progress.WithContact(checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: reason})
+	case errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled):
+		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: err.Error()}
+	}
+
+	var failedCall *host.Failure
+	if errors.As(err, &failedCall) {
+		// The Lua code itself has worked, so an earlier error of it is cleared.
+		rt.LogResultIn(&rt.checkErrors, name, nil)
+		return progress.WithContact(failedCall.Result())
+	}
+	rt.LogResultIn(&rt.checkErrors, name, err)
+	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}
+}
+
+// withCaughtFailure restores the failure of try in the results of "return pcall(f)", so that its cause is not lost.
+func withCaughtFailure(L *lua.LState, results []lua.LValue) []lua.LValue {
+	const outcomeAndReason = 2
+	if len(results) != outcomeAndReason || results[0] != lua.LFalse {
+		return results
+	}
+	return []lua.LValue{lua.LFalse, vm.AsRaised(L, results[1])}
+}
+
+// withDeadlineFor returns a context that tells the network calls of a check function the deadline of the check. In a
+// check with a long timeout, the calls of the user's own code time out slightly earlier, so that the code can still
+// handle the error. A built-in check fails as soon as one of its calls does, so it needs no such margin.
+func withDeadlineFor(ctx context.Context, f *lua.LFunction) context.Context {
+	switch {
+	case callback.IsPolicyCode(f):
+		return host.WithScriptDeadline(ctx)
+	case isLibraryCode(f):
+		return host.WithBuiltInDeadline(ctx)
+	}
+	return host.WithCheckDeadline(ctx)
+}
+
+// checkTimeLeft implements time_left() for built-in checks. It returns the seconds until the running check times out,
+// or nil if it has no deadline.
+func checkTimeLeft(L *lua.LState) int {
+	deadline, ok := host.CheckDeadline(vm.Context(L))
+	if !ok {
+		return 0
+	}
+	L.Push(lua.LNumber(time.Until(deadline).Seconds()))
+	return 1
+}

@@ -1,0 +1,152 @@
+package policy
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/internal/undo"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/lua/compile"
+)
+
+// likelyMillisecondsOfRecovery is the number from which a plain number in slow_start or hold_down was probably meant as
+// milliseconds, not seconds. It is higher than [args.LikelyMilliseconds], because an hour is plausible there.
+const likelyMillisecondsOfRecovery = 5000
+
+// listItems is passed to [hintList.inspectCheckLookups] in place of a field name, to select the unnamed items of a
+// table.
+const listItems = ""
+
+// A hintList collects hints, which are warnings about things in a policy that are valid but probably not intended. The
+// VM lock guards it.
+type hintList struct {
+	rt      *runtime
+	modules *moduleLoader
+	files   *compiledFiles
+
+	// lines holds the hints, each prefixed with its position.
+	lines []string
+
+	// forStatus holds those that luavs status and luavs reload also show.
+	forStatus []string
+}
+
+// add records a hint for the commands that review a policy, such as luavs check and luavs plan.
+func (h *hintList) add(at host.Position, text string) {
+	h.addTo(&h.lines, at, text)
+}
+
+// addForStatus records a hint that the daemon also shows while the policy is active.
+func (h *hintList) addForStatus(at host.Position, text string) {
+	h.add(at, text)
+	h.addTo(&h.forStatus, at, text)
+}
+
+// addTo appends a hint to a list. It ignores an empty text, a duplicate, and any hint after the policy has loaded.
+func (h *hintList) addTo(list *[]string, at host.Position, text string) {
+	if text == "" || !h.rt.Loading.Load() {
+		return
+	}
+	line := at.In(h.rt.Name) + ": " + text
+	if slices.Contains(*list, line) {
+		return
+	}
+	undo.Save(h.rt.VM.Undo(), list)
+	*list = append(*list, line)
+}
+
+// inspectCheck adds hints for a check whose program cannot start, or whose durations look like milliseconds. The
+// argument t is the table of the check, and may be nil.
+func (h *hintList) inspectCheck(c *checkObject, t *lua.LTable) {
+	if err := c.startError(); err != nil {
+		h.add(c.at, "this check cannot run on this machine: "+err.Error())
+	}
+	if t == nil {
+		return
+	}
+	// A check with rules = "keepalived" comes from a keepalived configuration, whose durations are known to be seconds.
+	if t.RawGetString("rules") == lua.LString("keepalived") {
+		return
+	}
+	for _, field := range []string{"every", "timeout", "fastinter", "downinter"} {
+		h.inspectDuration(c.at, field, t.RawGetString(field), args.LikelyMilliseconds)
+	}
+}
+
+// inspectProgram adds a hint if a call of a function, such as "exec.run", names a program that cannot start. Otherwise
+// a remedy would reveal that only during an outage.
+func (h *hintList) inspectProgram(at host.Position, function string, call compile.ModuleCall) {
+	if err := h.rt.Allow.Programs.CannotStart(function, call); err != nil {
+		h.add(at, "this program cannot run on this machine: "+err.Error())
+	}
+}
+
+// inspectRecovery adds a hint if slow_start or hold_down looks like milliseconds.
+func (h *hintList) inspectRecovery(at host.Position, f *args.Fields) {
+	for _, field := range []string{"slow_start", "hold_down"} {
+		h.inspectDuration(at, field, f.Value(field), likelyMillisecondsOfRecovery)
+	}
+}
+
+// inspectDuration adds a hint if a duration is a plain number of at least threshold. LuaVS reads a number as seconds,
+// but users of other load balancers may mean milliseconds.
+func (h *hintList) inspectDuration(at host.Position, field string, value lua.LValue, threshold lua.LNumber) {
+	seconds, isNumber := value.(lua.LNumber)
+	if !isNumber || seconds < threshold {
+		return
+	}
+	duration, err := args.Duration(seconds)
+	if err != nil {
+		return
+	}
+	h.add(at, fmt.Sprintf(`%s = %v is in seconds, which makes %v; write "%[2]vms" or %[3]q`, field, seconds, duration))
+}
+
+// inspectSources adds a hint if the declared servers of a virtual server have health checks, but the servers that it
+// discovers through servers_from would have none.
+func (h *hintList) inspectSources(d *declaredService, f *args.Fields) {
+	hasUncheckedSources := len(d.service.Sources) > 0 && !f.Has("check")
+	isChecked := func(rs *realServer) bool { return len(rs.checks) > 0 }
+	if hasUncheckedSources && slices.ContainsFunc(d.servers, isChecked) {
+		h.add(d.at, "the servers of servers_from have no health check, "+
+			"because that of a real_server is only its own; "+
+			"write check = check.tcp {} or another beside servers_from, or check = {} if they need none")
+	}
+}
+
+// inspectCheckLookups adds a hint where an expression such as lib.typo stands in place of a check and is nil. Lua drops
+// a nil from a table silently, which would leave the server unchecked. It examines one field, or the [listItems], of
+// the table that is passed to the Lua function callee.
+func (h *hintList) inspectCheckLookups(at host.Position, callee, field string, f *args.Fields) {
+	chunk := h.files.find(at.File)
+	if chunk == nil {
+		return
+	}
+	for _, lookup := range chunk.Lookups(at.Line, callee) {
+		// Text is the expression as the user has written it, such as "lib.web".
+		lastDot := strings.LastIndex(lookup.Text, ".")
+		name := lookup.Text[lastDot+1:]
+		// In code such as "check = options.check", a helper function passes on an argument that may well be optional.
+		isPassedOn := name == "check"
+		isRelevant := lookup.Field == field && !isPassedOn
+		if !isRelevant || !f.Lacks(field, lookup.Item) {
+			continue
+		}
+
+		exported := h.modules.exportedChecks()
+		suggestion := args.Hint(name, slices.Sorted(maps.Values(exported)))
+		text := fmt.Sprintf("%s is nil, so this health check is missing%s", lookup.Text, suggestion)
+		h.add(host.Position{File: at.File, Line: lookup.Line}, text)
+	}
+}
+
+// advise implements advise(AT, TEXT), with which the built-in Lua library adds a hint.
+func (h *hintList) advise(L *lua.LState) int {
+	h.add(argPosition(L, 1), L.CheckString(2))
+	return 0
+}

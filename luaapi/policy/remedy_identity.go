@@ -1,0 +1,191 @@
+package policy
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine/model"
+	"luavs/engine/store/identity"
+	"luavs/luaapi/bind/callback"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/modules/halib"
+	"luavs/luaapi/modules/joblib"
+)
+
+// A remedyCall describes one call of remedy {...}. The Go functions behind lib/remedy.lua take it as the argument REMEDY.
+type remedyCall struct {
+	at      host.Position
+	handler *lua.LFunction
+	pause   joblib.PauseSwitch
+
+	// identity stands for the remedy on this director, and shared for the cases that all directors have in common. They
+	// are the same if the field once is set, because all cases are then of one sort.
+	identity, shared remedyIdentity
+
+	// runs are those of the shared cases on all directors.
+	runs *halib.Repairs
+
+	// title is the name under which its errors are recorded.
+	title string
+
+	// lacksPer is true if the field per is not set, which says whether the limits apply to a server or to a machine.
+	lacksPer bool
+
+	// lacksOnce is true if the field once is not set, which is neither true nor false.
+	lacksOnce bool
+}
+
+// A remedyIdentity is the entry of a remedy in one roster.
+type remedyIdentity struct {
+	*identity.Declaration
+	kind identity.Kind
+}
+
+// prefix begins the keys of cases in the store. Keys under "remedy/" stay on this director, whereas those under
+// "remedy once/" are shared with the others.
+func (id remedyIdentity) prefix() string {
+	if id.kind == identity.OnceRemedy {
+		return "remedy once/" + id.Key() + "/"
+	}
+	return "remedy/" + id.Key() + "/"
+}
+
+// declareRemedy implements declare_remedy(AT, FACTS), which returns a REMEDY. See lib/remedy.lua for the table FACTS.
+func (ld *loader) declareRemedy(L *lua.LState) int {
+	facts := L.CheckTable(2)
+	options := facts.RawGetString("options").(*lua.LTable)
+	number := int(lua.LVAsNumber(facts.RawGetString("number")))
+	call := &remedyCall{
+		at:       argPosition(L, 1),
+		handler:  facts.RawGetString("handler").(*lua.LFunction),
+		lacksPer: lua.LVAsBool(facts.RawGetString("lacks_per")),
+	}
+	call.title = "remedy at " + call.at.String()
+	declared := identity.Declaration{
+		Name:       lua.LVAsString(facts.RawGetString("name")),
+		Sketch:     callback.SketchOf(options.RawGetInt(1), options),
+		Place:      number,
+		DefaultKey: strconv.Itoa(number),
+		NeedsName:  true,
+		At:         call.at,
+	}
+
+	once := facts.RawGetString("once")
+	call.lacksOnce = once == lua.LNil
+	kind := identity.Remedy
+	if once == lua.LTrue {
+		kind = identity.OnceRemedy
+	}
+	call.identity = identifyRemedy(ld.rt, kind, declared)
+	call.shared = call.identity
+	if call.lacksOnce {
+		declared.NeedsName = false // One hint is enough.
+		call.shared = identifyRemedy(ld.rt, identity.OnceRemedy, declared)
+	}
+
+	if ld.rt.Loading.Load() {
+		hasSameName := func(other *remedyCall) bool { return other.identity.Name == declared.Name }
+		if declared.Name != "" && slices.ContainsFunc(ld.remedyCalls, hasSameName) {
+			ld.reporter.fieldErrorf(call.at, "name", `field "name": another remedy is already named %q`, declared.Name)
+		}
+		call.title += ld.handlers.lines.nextSuffix(ld.undo(), call.title)
+		ld.remedyCalls = append(ld.remedyCalls, call)
+	}
+	call.pause = joblib.PauseSwitch{Values: ld.rt.storedValues(), Kind: model.PauseRemedy, Name: declared.Name, Identity: call.prefix}
+	call.runs = halib.NewRepairs(ld.rt.Host, call.shared.prefix)
+	L.Push(&lua.LUserData{Value: call})
+	return 1
+}
+
+// identifyRemedy adds a remedy to a roster. One that running code creates only gets a key.
+func identifyRemedy(rt *runtime, kind identity.Kind, declared identity.Declaration) remedyIdentity {
+	id := remedyIdentity{kind: kind}
+	switch {
+	case rt.Loading.Load():
+		id.Declaration = rt.Rosters.Declare(rt.VM.Undo(), kind, declared)
+	case declared.Name != "":
+		id.Declaration = &identity.Declaration{DefaultKey: "named " + declared.Name}
+	default:
+		key := rt.Rosters.LateKey(kind, declared.Family, declared.DefaultKey)
+		id.Declaration = &identity.Declaration{DefaultKey: key}
+	}
+	return id
+}
+
+// argRemedy returns the first argument, which must be a result of declare_remedy.
+func argRemedy(L *lua.LState) *remedyCall { return L.CheckUserData(1).Value.(*remedyCall) }
+
+// prefix identifies the remedy among all remedies of the policy, and begins the keys of the cases that are not shared.
+func (c *remedyCall) prefix() string { return c.identity.prefix() }
+
+// remedyPrefix implements prefix(REMEDY).
+func remedyPrefix(L *lua.LState) int {
+	L.Push(lua.LString(argRemedy(L).prefix()))
+	return 1
+}
+
+// sharedRemedyPrefix implements shared_prefix(REMEDY), which begins the keys of the shared cases.
+func sharedRemedyPrefix(L *lua.LState) int {
+	L.Push(lua.LString(argRemedy(L).shared.prefix()))
+	return 1
+}
+
+// election names the job whose leader repairs the shared cases in a cluster. Without the field once, that is the one
+// behind vs.in_charge, so that a remedy which tests this is not left to a director on which it is false.
+func (c *remedyCall) election() string {
+	if c.lacksOnce {
+		return servicesJob
+	}
+	return "remedy " + c.shared.Key()
+}
+
+// isRemedyPaused implements paused(REMEDY).
+func isRemedyPaused(L *lua.LState) int {
+	L.Push(lua.LBool(argRemedy(L).pause.Get() != nil))
+	return 1
+}
+
+// listed returns the remedy as operators see it. Like a job, one without a name is shown by its file and line.
+func (c *remedyCall) listed() model.Remedy {
+	return model.Remedy{Name: cmp.Or(c.identity.Name, filepath.Base(c.at.String())), Pause: c.pause}
+}
+
+// setTriggers completes the identities of the remedies with the events for which the whole file has registered them.
+func (s remedyScope) setTriggers() {
+	triggers := map[*lua.LFunction][]string{}
+	for kind, handlers := range s.handlers {
+		for _, h := range handlers {
+			triggers[h.f] = append(triggers[h.f], h.trigger(kind))
+		}
+	}
+	for _, call := range s.calls {
+		slices.Sort(triggers[call.handler])
+		call.identity.Trigger = strings.Join(triggers[call.handler], ", ")
+		call.shared.Trigger = call.identity.Trigger
+	}
+}
+
+// isRegistered reports whether the remedy is itself a handler. Otherwise the policy calls it from its own code.
+func (c *remedyCall) isRegistered() bool { return c.identity.Trigger != "" }
+
+// mayInherit reports whether a remedy may get an event that its predecessor has received, as a registered handler or
+// through the policy's own code. Which events that code passes on is unknown, but it must at least get them.
+func (s remedyScope) mayInherit(call *remedyCall, e model.Event, wasRegistered bool) bool {
+	subject := subjectOf(e)
+	return slices.ContainsFunc(s.handlers[e.Kind], func(h *handler) bool {
+		coversService := h.service == nil || *h.service == subject.service
+		coversVIP := h.vip == "" || h.vip == subject.vip
+		if !coversService || !coversVIP || h.canceled.Load() {
+			return false
+		}
+		if call.isRegistered() || wasRegistered {
+			return h.f == call.handler
+		}
+		return h.library() != remedyLibrary
+	})
+}

@@ -1,0 +1,93 @@
+package policy
+
+import (
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine/model"
+	"luavs/ipvs"
+	"luavs/luaapi/bind/args"
+)
+
+// roll implements roll {...}, a rolling update that drains, updates and resumes the servers of a virtual server in
+// turn. Its steps are in lib/roll.lua, the job around them is in lib/roll, and package rolling has its rules.
+func (ld *loader) roll(L *lua.LState) int {
+	const name = "roll.job"
+	implementation := runLibrary(L, name, lua.LString(name), ld.internals(L))[0]
+	results := forwardCall(L, implementation)
+	ld.rt.jobs.NoteRoll(L.Get(-1))
+	return results
+}
+
+// directorName implements director(), which returns the name of this director in its cluster, or nil without a cluster.
+func (rt *runtime) directorName(L *lua.LState) int {
+	group := rt.Candidate.Group
+	if !group.IsDeclared() {
+		return 0
+	}
+	L.Push(lua.LString(group.Name))
+	return 1
+}
+
+// backupOf implements backup_of(VS). If another director is in charge of the virtual server, it returns the name of the
+// VIP or the cluster in which this director is a backup. Otherwise it returns nil.
+func (rt *runtime) backupOf(L *lua.LState) int {
+	vs := rt.objects.services.Argument(L, 1, "backup_of")
+	results := rt.elections(L, "rolls")
+	L.Push(textOrNil(results.BackupOf(vs.key)))
+	return 1
+}
+
+// drainsElsewhere implements drains_elsewhere(RS), which reports whether a server may still have connections through
+// another director.
+func (rt *runtime) drainsElsewhere(L *lua.LState) int {
+	rs := rt.objects.servers.Argument(L, 1, "drains_elsewhere")
+	L.Push(lua.LBool(rt.Candidate.Group.DrainsElsewhere(rs.service.String(), rs.dest.Addr.String())))
+	return 1
+}
+
+// drainDoubt implements drain_doubt(RS), which says why it cannot be known whether a server has drained in the whole
+// cluster. It returns nil if there is no such doubt, or no cluster.
+func (rt *runtime) drainDoubt(L *lua.LState) int {
+	rs := rt.objects.servers.Argument(L, 1, "drain_doubt")
+	group := rt.Candidate.Group
+	if !group.Elects() {
+		return 0
+	}
+	progressOf := group.DrainProgress(rs.service.String())
+	progress := progressOf(rs.dest.Addr.String())
+	L.Push(textOrNil(strings.Join(progress.Unknown, "; ")))
+	return 1
+}
+
+// validateRoll implements check_roll(AT, SERVICE, ALSO, KEEP, SERVICE_ONLY), which validates the fields service, also
+// and keep of the roll that is declared at AT. SERVICE_ONLY says that it leaves other virtual servers alone on purpose.
+func (ld *loader) validateRoll(L *lua.LState) int {
+	ld.rt.RequireLoading(L, "roll")
+	at := argPosition(L, 1)
+	keyOf := func(field string, v lua.LValue) ipvs.ServiceKey {
+		vs, ok := ld.rt.objects.services.Value(v)
+		if !ok {
+			ld.reporter.fieldErrorf(at, field,
+				"roll: field %q: want the result of virtual_server, got %s", field, args.Show(v))
+			return ipvs.ServiceKey{}
+		}
+		return vs.key
+	}
+	scope := rollScope{at: at, service: keyOf("service", L.Get(2))}
+	L.CheckTable(3).ForEach(func(_, v lua.LValue) { scope.also = append(scope.also, keyOf("also", v)) })
+	isServiceOnly := L.ToBool(5)
+	if !isServiceOnly {
+		ld.rollScopes = append(ld.rollScopes, scope)
+	}
+
+	keep := L.Get(4)
+	if lua.LVIsFalse(keep) {
+		return 0
+	}
+	if _, err := model.ParseReserve(keep.String()); err != nil {
+		ld.reporter.fieldErrorf(at, "keep", `roll: field "keep": %v, got %s`, err, args.Show(keep))
+	}
+	return 0
+}

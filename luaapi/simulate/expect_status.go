@@ -1,0 +1,113 @@
+package simulate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine/model/problem"
+	"luavs/internal/metrics"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/object"
+)
+
+// expectProblem implements t:expect_problem(NAME [, TEXT]).
+func expectProblem(L *lua.LState, t *test) int {
+	const what = "t:expect_problem"
+	name := object.ArgText(L, 2, what)
+	if t.countProblems(L, what) == 0 {
+		L.RaiseError("%s: no matching problem %s is open after %v", what, name, t.played())
+	}
+	t.detail = ""
+	return 0
+}
+
+// expectNoProblem implements t:expect_no_problem([NAME [, TEXT]]).
+func expectNoProblem(L *lua.LState, t *test) int {
+	const what = "t:expect_no_problem"
+	if t.countProblems(L, what) > 0 {
+		L.RaiseError("%s: a matching problem is open after %v", what, t.played())
+	}
+	t.detail = ""
+	return 0
+}
+
+// countProblems returns how many open problems match the arguments, and lists all as the detail of an error.
+func (t *test) countProblems(L *lua.LState, what string) (n int) {
+	name, text := object.TextOr(L, 2, what, ""), object.TextOr(L, 3, what, "")
+	var known []string
+	for _, kind := range problem.Kinds() {
+		known = append(known, string(kind.Name))
+	}
+	if name != "" && !slices.Contains(known, name) {
+		L.RaiseError("%s: unknown problem %q%s; docs/reference/problems.md lists them", what, name, args.Hint(name, known))
+	}
+	open, err := t.openProblems()
+	raise(L, what, err)
+	for _, p := range open {
+		t.detail += fmt.Sprintf("open: %s: %s\n", p.Name, p.Text())
+		matchesName := name == "" || string(p.Name) == name
+		if matchesName && strings.Contains(p.Text(), text) {
+			n++
+		}
+	}
+	return n
+}
+
+func (d *daemon) openProblems() ([]problem.Problem, error) {
+	if d.engine == nil {
+		return nil, errNoPolicy
+	}
+	status, err := d.engine.Status(d.ctx)
+	open := status.Open
+	for _, p := range status.Policies {
+		for _, s := range p.Services {
+			open = append(open, s.Open...)
+		}
+	}
+	return open, err
+}
+
+// expectMetric implements t:expect_metric(NAME, VALUE [, LABELS]). The value is the sum of the series that have the labels.
+func expectMetric(L *lua.LState, t *test) int {
+	const what = "t:expect_metric"
+	name, want, labels := object.ArgText(L, 2, what), float64(L.CheckNumber(3)), map[string]string{}
+	L.OptTable(4, L.NewTable()).ForEach(func(label, value lua.LValue) { labels[label.String()] = value.String() })
+	if t.engine == nil {
+		return raise(L, what, errNoPolicy)
+	}
+	families := t.metrics.Families()
+	at := slices.IndexFunc(families, func(f metrics.Family) bool { return f.Name == name })
+	if at < 0 {
+		var names []string
+		for _, f := range families {
+			names = append(names, f.Name)
+		}
+		L.RaiseError("%s: the policy declares no metric %q%s; those of LuaVS itself do not exist in a test", what, name, args.Hint(name, names))
+	}
+	t.labels.expect(name, labels)
+	t.labels.confirm(families)
+	got, series := 0.0, ""
+	for _, sample := range families[at].Samples {
+		series += fmt.Sprintf("got %v: %v\n", sample.Labels, sample.Value)
+		if hasLabels(sample, labels) {
+			got += sample.Value
+		}
+	}
+	if got != want {
+		t.detail = series
+		L.RaiseError("%s: %s is %v after %v, want %v", what, name, got, t.played(), want)
+	}
+	return 0
+}
+
+func hasLabels(s metrics.Sample, labels map[string]string) bool {
+	for name, value := range labels {
+		if !slices.Contains(s.Labels, metrics.Label{Name: name, Value: value}) {
+			return false
+		}
+	}
+	return true
+}

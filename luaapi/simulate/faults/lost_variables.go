@@ -1,0 +1,72 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"luavs/internal/textfmt"
+)
+
+// settleTime is how long health checks and policy functions get to act on the data of a job, and on its loss.
+const settleTime = 5 * time.Minute
+
+// reloadHint returns [Report.ReloadHint]. It reloads the policy after its start, and after each job and window.
+func (s *Search) reloadHint() string {
+	for _, sc := range append([]scenario{s.calm()}, s.occasions()...) {
+		at := sc.worstTimeToReload()
+		lost, undisturbed := s.lostAtReload(sc.lastingUntil(at+settleTime), at)
+		if len(lost) > 0 {
+			return explainLoss(lost, undisturbed, at)
+		}
+	}
+	return ""
+}
+
+// lostAtReload returns the servers that leave the rotation after a reload at a time, but stay without it. Nothing fails
+// meanwhile. If there are any, it also returns the outcome without the reload.
+func (s *Search) lostAtReload(sc scenario, at time.Duration) (lost []string, undisturbed Outcome) {
+	s.report.Scenarios++
+	reloaded := s.play(sc.with(step{kind: interruption, title: "the policy is reloaded", at: at, do: "t:reload()"}))
+	for server, leftAt := range reloaded.LeftAt {
+		if leftAt >= at {
+			lost = append(lost, server)
+		}
+	}
+	if len(lost) == 0 {
+		return nil, Outcome{}
+	}
+
+	slices.Sort(lost)
+	undisturbed = s.play(sc)
+	lost = slices.DeleteFunc(lost, func(server string) bool { return undisturbed.LeftAt[server] >= at })
+	return lost, undisturbed
+}
+
+// explainLoss says why a reload takes servers out. Variables are not to blame if the policy function has missed a change
+// in the store, and nothing but the reload calls it again.
+func explainLoss(lost []string, undisturbed Outcome, reloadAt time.Duration) string {
+	const maxNamed = 3
+	effect := fmt.Sprintf("a reload takes healthy servers out of rotation (%s)", textfmt.ShortList(lost, maxNamed, ", "))
+	for _, server := range lost {
+		decision, isOutdated := undisturbed.Outdated[server]
+		if isOutdated && decision.At < reloadAt {
+			return fmt.Sprintf("%s; only then does the policy function see that the stored value %q has changed; "+
+				"call vs:decide() after each change", effect, decision.Name)
+		}
+	}
+	return effect + "; it resets all variables, so keep what checks and policy functions read in the store"
+}
+
+// worstTimeToReload returns a time at which the rotation has settled, and the job will not run again soon.
+func (s scenario) worstTimeToReload() time.Duration {
+	if s.job == nil {
+		return settleTime
+	}
+	settled := s.clock.Add(settleTime)
+	untilRun := s.job.Next(settled).Sub(settled)
+	if untilRun < 0 || untilRun > settleTime {
+		return settleTime
+	}
+	return settleTime + untilRun.Truncate(time.Second) + time.Second
+}

@@ -1,0 +1,261 @@
+package simulate
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/check"
+	"luavs/engine/control"
+	"luavs/engine/pool/discovery"
+	"luavs/engine/status"
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/misuse"
+	"luavs/luaapi/bind/object"
+)
+
+// simulated is what t:server returns: all servers with a name or an address.
+type simulated struct {
+	*test
+	name  string
+	addrs []netip.AddrPort
+}
+
+// resolve returns the addresses of servers with a name. An address is accepted if a real server is on its
+// machine, or if there is none yet.
+func (w *world) resolve(name string) (found []netip.AddrPort, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	given, notAddr := discovery.ParseAddr(name)
+	if notAddr == nil && len(w.serverNames) == 0 {
+		return []netip.AddrPort{given}, nil
+	}
+	for addr, known := range w.serverNames {
+		if addr.Addr() == given.Addr() {
+			return []netip.AddrPort{given}, nil
+		}
+		if known == name {
+			found = append(found, addr)
+		}
+	}
+	if names := slices.Compact(slices.Sorted(maps.Values(w.serverNames))); len(names) == 0 {
+		err = fmt.Errorf("unknown server %q: before t:load, only addresses are known", name)
+	} else if len(found) == 0 {
+		err = fmt.Errorf("unknown server %q%s; there are %s", name, args.Hint(name, names), strings.Join(names[:min(20, len(names))], ", "))
+	}
+	return found, err
+}
+
+// addressesOf is like [world.resolve], which knows one name of each address, but also finds the names that it has in
+// other virtual servers.
+func (d *daemon) addressesOf(name string) ([]netip.AddrPort, error) {
+	found, err := d.resolve(name)
+	for _, srv := range d.serversNamed(name) {
+		found = appendNew(found, netip.MustParseAddrPort(srv.Addr))
+	}
+	if len(found) == 0 {
+		return nil, err
+	}
+	return found, nil
+}
+
+// servers returns the present servers of all virtual servers and monitors.
+func (d *daemon) servers() (all []status.ServerStatus) {
+	for _, service := range d.services() {
+		all = append(all, service.Servers...)
+	}
+	return all
+}
+
+// serversNamed returns the present servers that have been given a name.
+func (d *daemon) serversNamed(name string) []status.ServerStatus {
+	return slices.DeleteFunc(d.servers(), func(srv status.ServerStatus) bool { return srv.Name != name || srv.Name == srv.Addr })
+}
+
+func findServer(L *lua.LState, t *test) int {
+	name := object.ArgText(L, 2, "t:server")
+	addrs, err := t.addressesOf(name)
+	raise(L, "t:server", err)
+	L.Push(t.objects.Object(L, simulated{t, name, addrs}))
+	return 1
+}
+
+func serverClass() object.Class[simulated] {
+	methods := map[string]func(*lua.LState, simulated) int{
+		"answers": func(L *lua.LState, s simulated) int {
+			reply := s.argReply(L, 2, "answers")
+			s.recorder.noteServer(s, reply, L.Get(2))
+			return s.become("answers", behaviour{Reply: reply, hasReply: true})
+		},
+		"fails": func(L *lua.LState, s simulated) int {
+			return s.become("fails", argFailure(L))
+		},
+		"connections": setConnections, "stats": setStats, "reports": sendReport, "fails_clients": failClients, "remove": removeServer,
+	}
+	for name, reach := range map[string]check.Reach{"recovers": check.Answers, "hangs": check.Hangs, "refuses": check.Refuses, "dies": check.Dead} {
+		methods[name] = func(_ *lua.LState, s simulated) int {
+			return s.become(name, behaviour{Reply: check.Reply{Reach: reach}, isHostDead: reach == check.Dead})
+		}
+	}
+	for _, do := range []string{control.DoDrain, control.DoMaintenance, control.DoResume} {
+		methods[do] = func(L *lua.LState, s simulated) int {
+			return s.order(L, do, readOrder(L, control.Order{Do: do, Server: s.name}))
+		}
+	}
+	return object.Class[simulated]{
+		Name: "server", Methods: methods, Print: func(s simulated) string { return s.name },
+		Fields: map[string]func(*lua.LState, simulated) lua.LValue{"state": stateOf, "suspect": isSuspect},
+	}
+}
+
+// argFailure reads the arguments of fails([REASON [, CHECK]]).
+func argFailure(L *lua.LState) behaviour {
+	return behaviour{failure: object.TextOr(L, 2, "fails", "failure simulated by the test"), failingChecks: object.TextOr(L, 3, "fails", "")}
+}
+
+// readOrder adds to an order a reason, the fields of a table such as { owner = "deploy", duration = "1h" }, or both.
+func readOrder(L *lua.LState, order control.Order) control.Order {
+	first, isTable := L.Get(2).(*lua.LTable)
+	if !isTable {
+		first = L.CreateTable(0, 1)
+		first.RawSetString("why", lua.LString(object.TextOr(L, 2, order.Do, "")))
+	}
+	return misuse.ReadWithOptions(L, order.Do, first, 3, func(f *args.Fields) control.Order {
+		o := order
+		o.Why, o.Owner = f.String("why", ""), f.String("owner", "")
+		if o.Do != control.DoResume && f.Has("duration") {
+			o.For = f.Duration("duration", 0, time.Millisecond).String()
+		}
+		return o
+	})
+}
+
+func (s simulated) become(what string, b behaviour) int {
+	s.add("test: %s %s", s.name, what)
+	s.serverSteps = appendRecent(s.serverSteps, serverStep{s, b.failingChecks})
+	for _, addr := range s.addrs {
+		s.setBehaviour(addr, b)
+	}
+	return 0
+}
+
+func (s simulated) is(addr netip.AddrPort) bool {
+	return slices.Contains(s.addrs, addr) || slices.Contains(s.addrs, netip.AddrPortFrom(addr.Addr(), 0))
+}
+
+// command does what an operator would with luavs.
+func (t *test) command(L *lua.LState, what string, send func() error) int {
+	return t.do(L, what, func() error {
+		if t.engine == nil {
+			return errNoPolicy
+		}
+		defer pass(0)
+		return send()
+	})
+}
+
+// order sends an operator command to the engine.
+func (t *test) order(L *lua.LState, what string, o control.Order) int {
+	return t.command(L, what, func() error { _, err := t.engine.Order(t.ctx, o); return err })
+}
+
+// addServer implements t:add(SERVICE, ADDR [, options]), which is luavs add.
+func addServer(L *lua.LState, t *test) int {
+	const what = "t:add"
+	o := control.Order{Do: control.DoAdd, Service: object.ArgText(L, 2, what), Server: object.ArgText(L, 3, what)}
+	f := args.Optional(L, 4, what)
+	o.Name, o.Weight = f.String("name", ""), new(f.Int("weight", 1, 0, math.MaxInt32))
+	f.Raise()
+	if _, err := discovery.ParseAddr(o.Server); err != nil {
+		L.RaiseError(`%s: want an address such as "192.168.0.3:80", because tests resolve no names, got %q`, what, o.Server)
+	}
+	return t.order(L, what, o)
+}
+
+// closeService implements t:close(SERVICE [, options]), which is luavs close.
+func closeService(L *lua.LState, t *test) int {
+	const what = "t:close"
+	o := control.Order{Do: control.DoClose, Service: object.ArgText(L, 2, what)}
+	f := args.Optional(L, 3, what)
+	o.Why = f.String("why", "")
+	if f.Has("duration") {
+		o.For = f.Duration("duration", 0, time.Millisecond).String()
+	}
+	if f.Has("deadline") {
+		o.Deadline = f.Duration("deadline", 0, 0).String()
+	}
+	if f.Has("keep") {
+		o.Keep = f.Value("keep").String()
+	}
+	f.Raise()
+	return t.order(L, what, o)
+}
+
+// reopenService implements t:reopen(SERVICE), which is luavs reopen.
+func reopenService(L *lua.LState, t *test) int {
+	const what = "t:reopen"
+	return t.order(L, what, control.Order{Do: control.DoReopen, Service: object.ArgText(L, 2, what)})
+}
+
+// removeServer implements s:remove(), which is luavs remove.
+func removeServer(L *lua.LState, s simulated) int {
+	return s.order(L, control.DoRemove, control.Order{Do: control.DoRemove, Server: s.name})
+}
+
+func sendReport(L *lua.LState, s simulated) int {
+	r := control.Report{Server: s.name, Outcome: object.ArgText(L, 2, "reports")}
+	f := args.Optional(L, 3, "reports")
+	r.Text, r.Weight, r.Check = f.String("text", ""), f.String("weight", ""), f.String("check", "")
+	f.Raise()
+	s.add("test: %s reports %s", s.name, r.Outcome)
+	return s.command(L, "reports", func() error {
+		s.endOwnReports()
+		_, err := s.engine.Report(s.ctx, r)
+		return err
+	})
+}
+
+// endOwnReports stops the automatic reports of each selected server, and leaves the rest of its behaviour as it is.
+func (s simulated) endOwnReports() {
+	for _, srv := range s.servers() {
+		addr, _ := netip.ParseAddrPort(srv.Addr)
+		if s.is(addr) {
+			b := s.behaviourAt(addr)
+			b.isReportedByTest = true
+			s.setBehaviour(addr, b)
+		}
+	}
+}
+
+func setConnections(L *lua.LState, s simulated) int {
+	active, inactive, found := uint32(max(0, L.CheckInt(2))), uint32(max(0, L.OptInt(3, 0))), false
+	for _, e := range s.kernel.table() {
+		for _, d := range e.Destinations {
+			if s.is(d.Addr) {
+				found = s.kernel.SetConnections(e.ServiceKey, d.Addr, active, inactive) == nil
+			}
+		}
+	}
+	if !found && active+inactive > 0 {
+		L.RaiseError(`connections: %s is not in the IPVS table; after t:load, its checks need a t:wait`, s.name)
+	}
+	s.add("test: %s has %d connections", s.name, active)
+	return 0
+}
+
+// stateOf returns the state of the server in the first virtual server or monitor that has it.
+// It prefers a server with the given name to one that only has the same address.
+func stateOf(_ *lua.LState, s simulated) lua.LValue {
+	for _, srv := range slices.Concat(s.serversNamed(s.name), s.servers()) {
+		if addr, _ := netip.ParseAddrPort(srv.Addr); s.is(addr) {
+			return lua.LString(srv.State.String())
+		}
+	}
+	return lua.LNil
+}

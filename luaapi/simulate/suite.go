@@ -1,0 +1,156 @@
+package simulate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/bind/object"
+	"luavs/luaapi/lua/vm"
+	"luavs/luaapi/policy"
+)
+
+// A Suite is a file of tests.
+type Suite struct {
+	Path  string
+	Names []string // of its tests
+	text  []byte
+	limit time.Duration
+}
+
+// A Result is how a test ended.
+type Result struct {
+	File, Name   string
+	Err          error    // nil if it passed
+	Gaps         []string // what it has not tested, or has tested unlike the daemon
+	Timeline     []string
+	Took, Played time.Duration // in real and in virtual time
+
+	// Remarks name steps of the test that are probably wrong. Unlike Gaps, they do not make luavs test fail.
+	Remarks []string
+
+	// IsIncomplete is true if a search has found no fault, but has not reached all logic of the policy.
+	IsIncomplete bool
+}
+
+// Open reads a file of tests. Each may take so much real time.
+func Open(path string, limit time.Duration) (*Suite, error) {
+	text, err := readText(path)
+	if err != nil {
+		return nil, err
+	}
+	s := &Suite{Path: path, text: text, limit: limit}
+	err = s.exec(func(L *lua.LState, _ *daemon, name string, _ *lua.LFunction) {
+		if slices.Contains(s.Names, name) {
+			L.RaiseError("test: two tests have the name %q", name)
+		}
+		s.Names = append(s.Names, name)
+	})
+	if err == nil && len(s.Names) == 0 {
+		err = fmt.Errorf(`%s has no test: write test("what must hold", function(t) ... end)`, path)
+	}
+	return s, err
+}
+
+// exec runs the file in a new world, and calls found for each of its tests.
+func (s *Suite) exec(found func(L *lua.LState, d *daemon, name string, f *lua.LFunction)) error {
+	root, err := os.MkdirTemp("", "luavs-test")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(root)
+	return inVirtualTime(s.limit, func() error {
+		lifetime, end := context.WithCancel(context.Background())
+		defer end()
+		d := newDaemon(lifetime, root)
+		o := d.options
+		o.Globals = map[string]lua.LGFunction{"test": func(L *lua.LState) int {
+			found(L, d, object.ArgText(L, 1, "test"), L.CheckFunction(2))
+			return 0
+		}}
+		return policy.Exec(context.Background(), s.Path, s.text, o)
+	})
+}
+
+// Run runs one test. It shares nothing with the others: the file runs again for each.
+func (s *Suite) Run(name string) Result { return s.run(name, func(*test) {}) }
+
+// run is Run for a caller that prepares the test before it is played.
+func (s *Suite) run(name string, prepare func(*test)) Result {
+	began, ended := time.Now(), make(chan Result, 1)
+	running := false
+	err := s.exec(func(L *lua.LState, d *daemon, found string, f *lua.LFunction) {
+		if running {
+			L.RaiseError("test: tests cannot be nested")
+		}
+		running = found == name && len(ended) == 0
+		if running {
+			t := &test{
+				daemon: d, dir: filepath.Dir(s.Path), story: vm.Context(L), served: map[place]bool{},
+				objects: serverClass(), trackObjects: trackClass(), mockObjects: mockClass(),
+			}
+			prepare(t)
+			ended <- t.play(L, f)
+			running = false
+		}
+	})
+	r := Result{Err: errors.Join(err, errors.New("the test did not finish"))}
+	if len(ended) > 0 {
+		r = <-ended
+		if r.Err == nil {
+			r.Err = err
+		}
+	}
+	r.File, r.Name, r.Took = s.Path, name, time.Since(began)
+	return r
+}
+
+func (t *test) play(L *lua.LState, f *lua.LFunction) (r Result) {
+	class := object.Class[*test]{Name: "test", Methods: testMethods(), Print: func(*test) string { return "test" }}
+	defer t.stop() // if the test function is over its limits, it cannot wait for this
+	hasAsserted := watchAssert(L)
+	_, r.Err = vm.Call(L, f, class.Object(L, t))
+	if r.Err != nil && t.detail != "" {
+		r.Err = fmt.Errorf("%w\n  %s", r.Err, strings.ReplaceAll(strings.TrimRight(t.detail, "\n"), "\n", "\n  "))
+	}
+	t.observer.finish(t)
+	r.Timeline, r.Played = t.all(), t.played()
+	vm.Wait(L, func(context.Context) { t.stop() })
+	t.noteAwaitedData()
+	t.noteUnknownLabels()
+	if r.Err == nil && t.policy == "" && !*hasAsserted {
+		t.gap("the test is empty: it loads no policy and asserts nothing")
+	}
+	t.remarkOnServerSteps()
+	r.Gaps, r.Remarks = t.gaps, t.remarks
+	if r.Err == nil {
+		t.noteUnusedLists()
+		t.noteUnusedData()
+		t.noteUnusedTracks()
+	}
+	for _, fault := range t.faults {
+		r.Err = errors.Join(r.Err, errors.New(fault))
+	}
+	return r
+}
+
+// watchAssert returns a flag that is set when Lua code calls assert, as the test of a required file does. It changes
+// the function itself, to which the file may already have a local variable. Each test has its own VM.
+func watchAssert(L *lua.LState) *bool {
+	isCalled := new(bool)
+	if assert, ok := L.G.Global.RawGetString("assert").(*lua.LFunction); ok && assert.IsG {
+		original := assert.GFunction
+		assert.GFunction = func(L *lua.LState) int {
+			*isCalled = true
+			return original(L)
+		}
+	}
+	return isCalled
+}
