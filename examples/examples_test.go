@@ -136,7 +136,7 @@ func planOf(t *testing.T, file string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps = append(datapath.PreviewPaths(nil, datapath.PathMarks, config), steps...)
+	steps = append(datapath.PreviewPaths(nil, datapath.DefaultFWMarks, config), steps...)
 	var b strings.Builder
 	for _, s := range steps {
 		b.WriteString(s.String() + "\n")

@@ -32,13 +32,13 @@ func (standIn) Check(context.Context, checks.Target) checks.Result {
 }
 
 func (s standIn) List(context.Context) (model.Listing, error) {
-	member := func(host byte) model.Member {
-		return model.Member{Addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 51, 100, host}), s.port), Weight: 1}
+	member := func(host byte) model.DynamicServer {
+		return model.DynamicServer{Addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 51, 100, host}), s.port), Weight: 1}
 	}
 	backup, draining := member(3), member(4)
 	backup.Tags, _ = model.NewTags(map[string]any{"tier": 1})
-	draining.Mark = model.MarkDrain
-	return model.Listing{Members: []model.Member{member(1), member(2), backup, draining}}, nil
+	draining.AdminState = model.AdminDrain
+	return model.Listing{Members: []model.DynamicServer{member(1), member(2), backup, draining}}, nil
 }
 
 // isolated returns the config of an example without what a plan cannot foresee or a test must not reach: its jobs
@@ -68,7 +68,7 @@ func isolated(p *reload.Policy) config.Config {
 			s.Sources[j] = model.Discovery{ID: d.ID, Source: standIn{s.Spec.Addr.Port()}, Every: time.Minute, Timeout: time.Second}
 		}
 		if join := s.Join; join != nil {
-			s.Join = func(m model.Member) (model.Server, error) {
+			s.Join = func(m model.DynamicServer) (model.Server, error) {
 				joined, err := join(m)
 				return healthy(joined), err
 			}
@@ -104,7 +104,7 @@ func (d director) plan() []plan.Step {
 	if err != nil {
 		d.Fatal(err)
 	}
-	return append(datapath.PreviewPaths(have, datapath.PathMarks, d.config), steps...)
+	return append(datapath.PreviewPaths(have, datapath.DefaultFWMarks, d.config), steps...)
 }
 
 // expectAgreement lets the daemon settle, after which the plan must find nothing to change.

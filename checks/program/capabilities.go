@@ -7,8 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// InheritableCapabilities returns the capabilities that such a daemon must name in [syscall.SysProcAttr.AmbientCaps]. A thread that
-// has started a program for a policy no longer passes on any, and the child may be forked from such a thread.
+// InheritableCapabilities returns the capabilities that such a daemon must name in [syscall.SysProcAttr.AmbientCaps]. A
+// thread that has started a program for a policy no longer passes on any, and the child may be forked from such a
+// thread.
 func InheritableCapabilities() []uintptr {
 	if os.Geteuid() == 0 {
 		return nil

@@ -35,8 +35,8 @@ type subject struct {
 	servers []HintServer
 }
 
-// IneffectiveSettings says which settings of a virtual server have no effect, and what to do. Its servers are passed separately,
-// because a running one has more than it declares.
+// IneffectiveSettings says which settings of a virtual server have no effect, and what to do. Its servers are passed
+// separately, because a running one has more than it declares.
 func IneffectiveSettings(service *model.Service, servers []HintServer, director HintDirector) (all []string) {
 	if service.Spec.IsMonitor() {
 		return nil
@@ -65,7 +65,7 @@ func (s subject) serversOrStandIn() []HintServer {
 	if len(s.servers) > 0 || len(s.Sources) == 0 || s.Join == nil {
 		return s.servers
 	}
-	standIn, _ := s.Join(model.Member{Addr: s.Spec.Addr}) // Even a server with an invalid address inherits the settings.
+	standIn, _ := s.Join(model.DynamicServer{Addr: s.Spec.Addr}) // Even a server with an invalid address inherits the settings.
 	return []HintServer{{Server: &standIn}}
 }
 

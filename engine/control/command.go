@@ -62,11 +62,11 @@ type Order struct {
 	// Owner is a name under which a drain or maintenance is set, so that it is independent of those of other operators.
 	// A resume with an Owner ends only the one that was set under that name.
 	Owner string `json:"owner,omitempty"`
-	// Grace is a duration such as "5m" for a drain or maintenance; see [model.Mark.Grace].
+	// Grace is a duration such as "5m" for a drain or maintenance; see [model.AdminState.Grace].
 	Grace string `json:"grace,omitempty"`
 	// Repeat makes a resume idempotent: it also succeeds for servers that were resumed already, and returns them too.
 	Repeat bool `json:"repeat,omitempty"`
-	// Sessions makes a drain or maintenance wait for sticky clients; see [model.Mark.Sessions].
+	// Sessions makes a drain or maintenance wait for sticky clients; see [model.AdminState.Sessions].
 	Sessions bool `json:"sessions,omitempty"`
 	// Percent and Reset replace Weight for the verb weight. They set a percentage of the declared weight, or return to it.
 	Percent *float64 `json:"percent,omitempty"`
@@ -116,9 +116,9 @@ func (o Order) takesOut() bool {
 	return o.Do == DoDrain || o.Do == DoMaintenance
 }
 
-// mark returns the drain or maintenance that a valid order requests.
-func (o Order) mark(now time.Time) model.Mark {
-	m := model.Mark{Kind: model.MarkKind(o.Do), Owner: o.owner(), Why: checks.OneLine(o.Why), By: o.By, Sessions: o.Sessions}
+// adminState returns the drain or maintenance that a valid order requests.
+func (o Order) adminState(now time.Time) model.AdminState {
+	m := model.AdminState{Kind: model.AdminKind(o.Do), Owner: o.owner(), Why: checks.OneLine(o.Why), By: o.By, Sessions: o.Sessions}
 	if d, err := schedule.ParseDuration(o.Deadline); err == nil {
 		m.Until = now.Add(d)
 	}
@@ -147,7 +147,7 @@ func (o Order) weight(declared int) int {
 // isRelative reports whether the order states a weight in terms of the declared one.
 func (o Order) isRelative() bool { return o.Percent != nil || o.Reset }
 
-// owner returns the owner of the mark that the order sets or ends.
+// owner returns the owner of the admin state that the order sets or ends.
 func (o Order) owner() model.Owner {
 	if o.Owner == "" {
 		return model.OwnerOperator
@@ -159,14 +159,14 @@ func (o Order) author() override.Author {
 	return override.Author{Owner: o.owner(), By: o.By, Why: checks.OneLine(o.Why)}
 }
 
-// endsOwnOnly reports whether a resume ends only the mark of its own owner, and leaves all others in place.
+// endsOwnOnly reports whether a resume ends only the admin state of its own owner, and leaves all others in place.
 func (o Order) endsOwnOnly() bool { return o.Owner != "" || o.OwnOnly }
 
-// resumed returns the marks that remain on a server after the order has resumed it.
-func (o Order) resumed(all model.MarkSet) model.MarkSet {
+// resumed returns the admin states that remain on a server after the order has resumed it.
+func (o Order) resumed(all model.AdminStateSet) model.AdminStateSet {
 	if o.endsOwnOnly() {
-		// A mark without a kind removes the mark of its owner.
-		return all.With(model.Mark{Owner: o.owner()})
+		// An admin state without a kind removes the admin state of its owner.
+		return all.With(model.AdminState{Owner: o.owner()})
 	}
 	return all.ResumedByOperator()
 }
@@ -224,7 +224,7 @@ func (o Order) validateMarking(v verb) error {
 	lasts, forErr := schedule.ParseDuration(o.For)
 	grace, graceErr := schedule.ParseDuration(o.Grace)
 	selectsSeveral := o.Servers != nil || o.Tags != nil
-	takesOwner := v.sets == override.Marks && v.scope != wholeService
+	takesOwner := v.sets == override.AdminStates && v.scope != wholeService
 	isValidGrace := graceErr == nil && grace >= 0
 	isValidFor := forErr == nil && lasts > 0
 	switch {
@@ -260,7 +260,7 @@ func (o Order) validateMarking(v verb) error {
 // returns the servers that it has changed. An error that matches [model.ErrKeep] means that nothing has changed.
 //
 // If the engine saves its state, Order waits up to a second for the change to reach the disk. A slow or failing disk is
-// no error here, because the command is in effect anyway; the [model.Keeper] reports such failures.
+// no error here, because the command is in effect anyway; the [model.Saver] reports such failures.
 func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err error) {
 	if o.isLease() {
 		return nil, e.do(ctx, func(loops loopSet) error { return o.lease(ctx, loops) })
@@ -282,7 +282,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 		}
 		return nil
 	})
-	e.registry.sync(ctx)
+	e.shared.sync(ctx)
 	slices.SortFunc(changed, func(a, b Ordered) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Server, b.Server))
 	})
@@ -311,7 +311,7 @@ func (t commandTarget) current() Ordered {
 	t.loop.read(context.Background(), func() {
 		if s := t.loop.services.declared[t.key.service]; s != nil {
 			view = s.currentView()
-			hint = s.hintForMark(s.markOf(t.key.addr), view)
+			hint = s.hintForAdminState(s.adminStateOf(t.key.addr), view)
 			isInTable = plan.DestinationAt(s.actual, t.key.addr) != nil
 		}
 	})
@@ -323,7 +323,7 @@ func (t commandTarget) current() Ordered {
 		result.State = srv.State
 		result.Reason = srv.Reason
 		result.Active = srv.Active
-		result.Until = srv.Mark.Until
+		result.Until = srv.AdminState.Until
 	} else if t.removed {
 		result.Reason = "it has been removed from the virtual server"
 	} else if t.absent {
@@ -343,7 +343,7 @@ func (t commandTarget) current() Ordered {
 		result.Until = view.Draining[at].Until
 		result.Sessions = view.Draining[at].Sessions
 	}
-	if result.State.IsMarked() {
+	if result.State.IsTakenOut() {
 		result.Hint = hint
 	}
 	return result

@@ -116,7 +116,7 @@ func (r *commandRun) checkLimits(l *policyLoop, targets []commandTarget) error {
 	leaving := map[*service]map[netip.AddrPort]bool{}
 	for _, t := range targets {
 		s := l.services.declared[t.key.service]
-		if err := s.commands.Admit(t.key.addr, r.mark(time.Now()), l.groupStatus); err != nil {
+		if err := s.commands.Admit(t.key.addr, r.adminState(time.Now()), l.groupStatus); err != nil {
 			return err
 		}
 		if leaving[s] == nil {
@@ -155,7 +155,7 @@ func (r *commandRun) apply(t *commandTarget) error {
 	if v.scope == wholeService {
 		return v.apply(r.Order, s, *t)
 	}
-	before := s.allMarks(t.key.addr)
+	before := s.allAdminStates(t.key.addr)
 
 	// If the server was removed since the targets were chosen, the removal would have ended the command anyway.
 	mayBeAbsent := slices.Contains(s.commands.SettableWhileAbsent(t.key.addr), v.sets)
@@ -176,8 +176,8 @@ func (r *commandRun) apply(t *commandTarget) error {
 		return err
 	}
 	switch v.sets {
-	case override.Marks:
-		r.warnings[t.key] = r.markWarnings(s, *t, before, s.allMarks(t.key.addr))
+	case override.AdminStates:
+		r.warnings[t.key] = r.adminStateWarnings(s, *t, before, s.allAdminStates(t.key.addr))
 	case override.Force:
 		r.warnings[t.key] = forceWarnings(s.server(t.key.addr), *t)
 	}
@@ -205,8 +205,8 @@ func (o Order) roundingWarnings(s *service, t commandTarget) []string {
 	return []string{fmt.Sprintf(format, t.serverLabel(), *o.Percent, declared)}
 }
 
-// markWarnings returns what the operator should know if the order changes the marks of a server.
-func (o Order) markWarnings(s *service, t commandTarget, before, after model.MarkSet) []string {
+// adminStateWarnings returns what the operator should know if the order changes the admin states of a server.
+func (o Order) adminStateWarnings(s *service, t commandTarget, before, after model.AdminStateSet) []string {
 	warnings := o.author().Displacements(t.Subject, t.serverLabel(), before, after)
 	if o.Do == DoResume && len(after) > 0 {
 		warnings = append(warnings, t.serverLabel()+" stays out of rotation because of "+override.Describe(after))
@@ -236,7 +236,7 @@ func (r *commandRun) results() (changed []Ordered) {
 		result := t.current()
 		if t.removed && r.takesOut() {
 			// The command may have made it leave already.
-			result.State = r.mark(time.Now()).State(result.State)
+			result.State = r.adminState(time.Now()).State(result.State)
 		}
 		result.Warning = strings.Join(warnings, "\n")
 		changed = append(changed, result)

@@ -75,7 +75,7 @@ func (o Order) wholeServicesNamed(ctx context.Context, loops loopSet, name strin
 			key := serverKey{found.key, override.AllServers}
 			s := l.services.declared[found.key]
 			closure := s.describeClosure(time.Now())
-			all = append(all, commandTarget{serverRef: found.serverRef, key: key, marks: s.commands.Closures(), closure: closure})
+			all = append(all, commandTarget{serverRef: found.serverRef, key: key, adminStates: s.commands.Closures(), closure: closure})
 		}
 		return o.visible(all)
 	})
@@ -85,7 +85,7 @@ func (o Order) wholeServicesNamed(ctx context.Context, loops loopSet, name strin
 	return named, err
 }
 
-func isClosedByCommand(t commandTarget) bool { return len(t.marks) > 0 }
+func isClosedByCommand(t commandTarget) bool { return len(t.adminStates) > 0 }
 
 // checkReopenable returns an error if only windows close the virtual servers of one name, because reopen cannot end those.
 func checkReopenable(named []commandTarget) error {
@@ -114,16 +114,16 @@ func (o Order) checkClosable(targets []commandTarget) error {
 	return nil
 }
 
-// closure returns the mark that a valid close requests. It counts from now even if it is repeated, because that shows
-// that it was not forgotten.
-func (o Order) closure(now time.Time) model.Mark {
-	m := o.mark(now)
-	m.Kind, m.Owner, m.Since = model.MarkMaintenance, model.OwnerClosure, now
+// closure returns the admin state that a valid close requests. It counts from now even if it is repeated, because that
+// shows that it was not forgotten.
+func (o Order) closure(now time.Time) model.AdminState {
+	m := o.adminState(now)
+	m.Kind, m.Owner, m.Since = model.AdminMaintenance, model.OwnerClosure, now
 	return m
 }
 
 func (o Order) applyClose(s *service, t commandTarget) error {
-	o.addToJournal(t)
+	o.addToHistory(t)
 	t.loop.close(s, o.closure(time.Now()))
 	return nil
 }
@@ -132,7 +132,7 @@ func (o Order) applyClose(s *service, t commandTarget) error {
 func (o Order) applyReopen(s *service, t commandTarget) error {
 	closures := s.commands.Closures()
 	if len(closures) > 0 {
-		o.addToJournal(t)
+		o.addToHistory(t)
 	}
 	for _, m := range closures {
 		t.loop.endCommand(s, closureKey(m.Owner), o.author())
@@ -141,17 +141,17 @@ func (o Order) applyReopen(s *service, t commandTarget) error {
 }
 
 // close replaces the closure of m.Owner, whose deadline stays unless m has one.
-func (l *loop) close(s *service, m model.Mark) {
+func (l *loop) close(s *service, m model.AdminState) {
 	m.Until = cmp.Or(m.Until, s.commands.Closures().Of(m.Owner).Until)
-	l.putCommand(s, override.OfMark(override.AllServers, m))
+	l.putCommand(s, override.OfAdminState(override.AllServers, m))
 }
 
-func (c *control) Close(ctx context.Context, key ipvs.ServiceKey, m model.Mark) error {
+func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.AdminState) error {
 	return c.savedCommand(ctx, key, func(l *loop, s *service) error {
 		if key.IsMonitor() {
 			return errors.New("a monitor has no clients, so it cannot be closed")
 		}
-		m.Kind, m.Owner, m.By = model.MarkMaintenance, model.OwnerPolicyClosure, l.policyAuthor().By
+		m.Kind, m.Owner, m.By = model.AdminMaintenance, model.OwnerPolicyClosure, l.policyAuthor().By
 		l.settleRuns(s)
 		k := closureKey(m.Owner)
 		earlier := s.commands.Get(k)
@@ -159,7 +159,7 @@ func (c *control) Close(ctx context.Context, key ipvs.ServiceKey, m model.Mark) 
 		own := before.Of(m.Owner)
 		// A job may repeat its call at every run, which must not fill the event history.
 		if own.Kind == "" {
-			l.events.journal.Add(l.name, s.subject(nil), history.Close, m.Why, cmp.Or(m.By, history.ByPolicy))
+			l.events.events.Add(l.name, s.subject(nil), history.Close, m.Why, cmp.Or(m.By, history.ByPolicy))
 		}
 		// Nor must it postpone the deadline or the page, which both count from Since.
 		m.Since = cmp.Or(own.Since, now)
@@ -175,22 +175,22 @@ func (c *control) Close(ctx context.Context, key ipvs.ServiceKey, m model.Mark) 
 	})
 }
 
-// responsibleForClosure returns the caller if a warning is due should it not finish, and otherwise nil. A closure with a
-// duration ends by itself. That of a remedy or a roll belongs to no run, because their interruption ends their marks,
-// and would reopen a site in the middle of its repair.
-func responsibleForClosure(m model.Mark, caller *model.Run) *model.Run {
+// responsibleForClosure returns the caller if a warning is due should it not finish, and otherwise nil. A closure with
+// a duration ends by itself. That of a remedy or a roll belongs to no run, because their interruption ends their admin
+// states, and would reopen a site in the middle of its repair.
+func responsibleForClosure(m model.AdminState, caller *model.Run) *model.Run {
 	if caller == nil || caller.Kind != model.RunPlain || !m.Expires.IsZero() {
 		return nil
 	}
 	return caller
 }
 
-func (c *control) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Closure, error) {
+func (c *policyAPI) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Closure, error) {
 	var remaining *model.Closure
 	err := c.savedCommand(ctx, key, func(l *loop, s *service) error {
 		own, author := closureKey(model.OwnerPolicyClosure), l.policyAuthor()
 		if s.commands.Get(own) != nil {
-			l.events.journal.Add(l.name, s.subject(nil), history.Reopen, "", cmp.Or(author.By, history.ByPolicy))
+			l.events.events.Add(l.name, s.subject(nil), history.Reopen, "", cmp.Or(author.By, history.ByPolicy))
 			l.endCommand(s, own, author)
 		}
 		remaining = s.describeClosure(time.Now())
@@ -202,11 +202,11 @@ func (c *control) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Closu
 	return remaining, nil
 }
 
-// journalClosure adds a closure that another director has issued, or the end of one, to the event history.
-func (l *loop) journalClosure(s *service, c model.Command) {
+// recordClosure adds a closure that another director has issued, or the end of one, to the event history.
+func (l *loop) recordClosure(s *service, c model.Override) {
 	kind := history.Close
 	if c.Do == "" {
 		kind = history.Reopen
 	}
-	l.events.journal.Add(l.name, s.subject(nil), kind, c.Why, c.By)
+	l.events.events.Add(l.name, s.subject(nil), kind, c.Why, c.By)
 }

@@ -76,7 +76,7 @@ func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bo
 	result.State = model.StateMaintenance
 	result.Reason = t.Name + " is " + summary.ClosureText(current)
 	if o.Do == DoClose {
-		result.Warning = closureWarnings(current, guests, t.marks.Of(model.OwnerClosure))
+		result.Warning = closureWarnings(current, guests, t.adminStates.Of(model.OwnerClosure))
 	}
 	return result, !current.View.Deciding
 }
@@ -113,7 +113,7 @@ func (o *Ordered) noteConnections(s *service, before *ipvs.Entry) {
 func (s *service) undeclaredGuests() (addrs []string) {
 	for _, member := range s.members {
 		isMember := func(d ipvs.Destination) bool { return d.Addr == member.Addr }
-		isSorry := slices.ContainsFunc(s.decl.Adds, isMember) || s.decl.IsSorryPage(member.Addr)
+		isSorry := slices.ContainsFunc(s.decl.SorryServers, isMember) || s.decl.IsSorryPage(member.Addr)
 		isGuest := s.roster.Find(member.Addr) == nil
 		if hasWeight(member) && isGuest && !isSorry {
 			addrs = append(addrs, member.Addr.String())
@@ -123,7 +123,7 @@ func (s *service) undeclaredGuests() (addrs []string) {
 }
 
 // closureWarnings returns what an operator should know who has closed a service, and perhaps replaced an earlier closure.
-func closureWarnings(s *status.ServiceStatus, guests []string, replaced model.Mark) string {
+func closureWarnings(s *status.ServiceStatus, guests []string, replaced model.AdminState) string {
 	var lines []string
 	isRefused := !slices.ContainsFunc(s.View.Serving(), hasWeight)
 	switch {
@@ -140,7 +140,7 @@ func closureWarnings(s *status.ServiceStatus, guests []string, replaced model.Ma
 		lines = append(lines, "this closure has no end, so it counts as an outage after an hour; to prevent that, add --for")
 	}
 	if replaced.Kind != "" && replaced.Expires.IsZero() && !s.Closure.Expires.IsZero() {
-		lines = append(lines, "this replaces "+override.Describe(model.MarkSet{replaced})+", which had no end")
+		lines = append(lines, "this replaces "+override.Describe(model.AdminStateSet{replaced})+", which had no end")
 	}
 	return strings.Join(lines, "\n")
 }

@@ -25,13 +25,13 @@ var closeWeb, reopenWeb = Order{Do: DoClose, Service: "web"}, Order{Do: DoReopen
 func conditionOf(t *testing.T, e *Engine) summary.Condition {
 	t.Helper()
 	s := firstServiceStatus(t, e)
-	return summary.RowOf("", &s).Condition
+	return summary.OfService("", &s).Condition
 }
 
 // closureEvents describes the entries for closures in the event history.
 func closureEvents(e *Engine) string {
 	var all []string
-	for _, entry := range e.Journal().Find(history.Query{}).Entries {
+	for _, entry := range e.History().Find(history.Query{}).Entries {
 		if entry.Kind == history.Close || entry.Kind == history.Reopen {
 			all = append(all, string(entry.Kind)+" by "+entry.By)
 		}
@@ -165,7 +165,7 @@ func TestAPolicyThatRepeatsItsClosureDoesNotPostponeThePage(t *testing.T) {
 		mustLoad(t, e, config)
 
 		for _, why := range []string{"copying", "copying", "checking the copy"} {
-			must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), model.Mark{Why: why}))
+			must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), model.AdminState{Why: why}))
 			advance(21 * time.Minute)
 		}
 
@@ -187,7 +187,7 @@ func TestAPolicyThatExtendsItsClosureDoesNotPostponeTheDeadline(t *testing.T) {
 		must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), 2, 0))
 
 		for range 8 {
-			m := model.Mark{Until: time.Now().Add(30 * time.Second), Expires: time.Now().Add(10 * time.Minute)}
+			m := model.AdminState{Until: time.Now().Add(30 * time.Second), Expires: time.Now().Add(10 * time.Minute)}
 			must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), m))
 			advance(5 * time.Second)
 		}
@@ -200,10 +200,10 @@ func TestAClosureThatLosesItsEndGetsAWholeHour(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		config := farms(1)
 		mustLoad(t, e, config)
-		must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), model.Mark{Expires: time.Now().Add(time.Hour)}))
+		must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), model.AdminState{Expires: time.Now().Add(time.Hour)}))
 		advance(40 * time.Minute)
 
-		must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), model.Mark{}))
+		must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), model.AdminState{}))
 		advance(21 * time.Minute)
 
 		if got := conditionOf(t, e); got != summary.Hand {
@@ -336,7 +336,7 @@ func TestAClosureWarnsOfServersThatThePolicyFunctionStillSelects(t *testing.T) {
 			config := farms(1)
 			config.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) { return guests, nil })
 			if isSorryServer {
-				config.Services[0].Adds = guests
+				config.Services[0].SorryServers = guests
 			}
 			mustLoad(t, e, config)
 			advance(time.Second)

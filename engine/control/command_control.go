@@ -14,10 +14,10 @@ import (
 	"luavs/ipvs"
 )
 
-// control implements what the code of a policy can ask of its loop, such as "rs:drain". The policy reaches it through a
+// policyAPI implements what the code of a policy can ask of its loop, such as "rs:drain". The policy reaches it through a
 // [model.Handle], which documents the methods. Each config has its own control, and once its handle is disconnected,
 // every change returns [model.ErrNotInForce].
-type control struct {
+type policyAPI struct {
 	l      *loop
 	handle *model.Handle
 	// declared has the services as this config declares them.
@@ -26,13 +26,13 @@ type control struct {
 	outranked map[serverKey]bool
 }
 
-func (c *control) AtHand(key ipvs.ServiceKey) *model.ServiceView { return c.l.cachedView(key) }
+func (c *policyAPI) AtHand(key ipvs.ServiceKey) *model.ServiceView { return c.l.cachedView(key) }
 
-func (c *control) View(key ipvs.ServiceKey) (*model.ServiceView, error) { return c.l.view(key) }
+func (c *policyAPI) View(key ipvs.ServiceKey) (*model.ServiceView, error) { return c.l.view(key) }
 
-func (c *control) Start(ctx context.Context, j model.Job) (cancel func(), err error) {
+func (c *policyAPI) Start(ctx context.Context, j model.Job) (cancel func(), err error) {
 	err = c.do(ctx, func(l *loop) error {
-		if l.config.control != c {
+		if l.config.api != c {
 			// The reload would have stopped the job if it had been created a moment earlier.
 			cancel = func() {}
 			return nil
@@ -45,7 +45,7 @@ func (c *control) Start(ctx context.Context, j model.Job) (cancel func(), err er
 	return cancel, err
 }
 
-func (c *control) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
+func (c *policyAPI) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
 		if err := s.checkHasServer(addr); err != nil {
 			return err
@@ -58,57 +58,57 @@ func (c *control) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip
 			c.logIgnoredWeight(s, srv, weight)
 		default:
 			const forGood = 0
-			c.journalOverruling(s, srv)
+			c.recordOverruling(s, srv)
 			l.setWeight(s, addr, weight, forGood, l.policyAuthor())
 		}
 		return nil
 	})
 }
 
-// journalOverruling records that the policy is about to replace a weight, if an operator has set that. The policy's
+// recordOverruling records that the policy is about to replace a weight, if an operator has set that. The policy's
 // other weights are left out of the event history, because it may compute them all the time.
-func (c *control) journalOverruling(s *service, srv *server.Server) {
+func (c *policyAPI) recordOverruling(s *service, srv *server.Server) {
 	set := s.commands.Weight(srv.Addr(), srv.Declared().Destination.Weight)
 	if set == nil || set.Owner.Kind() != model.OwnerOperator {
 		return
 	}
 	why := fmt.Sprintf("replaces an operator's weight of %d", set.Weight)
-	c.l.events.journal.Add(c.l.name, s.subject(srv), history.Weight, why, history.ByPolicy)
+	c.l.events.events.Add(c.l.name, s.subject(srv), history.Weight, why, history.ByPolicy)
 }
 
-func (c *control) Decide(ctx context.Context, key ipvs.ServiceKey) error {
+func (c *policyAPI) Decide(ctx context.Context, key ipvs.ServiceKey) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
 		l.changes.add(s, inputChanged)
 		return nil
 	})
 }
 
-func (c *control) Mark(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark) error {
-	return c.MarkKeeping(ctx, key, addr, m, model.Reserve{})
+func (c *policyAPI) TakeOut(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.AdminState) error {
+	return c.TakeOutKeeping(ctx, key, addr, m, model.Reserve{})
 }
 
-func (c *control) MarkKeeping(
-	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark, keep model.Reserve,
+func (c *policyAPI) TakeOutKeeping(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.AdminState, keep model.Reserve,
 ) error {
-	return c.markCommand(ctx, key, addr, func(l *loop, s *service) error {
+	return c.adminStateCommand(ctx, key, addr, func(l *loop, s *service) error {
 		m = c.signed(m)
 		if m.Kind == "" {
-			l.resume(s, addr, s.marks[addr].With(m), l.policyAuthor())
+			l.resume(s, addr, s.adminStates[addr].With(m), l.policyAuthor())
 			return nil
 		}
-		return c.setMark(s, addr, m, keep, model.RunOf(ctx))
+		return c.setAdminState(s, addr, m, keep, model.RunOf(ctx))
 	})
 }
 
-// signed returns a mark of the policy with its owner and its author. Only the loop may call it.
-func (c *control) signed(m model.Mark) model.Mark {
+// signed returns an admin state of the policy with its owner and its author. Only the loop may call it.
+func (c *policyAPI) signed(m model.AdminState) model.AdminState {
 	m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
 	m.By = cmp.Or(m.By, c.l.policyAuthor().By)
 	return m
 }
 
-// setMark sets a signed mark on behalf of a run, which may be nil. Only the loop may call it.
-func (c *control) setMark(s *service, addr netip.AddrPort, m model.Mark, keep model.Reserve, run *model.Run) error {
+// setAdminState sets a signed admin state on behalf of a run, which may be nil. Only the loop may call it.
+func (c *policyAPI) setAdminState(s *service, addr netip.AddrPort, m model.AdminState, keep model.Reserve, run *model.Run) error {
 	if err := s.commands.Admit(addr, m, c.l.groupStatus); err != nil {
 		return err
 	}
@@ -121,18 +121,19 @@ func (c *control) setMark(s *service, addr netip.AddrPort, m model.Mark, keep mo
 
 	c.l.settleRuns(s)
 	m.Job = c.sharedJob(run)
-	k := override.Key{Server: addr, Setting: override.Marks, Owner: m.Owner}
+	k := override.Key{Server: addr, Setting: override.AdminStates, Owner: m.Owner}
 	before := s.commands.Get(k)
-	renewed, isChange := s.marks[addr].Renewed(m, time.Now())
+	renewed, isChange := s.adminStates[addr].Renewed(m, time.Now())
 	if isChange {
-		c.l.mark(s, addr, renewed)
+		c.l.adminState(s, addr, renewed)
 	}
 	s.commands.Attribute(k, before, run)
 	return nil
 }
 
-// sharedJob returns the [model.Mark.Job] for the marks of a run, which may be nil. Only the loop may call it.
-func (c *control) sharedJob(run *model.Run) string {
+// sharedJob returns the [model.AdminState.Job] for the admin states of a run, which may be nil. Only the loop may call
+// it.
+func (c *policyAPI) sharedJob(run *model.Run) string {
 	if run == nil || c.l.group == nil {
 		return ""
 	}
@@ -149,24 +150,24 @@ func (l *loop) policyAuthor() override.Author {
 	return author
 }
 
-func (c *control) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	_, err := c.ResumeMarks(ctx, key, addr, model.Resumption{})
+func (c *policyAPI) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
+	_, err := c.ResumeAdminStates(ctx, key, addr, model.Resumption{})
 	return err
 }
 
-func (c *control) ResumeMarks(
+func (c *policyAPI) ResumeAdminStates(
 	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r model.Resumption,
-) ([]model.Mark, error) {
-	var remaining model.MarkSet
-	err := c.markCommand(ctx, key, addr, func(l *loop, s *service) error {
+) ([]model.AdminState, error) {
+	var remaining model.AdminStateSet
+	err := c.adminStateCommand(ctx, key, addr, func(l *loop, s *service) error {
 		srv := s.server(addr)
 		if r.All && srv.HasForce() {
 			l.endForce(s, srv, l.policyAuthor())
 			l.followForce(s, srv)
 		}
 
-		remaining = s.resumedMarks(addr, func(all model.MarkSet) model.MarkSet { return all.Resumed(r) })
-		ended := filter(s.marks[addr], func(m model.Mark) bool { return remaining.Of(m.Owner).Kind == "" })
+		remaining = s.resumedAdminStates(addr, func(all model.AdminStateSet) model.AdminStateSet { return all.Resumed(r) })
+		ended := filter(s.adminStates[addr], func(m model.AdminState) bool { return remaining.Of(m.Owner).Kind == "" })
 		if len(ended) == 0 {
 			return nil
 		}
@@ -176,8 +177,8 @@ func (c *control) ResumeMarks(
 			reason += ": " + r.Why
 		}
 		by := cmp.Or(l.policyAuthor().By, history.ByPolicy)
-		l.events.journal.Add(l.name, s.subject(srv), history.Resume, override.ResumeReason(reason, remaining), by)
-		foreign := model.MarkSet(ended).Without(isOwnedByPolicy)
+		l.events.events.Add(l.name, s.subject(srv), history.Resume, override.ResumeReason(reason, remaining), by)
+		foreign := model.AdminStateSet(ended).Without(isOwnedByPolicy)
 		if len(foreign) > 0 {
 			l.log.Info("the policy has ended another owner's drain or maintenance",
 				"service", s.decl.Name, "server", srv.Name(), "ended", override.Describe(foreign), "at", r.Where)
@@ -191,24 +192,24 @@ func (c *control) ResumeMarks(
 	return remaining, nil
 }
 
-// isOwnedByPolicy reports whether Lua sets the marks of an owner, which may have a name.
+// isOwnedByPolicy reports whether Lua sets the admin states of an owner, which may have a name.
 func isOwnedByPolicy(o model.Owner) bool {
 	return o.Kind() == model.OwnerPolicy || o.Kind() == model.OwnerRemedy
 }
 
-func (c *control) Add(ctx context.Context, key ipvs.ServiceKey, m model.Member) error {
+func (c *policyAPI) Add(ctx context.Context, key ipvs.ServiceKey, m model.DynamicServer) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
 		return l.addMember(s, m, l.policyAuthor())
 	})
 }
 
-func (c *control) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
+func (c *policyAPI) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
 		return l.removeMember(s, addr, l.policyAuthor())
 	})
 }
 
-func (c *control) Record(
+func (c *policyAPI) Record(
 	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind history.Kind, reason string,
 ) error {
 	return c.do(ctx, func(l *loop) error {
@@ -216,13 +217,13 @@ func (c *control) Record(
 		if s := l.services.declared[key]; s != nil {
 			subject = s.subject(s.server(addr))
 		}
-		l.events.journal.Add(l.name, subject, kind, reason, "")
+		l.events.events.Add(l.name, subject, kind, reason, "")
 		return nil
 	})
 }
 
 // command runs f in the loop to change a service.
-func (c *control) command(ctx context.Context, key ipvs.ServiceKey, f func(*loop, *service) error) error {
+func (c *policyAPI) command(ctx context.Context, key ipvs.ServiceKey, f func(*loop, *service) error) error {
 	return c.do(ctx, func(l *loop) error {
 		s := l.services.declared[key]
 		if s == nil {
@@ -232,8 +233,8 @@ func (c *control) command(ctx context.Context, key ipvs.ServiceKey, f func(*loop
 	})
 }
 
-// markCommand is [control.savedCommand] for the marks of one server.
-func (c *control) markCommand(
+// adminStateCommand is [policyAPI.savedCommand] for the admin states of one server.
+func (c *policyAPI) adminStateCommand(
 	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, f func(*loop, *service) error,
 ) error {
 	return c.savedCommand(ctx, key, func(l *loop, s *service) error {
@@ -244,18 +245,18 @@ func (c *control) markCommand(
 	})
 }
 
-// savedCommand runs f in the loop to change marks. It also waits until they are on disk, because the caller may go on
+// savedCommand runs f in the loop to change admin states. It also waits until they are on disk, because the caller may go on
 // to stop the servers.
-func (c *control) savedCommand(ctx context.Context, key ipvs.ServiceKey, f func(*loop, *service) error) error {
+func (c *policyAPI) savedCommand(ctx context.Context, key ipvs.ServiceKey, f func(*loop, *service) error) error {
 	err := c.command(ctx, key, f)
 	if err == nil {
-		c.l.registry.sync(ctx)
+		c.l.shared.sync(ctx)
 	}
 	return err
 }
 
 // do runs f in the loop, unless the handle of this control has been disconnected.
-func (c *control) do(ctx context.Context, f func(*loop) error) error {
+func (c *policyAPI) do(ctx context.Context, f func(*loop) error) error {
 	return c.l.doBeforeCycle(ctx, func() error {
 		if to := c.handle.To.Load(); to == nil || *to != model.Controller(c) {
 			return model.ErrNotInForce
@@ -265,8 +266,8 @@ func (c *control) do(ctx context.Context, f func(*loop) error) error {
 }
 
 // Problems returns the open problems of the director, or nil until a survey has included this policy.
-func (c *control) Problems() *model.ProblemList {
-	if list := c.l.registry.problems.List(); list != nil && list.Policies[c.l.name] {
+func (c *policyAPI) Problems() *model.ProblemList {
+	if list := c.l.shared.problems.List(); list != nil && list.Policies[c.l.name] {
 		return list
 	}
 	return nil

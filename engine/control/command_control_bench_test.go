@@ -16,12 +16,12 @@ import (
 	"luavs/ipvs"
 )
 
-// discardingKeeper makes the engine build its saved state, and keeps the disk out of the measurement.
-type discardingKeeper struct{}
+// discardingSaver makes the engine build its saved state, and keeps the disk out of the measurement.
+type discardingSaver struct{}
 
-func (discardingKeeper) Recall() map[ipvs.ServiceKey]*model.Kept { return nil }
-func (discardingKeeper) Keep(ipvs.ServiceKey, *model.Kept)       {}
-func (discardingKeeper) Sync(context.Context) error              { return nil }
+func (discardingSaver) Recall() map[ipvs.ServiceKey]*model.SavedService { return nil }
+func (discardingSaver) Save(ipvs.ServiceKey, *model.SavedService)       {}
+func (discardingSaver) Sync(context.Context) error                      { return nil }
 
 // A runningPool is a running engine with the service of poolConfig.
 type runningPool struct {
@@ -50,7 +50,7 @@ func poolConfig(size int) config.Config {
 
 func startPool(b *testing.B, size int) runningPool {
 	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
-	e.UseKeeper(discardingKeeper{})
+	e.UseSaver(discardingSaver{})
 	go e.Run(b.Context())
 	b.Cleanup(func() { <-e.done })
 
@@ -72,17 +72,17 @@ func (p runningPool) inTasks(command func(netip.AddrPort) error) error {
 
 // BenchmarkCommands measures how the cost of commands grows with the size of the pool.
 func BenchmarkCommands(b *testing.B) {
-	drain := model.Mark{Kind: model.MarkDrain}
+	drain := model.AdminState{Kind: model.AdminDrain}
 	commands := []struct {
 		name string
 		run  func(context.Context, runningPool) error
 	}{
 		{"DrainAndResumeOne", func(ctx context.Context, p runningPool) error {
 			last := poolAddr(p.size - 1)
-			return errors.Join(p.handle.Mark(ctx, p.key, last, drain), p.handle.Resume(ctx, p.key, last))
+			return errors.Join(p.handle.TakeOut(ctx, p.key, last, drain), p.handle.Resume(ctx, p.key, last))
 		}},
 		{"RepeatDrain", func(ctx context.Context, p runningPool) error {
-			return p.handle.Mark(ctx, p.key, poolAddr(p.size-1), drain)
+			return p.handle.TakeOut(ctx, p.key, poolAddr(p.size-1), drain)
 		}},
 		{"RepeatResume", func(ctx context.Context, p runningPool) error {
 			return p.handle.Resume(ctx, p.key, poolAddr(p.size-1))
@@ -91,14 +91,14 @@ func BenchmarkCommands(b *testing.B) {
 			return p.handle.SetWeight(ctx, p.key, poolAddr(p.size-1), 2)
 		}},
 		{"DrainAndResumeHalfInTasks", func(ctx context.Context, p runningPool) error {
-			drainErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.Mark(ctx, p.key, addr, drain) })
+			drainErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.TakeOut(ctx, p.key, addr, drain) })
 			resumeErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.Resume(ctx, p.key, addr) })
 			return errors.Join(drainErr, resumeErr)
 		}},
 		{"DrainWithKeepAndResumeHalfInTasks", func(ctx context.Context, p runningPool) error {
 			keep := model.Reserve{Amount: 40, IsPercent: true}
 			drainErr := p.inTasks(func(addr netip.AddrPort) error {
-				return p.handle.MarkKeeping(ctx, p.key, addr, drain, keep)
+				return p.handle.TakeOutKeeping(ctx, p.key, addr, drain, keep)
 			})
 			resumeErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.Resume(ctx, p.key, addr) })
 			return errors.Join(drainErr, resumeErr)

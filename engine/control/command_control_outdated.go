@@ -12,8 +12,8 @@ import (
 // and so outranks it.
 
 // isWeightEdited reports whether the file has given a server another weight, or its first, since this config.
-func (c *control) isWeightEdited(s *service, addr netip.AddrPort) bool {
-	if c.l.config.control == c {
+func (c *policyAPI) isWeightEdited(s *service, addr netip.AddrPort) bool {
+	if c.l.config.api == c {
 		return false
 	}
 	own := slices.IndexFunc(c.declared, func(d model.Service) bool { return d.Spec.ServiceKey == s.key() })
@@ -33,7 +33,7 @@ func weightInFile(decl *model.Service, addr netip.AddrPort) int {
 }
 
 // logIgnoredWeight logs once for each server, because a ramp sets many weights.
-func (c *control) logIgnoredWeight(s *service, srv *server.Server, weight int) {
+func (c *policyAPI) logIgnoredWeight(s *service, srv *server.Server, weight int) {
 	key := serverKey{s.key(), srv.Addr()}
 	if c.outranked[key] {
 		return

@@ -35,7 +35,7 @@ func (e *Engine) Eval(ctx context.Context, r EvalRequest, printLine func(line st
 	if err != nil {
 		return EvalResult{}, err
 	}
-	e.Journal().Add(policy, history.Subject{}, history.Eval, "", r.By)
+	e.History().Add(policy, history.Subject{}, history.Eval, "", r.By)
 	values, err := console.Eval(ctx, r.Code, r.By, printLine)
 	if err != nil {
 		return EvalResult{Error: err.Error()}, nil

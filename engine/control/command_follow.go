@@ -68,24 +68,24 @@ func (l *loop) follow(s *service, k override.Key) {
 	case k.Setting == override.Membership:
 		l.followMembership(s, k.Server)
 	case srv == nil:
-		delete(s.marks, k.Server)
+		delete(s.adminStates, k.Server)
 	case k.Setting == override.Weight:
 		l.followWeight(s, srv)
 	case k.Setting == override.Force:
-		// The director that has accepted the force may have paused a window first, whose mark would end it here.
+		// The director that has accepted the force may have paused a window first, whose admin state would end it here.
 		l.windows.Update(time.Now())
 		l.followForce(s, srv)
 	default:
-		l.followMarks(s, srv)
+		l.followAdminStates(s, srv)
 	}
 	l.changes.add(s, rotationChanged)
 }
 
-func (l *loop) followMarks(s *service, srv *server.Server) {
-	before := s.marks[srv.Addr()]
-	after := s.commands.Marks(srv.Addr(), before)
+func (l *loop) followAdminStates(s *service, srv *server.Server) {
+	before := s.adminStates[srv.Addr()]
+	after := s.commands.AdminStates(srv.Addr(), before)
 	if !slices.Equal(before, after) {
-		l.markServer(s, srv, after)
+		l.takeOutServer(s, srv, after)
 	}
 }
 
@@ -138,7 +138,7 @@ func (l *loop) retryAdditions(s *service) {
 	}
 }
 
-// readCommands gives a new server the marks, the force and the weight that commands have set for it.
+// readCommands gives a new server the admin states, the force and the weight that commands have set for it.
 func (l *loop) readCommands(s *service, srv *server.Server) {
 	addr := srv.Addr()
 	current, discarded := s.commands.EndAbsence(addr, srv.Name())
@@ -146,9 +146,9 @@ func (l *loop) readCommands(s *service, srv *server.Server) {
 		l.logDiscarded(s, r)
 	}
 	if len(current) == 0 {
-		current = s.marks[addr]
+		current = s.adminStates[addr]
 	}
-	s.storeMarks(addr, s.commands.Marks(addr, current))
+	s.storeAdminStates(addr, s.commands.AdminStates(addr, current))
 	srv.SetForce(s.commands.Force(addr))
 	s.readWeight(srv)
 }
@@ -158,7 +158,7 @@ func (l *loop) readCommands(s *service, srv *server.Server) {
 func (s *service) beginAbsence(srv *server.Server, now time.Time) {
 	isDiscovered := srv.Origin() != "" && srv.Origin() != model.OriginAdded
 	if isDiscovered {
-		s.commands.BeginAbsence(srv.Addr(), model.Absence{Name: srv.Name(), Since: now, Out: s.markOf(srv.Addr()).Out})
+		s.commands.BeginAbsence(srv.Addr(), model.Absence{Name: srv.Name(), Since: now, Out: s.adminStateOf(srv.Addr()).Out})
 	}
 }
 
@@ -167,7 +167,7 @@ func (l *loop) reportChange(s *service, c override.Change) {
 	srv := s.roster.Find(c.Server)
 	switch c.Cause {
 	case override.Received, override.Expired:
-		l.journalCommand(s, c.Key, c.After)
+		l.recordCommand(s, c.Key, c.After)
 	case override.Invalidated:
 		if c.Before != nil && !c.Before.Absence.Since.IsZero() {
 			l.logDiscarded(s, c.Before)
@@ -182,24 +182,24 @@ func (l *loop) reportChange(s *service, c override.Change) {
 
 // endings has the kind of entry in the event history for the end of a command. A command itself has that of its verb.
 var endings = map[override.Setting]history.Kind{
-	override.Marks:      history.Resume,
-	override.Weight:     history.Weight,
-	override.Membership: history.Remove,
-	override.Force:      history.Unforced,
+	override.AdminStates: history.Resume,
+	override.Weight:      history.Weight,
+	override.Membership:  history.Remove,
+	override.Force:       history.Unforced,
 }
 
-// journalCommand adds a command or its end to the event history. It leaves out a mark that is about to change the state
-// of its server, because that gets an entry of its own.
-func (l *loop) journalCommand(s *service, k override.Key, c model.Command) {
+// recordCommand adds a command or its end to the event history. It leaves out an admin state that is about to change
+// the state of its server, because that gets an entry of its own.
+func (l *loop) recordCommand(s *service, k override.Key, c model.Override) {
 	if k.Server == override.AllServers {
-		l.journalClosure(s, c)
+		l.recordClosure(s, c)
 		return
 	}
 	kind := cmp.Or(history.Kind(c.Do), endings[k.Setting])
 	srv := s.roster.Find(k.Server)
-	if k.Setting == override.Marks {
-		after := s.commands.Marks(k.Server, s.marks[k.Server])
-		changesState := srv != nil && after.InEffect().Kind != s.markOf(k.Server).Kind
+	if k.Setting == override.AdminStates {
+		after := s.commands.AdminStates(k.Server, s.adminStates[k.Server])
+		changesState := srv != nil && after.InEffect().Kind != s.adminStateOf(k.Server).Kind
 		switch {
 		case kind == history.Resume:
 			c.Why = override.ResumeReason(c.Why, after)
@@ -210,12 +210,12 @@ func (l *loop) journalCommand(s *service, k override.Key, c model.Command) {
 	subject := s.subject(srv)
 	subject.Addr = k.Server.String()
 	subject.Server = cmp.Or(subject.Server, c.Name, subject.Addr)
-	l.events.journal.Add(l.name, subject, kind, c.Why, c.By)
+	l.events.events.Add(l.name, subject, kind, c.Why, c.By)
 }
 
 func (l *loop) reportInapplicable(s *service, err error) {
 	l.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
-	l.events.addToJournal(s, history.Failed, "command from another director: "+err.Error())
+	l.events.addToHistory(s, history.Failed, "command from another director: "+err.Error())
 }
 
 // logDiscarded logs that a command is discarded, because its server has not returned.

@@ -51,7 +51,7 @@ func checkForce(l *policyLoop, targets []commandTarget) error {
 // objectionToForce says why a server must not be forced, or returns "".
 func (s *service) objectionToForce(addr netip.AddrPort) string {
 	// The store is asked, because the server may have yet to follow a resume that has arrived together with the force.
-	all := s.allMarks(addr)
+	all := s.allAdminStates(addr)
 	switch {
 	case s.hasOneWriter():
 		return "its checks or its policy choose a primary, and a database must not get a second writer"
@@ -93,15 +93,15 @@ func forceWarnings(srv *server.Server, t commandTarget) []string {
 }
 
 // force returns the command that a valid order of that verb gives a server.
-func (o Order) force(t commandTarget) model.Command {
+func (o Order) force(t commandTarget) model.Override {
 	// A valid order has a duration.
 	lasts, _ := schedule.ParseDuration(o.For)
-	return model.Command{Do: override.DoForce, For: lasts, UnlessDead: t.isBystander}
+	return model.Override{Do: override.DoForce, For: lasts, UnlessDead: t.isBystander}
 }
 
 func (o Order) applyForce(s *service, t commandTarget) error {
-	o.addToJournal(t)
-	t.loop.putCommand(s, o.author().Sign(override.Record{Server: t.key.addr, Command: o.force(t)}))
+	o.addToHistory(t)
+	t.loop.putCommand(s, o.author().Sign(override.Record{Server: t.key.addr, Override: o.force(t)}))
 	return nil
 }
 
@@ -110,7 +110,7 @@ func (o Order) endsForce(t commandTarget) bool { return t.isForced && o.Owner ==
 
 // endForce ends the force of a server, whose state follows at its next update.
 func (l *loop) endForce(s *service, srv *server.Server, by override.Author) {
-	l.events.journal.Add(l.name, s.subject(srv), history.Unforced, by.Why, by.By)
+	l.events.events.Add(l.name, s.subject(srv), history.Unforced, by.Why, by.By)
 	s.commands.End(forceKey(srv.Addr()), by)
 	srv.SetForce(nil)
 	l.changes.add(s, rotationChanged)
@@ -155,9 +155,9 @@ func (l *loop) recordForcedHealth(s *service, srv *server.Server, before forcedH
 	after := forcedHealthOf(srv)
 	switch {
 	case after.isDead && !before.isDead:
-		l.events.journal.AddAt(now, l.name, s.subject(srv), history.Down, srv.Reason(), "")
+		l.events.events.AddAt(now, l.name, s.subject(srv), history.Down, srv.Reason(), "")
 		logDown(l.log, srv, transitionAttrs(srv, s, srv.State()))
 	case before.isUpByForce && srv.UnforcedHealth() == model.StateUp:
-		l.events.journal.AddAt(now, l.name, s.subject(srv), history.Up, srv.Reason(), "")
+		l.events.events.AddAt(now, l.name, s.subject(srv), history.Up, srv.Reason(), "")
 	}
 }

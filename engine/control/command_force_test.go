@@ -110,7 +110,7 @@ func TestAWaitingForceFollowsItsPort(t *testing.T) {
 		mustLoad(t, e, twoPorts(passes, port))
 		advance(time.Minute)
 		mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
-		for _, entry := range e.Journal().Find(history.Query{}).Entries {
+		for _, entry := range e.History().Find(history.Query{}).Entries {
 			if entry.Kind == history.Up && strings.Contains(entry.Reason, "now down") {
 				t.Errorf("the history says that the closed port came up: %+v", entry)
 			}
@@ -142,7 +142,7 @@ func TestAPolicyEndsAForceOnlyByResumingAll(t *testing.T) {
 			mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
 			advance(time.Minute)
 
-			_, err := config.Handle.ResumeMarks(t.Context(), ipvstest.VIP(1), ipvstest.RIP(2), r)
+			_, err := config.Handle.ResumeAdminStates(t.Context(), ipvstest.VIP(1), ipvstest.RIP(2), r)
 			must(t, err)
 			advance(time.Minute)
 
@@ -266,7 +266,7 @@ func TestReviewingAllForcesOfAPoolCostsOnlyAFewSearches(t *testing.T) {
 	pool := newListedPool(t, poolKinds[0], size)
 	servers := pool.service.roster.Listed()
 	for _, srv := range servers {
-		srv.SetForce(&model.CommandRecord{})
+		srv.SetForce(&model.OverrideRecord{})
 	}
 
 	search := shortestTime(func() { _ = slices.ContainsFunc(servers, (*server.Server).CompetesForWrites) })

@@ -91,7 +91,7 @@ func (o Order) suppose(ctx context.Context, loops loopSet) (all []*supposition, 
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	if sets := verbOf(o.Do).sets; sets != override.Marks && sets != override.Force {
+	if sets := verbOf(o.Do).sets; sets != override.AdminStates && sets != override.Force {
 		return nil, fmt.Errorf("there is no forecast for %s", o.Do)
 	}
 	targets, err := o.targets(ctx, loops)

@@ -91,9 +91,9 @@ func (r JobRequest) notFound() error {
 	return fmt.Errorf("there is no job %q; luavs jobs lists them", r.Name)
 }
 
-// UseJobKeeper preserves the schedules and last results of tracked jobs across restarts. Call it before Run.
-func (e *Engine) UseJobKeeper(k history.Keeper) { e.registry.jobs.UseKeeper(k) }
+// UseJobSaver preserves the schedules and last results of tracked jobs across restarts. Call it before Run.
+func (e *Engine) UseJobSaver(k history.Saver) { e.shared.jobs.UseSaver(k) }
 
 // UseVIPs makes jobs wait for the first election of each vrrp. The function must not wait for a policy. Call UseVIPs
 // before Run.
-func (e *Engine) UseVIPs(all func() []vrrp.Status) { e.registry.elections.VIPs = all }
+func (e *Engine) UseVIPs(all func() []vrrp.Status) { e.shared.elections.VIPs = all }

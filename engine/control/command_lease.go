@@ -15,13 +15,13 @@ import (
 // it has no row in verbs and no entry in the event history.
 
 // BeginRun leases the machines of a roll job, on behalf of package rolling.
-func (c *control) BeginRun(ctx context.Context, key ipvs.ServiceKey, run override.Run) error {
+func (c *policyAPI) BeginRun(ctx context.Context, key ipvs.ServiceKey, run override.Run) error {
 	return c.command(ctx, key, func(l *loop, s *service) error { return s.commands.BeginRun(run, l.groupStatus()) })
 }
 
 // Lease changes the lease of a roll job that has begun. It also works for a replaced policy, so that a roll can give
 // back its lease when a reload has cancelled it.
-func (c *control) Lease(ctx context.Context, key ipvs.ServiceKey, do override.LeaseVerb, owner model.Owner) error {
+func (c *policyAPI) Lease(ctx context.Context, key ipvs.ServiceKey, do override.LeaseVerb, owner model.Owner) error {
 	return c.l.doBeforeCycle(ctx, func() error {
 		s := c.l.services.declared[key]
 		if s == nil {

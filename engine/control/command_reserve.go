@@ -33,7 +33,7 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 
 	c.losesLast = c.before > 0 && c.after == 0
 	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && remainingWeight < s.floor().Weight
-	hasSorryServer := len(s.decl.Adds) > 0 || s.decl.SorryPage != nil
+	hasSorryServer := len(s.decl.SorryServers) > 0 || s.decl.SorryPage != nil
 	c.mayFailOpen = c.losesLast && s.facts().FailOpen().MayReplace(leaving, hasSorryServer)
 	if c.losesQuorum && hasSorryServer {
 		// Below the quorum, the sorry server replaces the remaining servers.

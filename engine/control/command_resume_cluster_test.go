@@ -62,8 +62,8 @@ func joinCluster(t *testing.T, e *Engine, name string, etcd *etcdtest.Memory, sp
 	group := cluster.New(cluster.Options{
 		Name:    name,
 		Log:     discardLog,
-		Journal: e.Journal(),
-		Keeper:  savedRecords(nil),
+		History: e.History(),
+		Saver:   savedRecords(nil),
 		Dial:    etcd.Dialer(name),
 	})
 	var running sync.WaitGroup

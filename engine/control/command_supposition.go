@@ -101,7 +101,7 @@ func (p *supposition) changeAll(o Order) {
 	closure := o.closure(p.now)
 	closure.Until = cmp.Or(closure.Until, p.service.commands.Closures().Of(closure.Owner).Until)
 	for _, srv := range p.service.roster.All() {
-		before := p.service.allMarks(srv.Addr())
+		before := p.service.allAdminStates(srv.Addr())
 		after := before.Without(isClosure)
 		if o.Do == DoClose {
 			after = before.With(closure)
@@ -112,23 +112,23 @@ func (p *supposition) changeAll(o Order) {
 
 // change applies a command to one server, which may be absent.
 func (p *supposition) change(o Order, t commandTarget) {
-	before := p.service.allMarks(t.key.addr)
+	before := p.service.allAdminStates(t.key.addr)
 	after := before
 	var force *override.Record
 	switch {
 	case o.takesOut():
-		after = before.With(continuing(before, o.mark(p.now)))
+		after = before.With(continuing(before, o.adminState(p.now)))
 	case o.Do == DoResume:
 		after = o.resumed(before)
 	case o.Do == DoForce:
-		force = &override.Record{Command: o.force(t)}
+		force = &override.Record{Override: o.force(t)}
 	}
 	if srv := p.service.roster.Find(t.key.addr); srv != nil {
 		p.set(srv, after, force)
 	}
 
-	// Such a warning can end with a time that remains, so the marks stand for it.
-	for _, warning := range o.markWarnings(p.service, t, before, after) {
+	// Such a warning can end with a time that remains, so the admin states stand for it.
+	for _, warning := range o.adminStateWarnings(p.service, t, before, after) {
 		p.warn(warning, t.Addr+override.Describe(before))
 	}
 	if force != nil {
@@ -138,8 +138,8 @@ func (p *supposition) change(o Order, t commandTarget) {
 	}
 }
 
-// set makes the copy of a server. Any mark ends a force.
-func (p *supposition) set(srv *server.Server, all model.MarkSet, force *override.Record) {
+// set makes the copy of a server. Any admin state ends a force.
+func (p *supposition) set(srv *server.Server, all model.AdminStateSet, force *override.Record) {
 	if len(all) > 0 {
 		force = nil
 		p.takenOut[srv.Addr()] = true

@@ -19,11 +19,11 @@ import (
 type commandTarget struct {
 	serverRef
 	key serverKey
-	// marks holds the drains and maintenance of all owners, and mark is the one in effect.
-	mark  model.Mark
-	marks model.MarkSet
-	tags  model.Tags
-	state model.State
+	// adminStates holds the drains and maintenance of all owners, and adminState is the one in effect.
+	adminState  model.AdminState
+	adminStates model.AdminStateSet
+	tags        model.Tags
+	state       model.State
 	// isForced is true for a server that an operator makes count as up.
 	isForced bool
 	// refuses is [server.Server.RefusesClients], and findBystanders sets isBystander.
@@ -59,18 +59,18 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 			if !wanted(addr, srv.Name()) {
 				continue
 			}
-			// This includes the marks that wait for a removed server while its sticky clients keep it in the table.
-			kept := s.allMarks(addr)
+			// This includes the admin states that wait for a removed server while its sticky clients keep it in the table.
+			kept := s.allAdminStates(addr)
 			all = append(all, commandTarget{
-				serverRef: l.refOf(s, srv),
-				key:       serverKey{s.key(), addr},
-				mark:      cmp.Or(srv.Mark(), kept.InEffect()),
-				marks:     kept,
-				tags:      cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[addr]),
-				state:     srv.State(),
-				isForced:  srv.HasForce(),
-				refuses:   srv.RefusesClients(),
-				removed:   srv.Removed(),
+				serverRef:   l.refOf(s, srv),
+				key:         serverKey{s.key(), addr},
+				adminState:  cmp.Or(srv.AdminState(), kept.InEffect()),
+				adminStates: kept,
+				tags:        cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[addr]),
+				state:       srv.State(),
+				isForced:    srv.HasForce(),
+				refuses:     srv.RefusesClients(),
+				removed:     srv.Removed(),
 			})
 		}
 		all = append(all, l.absentTargets(s, wanted)...)
@@ -94,14 +94,14 @@ func (l *policyLoop) absentTargets(s *service, wanted serverFilter) (all []comma
 		ref := l.refOf(s, nil)
 		ref.Server = r.Absence.Name
 		ref.Addr = r.Server.String()
-		kept := s.allMarks(r.Server)
+		kept := s.allAdminStates(r.Server)
 		all = append(all, commandTarget{
-			serverRef: ref,
-			key:       serverKey{s.key(), r.Server},
-			mark:      kept.InEffect(),
-			marks:     kept,
-			absent:    true,
-			settable:  s.commands.SettableWhileAbsent(r.Server),
+			serverRef:   ref,
+			key:         serverKey{s.key(), r.Server},
+			adminState:  kept.InEffect(),
+			adminStates: kept,
+			absent:      true,
+			settable:    s.commands.SettableWhileAbsent(r.Server),
 		})
 	}
 	return all
@@ -272,46 +272,47 @@ func (o Order) narrow(targets []commandTarget, subject string) ([]commandTarget,
 	return o.resumable(tagged, subject)
 }
 
-// resumable returns the targets that have a force or a mark which the order can end. Errors refer to them as subject.
+// resumable returns the targets that have a force or an admin state which the order can end. Errors refer to them as
+// subject.
 func (o Order) resumable(targets []commandTarget, subject string) ([]commandTarget, error) {
 	forced := filter(targets, o.endsForce)
 	others := filter(targets, func(t commandTarget) bool { return !o.endsForce(t) })
-	marked, err := o.withResumableMarks(others, subject)
+	takenOut, err := o.withResumableAdminStates(others, subject)
 	if err != nil && len(forced) == 0 {
 		return nil, err
 	}
-	return append(marked, forced...), nil
+	return append(takenOut, forced...), nil
 }
 
-func (o Order) withResumableMarks(targets []commandTarget, subject string) ([]commandTarget, error) {
-	marked := filter(targets, func(t commandTarget) bool { return t.mark.Kind != "" })
-	owned := filter(marked, func(t commandTarget) bool { return t.marks.Of(o.owner()).Kind != "" })
-	lacksOwnMark := o.endsOwnOnly() && len(owned) == 0
-	isOutsideWindow := func(t commandTarget) bool { return t.mark.Owner.Kind() != model.OwnerWindow }
-	isResumable := func(t commandTarget) bool { return len(o.resumed(t.marks)) < len(t.marks) }
-	closed := filter(marked, func(t commandTarget) bool { return t.mark.Owner.Kind() == model.OwnerClosure })
-	hasNothingToEnd := len(marked) == 0 || lacksOwnMark
+func (o Order) withResumableAdminStates(targets []commandTarget, subject string) ([]commandTarget, error) {
+	takenOut := filter(targets, func(t commandTarget) bool { return t.adminState.Kind != "" })
+	owned := filter(takenOut, func(t commandTarget) bool { return t.adminStates.Of(o.owner()).Kind != "" })
+	lacksOwnAdminState := o.endsOwnOnly() && len(owned) == 0
+	isOutsideWindow := func(t commandTarget) bool { return t.adminState.Owner.Kind() != model.OwnerWindow }
+	isResumable := func(t commandTarget) bool { return len(o.resumed(t.adminStates)) < len(t.adminStates) }
+	closed := filter(takenOut, func(t commandTarget) bool { return t.adminState.Owner.Kind() == model.OwnerClosure })
+	hasNothingToEnd := len(takenOut) == 0 || lacksOwnAdminState
 	switch {
 	case o.Repeat && hasNothingToEnd:
 		return targets, nil
-	case len(marked) == 0:
+	case len(takenOut) == 0:
 		services := listNames(targets, commandTarget.serviceLabel)
 		states := listNames(targets, func(t commandTarget) string { return t.state.String() })
 		return nil, fmt.Errorf("%s is neither drained nor in maintenance in %s; it is %s", subject, services, states)
-	case lacksOwnMark:
-		owners := listNames(marked, func(t commandTarget) string { return string(t.mark.Owner) })
+	case lacksOwnAdminState:
+		owners := listNames(takenOut, func(t commandTarget) string { return string(t.adminState.Owner) })
 		return nil, fmt.Errorf("%s has no drain or maintenance of the owner %q; it is kept out by %s",
 			subject, o.Owner, owners)
 	case o.endsOwnOnly():
 		return owned, nil
-	case len(closed) > 0 && !slices.ContainsFunc(marked, isResumable):
+	case len(closed) > 0 && !slices.ContainsFunc(takenOut, isResumable):
 		return nil, fmt.Errorf("%s is out of rotation because %s is closed; use luavs reopen",
 			subject, listNames(closed, commandTarget.serviceLabel))
-	case !slices.ContainsFunc(marked, isOutsideWindow):
+	case !slices.ContainsFunc(takenOut, isOutsideWindow):
 		return nil, fmt.Errorf("%s is kept in maintenance by %s; wait until that expires, or end it with luavs pause",
-			subject, marked[0].mark.Owner)
+			subject, takenOut[0].adminState.Owner)
 	}
-	return marked, nil
+	return takenOut, nil
 }
 
 func serverNamesOf(all []commandTarget) (names []string) {

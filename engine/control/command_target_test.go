@@ -14,8 +14,8 @@ func TestANameMeansTheListedServer(t *testing.T) {
 	listed.Server, listed.Addr = "web4", newAddr
 	removed, absent, drained := listed, listed, listed
 	removed.Addr, removed.removed = oldAddr, true
-	drained.mark.Kind = model.MarkDrain
-	absent.Addr, absent.absent, absent.mark = oldAddr, true, drained.mark
+	drained.adminState.Kind = model.AdminDrain
+	absent.Addr, absent.absent, absent.adminState = oldAddr, true, drained.adminState
 	elsewhere := removed
 	elsewhere.key.service = ipvstest.VIP(2)
 

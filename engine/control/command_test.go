@@ -26,7 +26,7 @@ func commandTargetsOf(lines ...string) (all []commandTarget) {
 			Addr:    words[3],
 		}
 		if target.state == model.StateDraining {
-			target.mark = model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator}
+			target.adminState = model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator}
 		}
 		all = append(all, target)
 	}
@@ -138,19 +138,19 @@ func TestACommandSaysWhyItSelectsNoServer(t *testing.T) {
 	}
 }
 
-// A mark is the record of a drain or of maintenance.
+// An admin state is the record of a drain or of maintenance.
 func TestACommandBecomesAMarkOfTheOperator(t *testing.T) {
 	now := time.Unix(1000, 0)
 	tests := []struct {
 		order Order
-		want  model.Mark
+		want  model.AdminState
 	}{
-		{Order{Do: "drain", Why: "disks\nand more"}, model.Mark{Kind: model.MarkDrain, Why: "disks"}},
+		{Order{Do: "drain", Why: "disks\nand more"}, model.AdminState{Kind: model.AdminDrain, Why: "disks"}},
 		{
 			Order{Do: "maintenance", Deadline: "60s"},
-			model.Mark{Kind: model.MarkMaintenance, Until: now.Add(time.Minute)},
+			model.AdminState{Kind: model.AdminMaintenance, Until: now.Add(time.Minute)},
 		},
-		{Order{Do: "drain", Deadline: "0s"}, model.Mark{Kind: model.MarkDrain, Until: now}},
+		{Order{Do: "drain", Deadline: "0s"}, model.AdminState{Kind: model.AdminDrain, Until: now}},
 	}
 	for _, tt := range tests {
 		want := tt.want
@@ -159,7 +159,7 @@ func TestACommandBecomesAMarkOfTheOperator(t *testing.T) {
 		if err := tt.order.validate(); err != nil {
 			t.Errorf("%+v: got the error %v, want none", tt.order, err)
 		}
-		if got := tt.order.mark(now); got != want {
+		if got := tt.order.adminState(now); got != want {
 			t.Errorf("%+v: got %+v, want %+v", tt.order, got, want)
 		}
 	}

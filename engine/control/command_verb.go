@@ -42,15 +42,15 @@ type verb struct {
 
 // verbs has each verb. The rows have no field names, so that one with a missing column does not compile.
 var verbs = []verb{
-	{DoDrain, everyMatch, takesSeveral | takesFor | takesDeadline | takesKeep, override.Marks, Order.applyMark},
-	{DoMaintenance, everyMatch, takesSeveral | takesFor | takesDeadline | takesKeep, override.Marks, Order.applyMark},
-	{DoResume, markedMatches, takesSeveral | takesRepeat, override.Marks, Order.applyResume},
+	{DoDrain, everyMatch, takesSeveral | takesFor | takesDeadline | takesKeep, override.AdminStates, Order.applyAdminState},
+	{DoMaintenance, everyMatch, takesSeveral | takesFor | takesDeadline | takesKeep, override.AdminStates, Order.applyAdminState},
+	{DoResume, markedMatches, takesSeveral | takesRepeat, override.AdminStates, Order.applyResume},
 	{DoWeight, oneAddress, takesFor | takesWeight | needsWeight, override.Weight, Order.applyWeight},
 	{DoForce, everyMatch, takesSeveral | takesFor, override.Force, Order.applyForce},
 	{DoAdd, newAddress, takesWeight | takesName, override.Membership, Order.applyAdd},
 	{DoRemove, oneAddress, takesNothing, override.Membership, Order.applyRemove},
-	{DoClose, wholeService, takesFor | takesDeadline | takesKeep, override.Marks, Order.applyClose},
-	{DoReopen, wholeService, takesRepeat, override.Marks, Order.applyReopen},
+	{DoClose, wholeService, takesFor | takesDeadline | takesKeep, override.AdminStates, Order.applyClose},
+	{DoReopen, wholeService, takesRepeat, override.AdminStates, Order.applyReopen},
 }
 
 // A verbScope says which of the servers that [Order.Server] matches an order is for.
@@ -106,27 +106,27 @@ func verbOf(name string) verb {
 	return verb{}
 }
 
-func (o Order) applyMark(s *service, t commandTarget) error {
-	m := o.mark(time.Now())
+func (o Order) applyAdminState(s *service, t commandTarget) error {
+	m := o.adminState(time.Now())
 	// A change of the server's state gets an entry of its own, so only a repeated command needs one here.
-	if t.mark.Kind == m.Kind || t.absent {
-		o.addToJournal(t)
+	if t.adminState.Kind == m.Kind || t.absent {
+		o.addToHistory(t)
 	}
-	t.loop.mark(s, t.key.addr, m)
+	t.loop.adminState(s, t.key.addr, m)
 	return nil
 }
 
 func (o Order) applyResume(s *service, t commandTarget) error {
-	// A server that is still forced has no marks.
+	// A server that is still forced has no admin states.
 	if srv := s.roster.Find(t.key.addr); srv != nil && srv.HasForce() && o.endsForce(t) {
 		t.loop.endForce(s, srv, o.author())
 		t.loop.followForce(s, srv)
 		return nil
 	}
-	remaining := s.resumedMarks(t.key.addr, o.resumed)
+	remaining := s.resumedAdminStates(t.key.addr, o.resumed)
 
 	// The event history should show the command before the change of state that it causes.
-	t.loop.events.journal.Add(t.loop.name, t.Subject, history.Resume, override.ResumeReason(checks.OneLine(o.Why), remaining), o.By)
+	t.loop.events.events.Add(t.loop.name, t.Subject, history.Resume, override.ResumeReason(checks.OneLine(o.Why), remaining), o.By)
 	t.loop.resume(s, t.key.addr, remaining, o.author())
 	return nil
 }
@@ -135,16 +135,16 @@ func (o Order) applyWeight(s *service, t commandTarget) error {
 	// A valid order has a duration or none, for which this returns zero.
 	lasts, _ := schedule.ParseDuration(o.For)
 	t.loop.setWeight(s, t.key.addr, *t.newWeight, lasts, o.author())
-	o.addToJournal(t)
+	o.addToHistory(t)
 	return nil
 }
 
 func (o Order) applyAdd(s *service, t commandTarget) error {
-	m := model.Member{Addr: t.key.addr, Name: o.Name, Weight: *cmp.Or(o.Weight, new(1))}
+	m := model.DynamicServer{Addr: t.key.addr, Name: o.Name, Weight: *cmp.Or(o.Weight, new(1))}
 	if err := t.loop.addMember(s, m, o.author()); err != nil {
 		return err
 	}
-	o.addToJournal(t)
+	o.addToHistory(t)
 	return nil
 }
 
@@ -152,11 +152,11 @@ func (o Order) applyRemove(s *service, t commandTarget) error {
 	if err := t.loop.removeMember(s, t.key.addr, o.author()); err != nil {
 		return err
 	}
-	o.addToJournal(t)
+	o.addToHistory(t)
 	return nil
 }
 
-// addToJournal records the order in the event history, which has a kind of entry named after each verb.
-func (o Order) addToJournal(t commandTarget) {
-	t.loop.events.journal.Add(t.loop.name, t.Subject, history.Kind(o.Do), checks.OneLine(o.Why), o.By)
+// addToHistory records the order in the event history, which has a kind of entry named after each verb.
+func (o Order) addToHistory(t commandTarget) {
+	t.loop.events.events.Add(t.loop.name, t.Subject, history.Kind(o.Do), checks.OneLine(o.Why), o.By)
 }

@@ -61,7 +61,7 @@ func stringConstants(t *testing.T, path string) (values []string) {
 func loadFarmWithDrainedServer(t *testing.T, e *Engine) string {
 	t.Helper()
 	config := farm(passes)
-	config.Services[0].Join = func(m model.Member) (model.Server, error) {
+	config.Services[0].Join = func(m model.DynamicServer) (model.Server, error) {
 		return model.Server{Name: m.Addr.String(), Destination: ipvs.Destination{Addr: m.Addr, Weight: 1}}, nil
 	}
 	mustLoad(t, e, config)
@@ -98,7 +98,7 @@ func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
 				mustOrder(t, e, command)
 
 				var kinds []history.Kind
-				for _, entry := range e.Journal().Find(history.Query{}).Entries {
+				for _, entry := range e.History().Find(history.Query{}).Entries {
 					if entry.By == operator {
 						kinds = append(kinds, entry.Kind)
 					}

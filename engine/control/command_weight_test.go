@@ -108,7 +108,7 @@ func TestTheHistorySaysOnceThatThePolicyHasReplacedAnOperatorsWeight(t *testing.
 			must(t, config.Handle.SetWeight(t.Context(), ipvstest.VIP(1), ipvstest.RIP(1), weight))
 		}
 
-		changes := filter(e.Journal().Find(history.Query{}).Entries, func(entry history.Entry) bool {
+		changes := filter(e.History().Find(history.Query{}).Entries, func(entry history.Entry) bool {
 			return entry.Kind == history.Weight
 		})
 		if len(changes) != 2 {

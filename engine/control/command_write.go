@@ -22,12 +22,12 @@ func (l *loop) endCommand(s *service, k override.Key, by override.Author) {
 	l.follow(s, k)
 }
 
-// continuing returns a new mark as it applies to a server that has some already. Where m has no deadline or does not
-// wait for sessions, it inherits that from an existing mark of the same kind.
-func continuing(all model.MarkSet, m model.Mark) model.Mark {
+// continuing returns a new admin state as it applies to a server that has some already. Where m has no deadline or does
+// not wait for sessions, it inherits that from an existing admin state of the same kind.
+func continuing(all model.AdminStateSet, m model.AdminState) model.AdminState {
 	own := all.Of(m.Owner)
 	m.Since = time.Now()
-	// Repeating a command does not restart the mark.
+	// Repeating a command does not restart the admin state.
 	if own.Kind == m.Kind {
 		m.Since = own.Since
 	}
@@ -38,16 +38,16 @@ func continuing(all model.MarkSet, m model.Mark) model.Mark {
 	return m
 }
 
-// mark replaces the mark that m.Owner has on a server, which may be absent.
-func (l *loop) mark(s *service, addr netip.AddrPort, m model.Mark) {
-	all := s.allMarks(addr)
+// adminState replaces the admin state that m.Owner has on a server, which may be absent.
+func (l *loop) adminState(s *service, addr netip.AddrPort, m model.AdminState) {
+	all := s.allAdminStates(addr)
 	m = continuing(all, m)
 
 	counted := s.cache.supply
 	if m.Owner.IsDerived() {
-		l.markServer(s, s.server(addr), all.With(m))
+		l.takeOutServer(s, s.server(addr), all.With(m))
 	} else {
-		l.putCommand(s, override.OfMark(addr, m))
+		l.putCommand(s, override.OfAdminState(addr, m))
 	}
 	// Every change discards the cached supply. This one only takes out one server, so the cache can be corrected instead.
 	if counted != nil && s.isManaged() {
@@ -56,16 +56,16 @@ func (l *loop) mark(s *service, addr netip.AddrPort, m model.Mark) {
 	}
 }
 
-// resume ends the marks of a server, which may be absent, except for the remaining ones.
-func (l *loop) resume(s *service, addr netip.AddrPort, remaining model.MarkSet, by override.Author) {
-	for _, m := range s.allMarks(addr) {
+// resume ends the admin states of a server, which may be absent, except for the remaining ones.
+func (l *loop) resume(s *service, addr netip.AddrPort, remaining model.AdminStateSet, by override.Author) {
+	for _, m := range s.allAdminStates(addr) {
 		if remaining.Of(m.Owner).Kind == "" {
-			s.commands.End(override.Key{Server: addr, Setting: override.Marks, Owner: m.Owner}, by)
+			s.commands.End(override.Key{Server: addr, Setting: override.AdminStates, Owner: m.Owner}, by)
 		}
 	}
-	// A resume may also override the mark of a source, which is no command.
+	// A resume may also override the admin state of a source, which is no command.
 	if srv := s.roster.Find(addr); srv != nil {
-		l.markServer(s, srv, s.commands.Marks(addr, remaining))
+		l.takeOutServer(s, srv, s.commands.AdminStates(addr, remaining))
 	}
 	l.changes.add(s, rotationChanged)
 }
@@ -78,8 +78,8 @@ func (l *loop) setWeight(s *service, addr netip.AddrPort, weight int, lasts time
 		l.endCommand(s, override.Key{Server: addr, Setting: override.Weight}, by)
 		return
 	}
-	c := model.Command{Do: override.DoWeight, Weight: weight, Declared: declared, For: lasts}
-	l.putCommand(s, by.Sign(override.Record{Server: addr, Command: c}))
+	c := model.Override{Do: override.DoWeight, Weight: weight, Declared: declared, For: lasts}
+	l.putCommand(s, by.Sign(override.Record{Server: addr, Override: c}))
 }
 
 // declaredWeight returns the weight that a server has without a command. It may be absent if a weight waits for it.
@@ -91,7 +91,7 @@ func (s *service) declaredWeight(addr netip.AddrPort) int {
 }
 
 // addMember adds a server to a service, or changes one that was added in this way. The next cycle creates the server.
-func (l *loop) addMember(s *service, m model.Member, by override.Author) error {
+func (l *loop) addMember(s *service, m model.DynamicServer, by override.Author) error {
 	if srv := s.server(m.Addr); srv != nil && srv.Origin() != model.OriginAdded {
 		return fmt.Errorf("%v is %s", m.Addr, originText(srv))
 	}

@@ -137,7 +137,7 @@ func (l *loop) recordDecisionError(s *service, message string) {
 	if message != s.decisionError {
 		l.log.Error("policy function failed; keeping the last decision for servers that are not down",
 			"service", s.decl.Name, "err", message)
-		l.events.addToJournal(s, history.Failed, "policy function: "+message)
+		l.events.addToHistory(s, history.Failed, "policy function: "+message)
 	}
 	s.decisionError = message
 }
@@ -156,7 +156,7 @@ func (s *service) lastRemarks() remarks {
 func (l *loop) recordRemarks(s *service, d model.Decision) {
 	if d.Problem != "" && d.Problem != s.lastRemarks().problem {
 		l.log.Warn("policy function reports a problem", "service", s.decl.Name, "problem", d.Problem)
-		l.events.addToJournal(s, history.Failed, "policy function: "+d.Problem)
+		l.events.addToHistory(s, history.Failed, "policy function: "+d.Problem)
 	}
 	s.remarks = nil
 	if d.Problem != "" || d.Hint != "" {
@@ -172,7 +172,7 @@ var figures = regexp.MustCompile(`\b\d[\d.]*`)
 func (l *loop) recordReason(s *service, reason string) {
 	isNew := reason != s.reason && figures.ReplaceAllString(reason, "0") != figures.ReplaceAllString(s.reason, "0")
 	if reason != "" && isNew {
-		l.events.addToJournal(s, history.Decided, reason)
+		l.events.addToHistory(s, history.Decided, reason)
 	}
 	s.reason = reason
 }
@@ -191,7 +191,7 @@ func (s *service) decideFallback() model.Decision {
 }
 
 func (s *service) fallbackFor(v *model.ServiceView) model.Decision {
-	d := rotation.Fallback(s.lastGood, v, s.decl.Adds)
+	d := rotation.Fallback(s.lastGood, v, s.decl.SorryServers)
 	d.Exclusive = s.exclusive
 	// A standby, such as a database replica, may fail a check that only the primary passes. Only the policy function
 	// knows that it is healthy, so without its last list of standbys the status would show such a server as failed.

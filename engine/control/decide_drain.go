@@ -22,7 +22,7 @@ import (
 // The function that starts a drain depends on why the destination leaves:
 //
 //   - A decision has left it out: drainDepartures, which calls startGraces if no ordinary drain applies.
-//   - It has a mark, which is a drain or maintenance that someone has requested: drainMarked.
+//   - It has an admin state, which is a drain or maintenance that someone has requested: drainTakenOut.
 //   - Its server no longer belongs to the service: removeServers, which calls drainRemoved unless the server has
 //     to stay until the next decision.
 //
@@ -116,15 +116,15 @@ func (s *service) leavesWhileDown(srv *server.Server) bool {
 	return mayShutDown || srv.Responds()
 }
 
-// drainMarked starts or updates the drain of a server that is marked as drained or in maintenance.
-func (l *loop) drainMarked(s *service, srv *server.Server, now time.Time) {
-	drainedAt := srv.Mark().Out
+// drainTakenOut starts or updates the drain of a server that is drained or in maintenance.
+func (l *loop) drainTakenOut(s *service, srv *server.Server, now time.Time) {
+	drainedAt := srv.AdminState().Out
 	hasFinished := !s.hasDrain(srv.Addr()) && !drainedAt.IsZero()
 	if hasFinished {
 		return
 	}
-	// A running drain takes over the mark if that does not change its effect. Otherwise it has to start again.
-	updated := s.drains.FollowMark(srv.Addr(), srv.Mark())
+	// A running drain takes over the admin state if that does not change its effect. Otherwise it has to start again.
+	updated := s.drains.FollowAdminState(srv.Addr(), srv.AdminState())
 	if updated {
 		return
 	}
@@ -151,7 +151,7 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 	if srv == nil {
 		return r
 	}
-	r.Mark = srv.Mark()
+	r.AdminState = srv.AdminState()
 	// A removed server without a drain time follows its virtual server, so that one edit can set drain and remove it.
 	hasOwnDrain := srv.Declared().Drain > 0 || srv.Declared().NoDrain
 	if hasOwnDrain || s.removing || s.server(addr) != nil {
@@ -171,7 +171,7 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, now time.Time) {
 	removal := s.newRemoval(d.Addr, srv)
 	// A server that is down but still responds may finish. If it is merely deselected, startGraces sees to that.
-	isDeselected := srv != nil && !srv.IsMarked() && !srv.Removed()
+	isDeselected := srv != nil && !srv.IsTakenOut() && !srv.Removed()
 	mayFinish := s.leavesWhileDown(srv) && !isDeselected
 	if mayFinish {
 		removal.Health = model.StateUnknown
@@ -190,8 +190,8 @@ func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, no
 	}
 	l.watchDrains(now)
 
-	// The drain of a marked server is logged by recordTransition.
-	if started.State() == drain.Draining && !started.IsMarked() {
+	// The drain of a server with an admin state is logged by recordTransition.
+	if started.State() == drain.Draining && !started.IsTakenOut() {
 		l.log.Debug("server draining", "service", s.decl.Name, "server", serverName(srv, d.Addr),
 			"reason", started.Why, "deadline", timeText(started.Until))
 	}
@@ -216,13 +216,13 @@ func (s *service) ensureDeadline(addr netip.AddrPort, srv *server.Server, now ti
 	s.drains.EnsureDeadline(addr, removal, now)
 }
 
-// unmarkDrains handles servers whose mark has ended, but which are still draining: their drains continue as ordinary
-// ones, with a deadline. Call it only after an up-to-date decision has been applied. That has cancelled the drains of
-// the servers that it selects, so the remaining drains belong to servers that the policy does not want.
+// unmarkDrains handles servers whose admin state has ended, but which are still draining: their drains continue as
+// ordinary ones, with a deadline. Call it only after an up-to-date decision has been applied. That has cancelled the
+// drains of the servers that it selects, so the remaining drains belong to servers that the policy does not want.
 func (s *service) unmarkDrains(now time.Time) {
-	for _, addr := range s.drains.Marked() {
+	for _, addr := range s.drains.TakenOut() {
 		srv := s.server(addr)
-		if srv == nil || srv.IsMarked() {
+		if srv == nil || srv.IsTakenOut() {
 			continue
 		}
 		// The decision is not final for a server that has yet to pass its checks after the resume, has no result
@@ -251,7 +251,7 @@ func (s *service) mustLoseClients(addr netip.AddrPort) bool {
 	}
 	srv := s.roster.Find(addr)
 	// The roster's phase cannot tell, because it is not Sticky yet at the first reading after a restart.
-	mayShutDown := srv.Removed() && !srv.IsMarked() && !plan.HasWeight(s.actual, addr)
+	mayShutDown := srv.Removed() && !srv.IsTakenOut() && !plan.HasWeight(s.actual, addr)
 	return !mayShutDown || srv.IsDead()
 }
 
@@ -260,12 +260,12 @@ func (s *service) mustLoseClients(addr netip.AddrPort) bool {
 // own checks, and it should make no difference that the registry noticed first.
 func (s *service) failsRegistryAndOwnChecks(addr netip.AddrPort) bool {
 	srv := s.server(addr)
-	return srv != nil && srv.FailsInRegistry() && !srv.IsMarked() && s.failsOwnChecks(addr)
+	return srv != nil && srv.FailsInRegistry() && !srv.IsTakenOut() && s.failsOwnChecks(addr)
 }
 
 // resumeDrain continues a drain that began before the process started.
 func (l *loop) resumeDrain(s *service, d model.Drain, now time.Time) {
-	l.drainsOf(s).Resume(d, s.markOf(d.Destination.Addr))
+	l.drainsOf(s).Resume(d, s.adminStateOf(d.Destination.Addr))
 	l.watchDrains(now)
 	l.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr,
 		"reason", d.Why, "deadline", timeText(d.Until))
@@ -275,7 +275,7 @@ func (l *loop) resumeDrain(s *service, d model.Drain, now time.Time) {
 // line, unless the drain had nothing to wait for and ended at once. The end of any other drain is already logged as a
 // change of the kernel's table.
 func drainLogLevel(dr *drain.Drain) slog.Level {
-	if dr.IsMarked() && dr.HasWaited() {
+	if dr.IsTakenOut() && dr.HasWaited() {
 		return slog.LevelInfo
 	}
 	return slog.LevelDebug
@@ -292,7 +292,7 @@ func (l *loop) finishDrains(s *service) {
 		srv := s.roster.Find(addr)
 		l.log.Log(l.ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
 			"reason", dr.Reason(), "active", dr.Active)
-		if srv != nil && srv.IsMarked() {
+		if srv != nil && srv.IsTakenOut() {
 			l.recordDrained(s, srv)
 		}
 		if dr.Cause().IsAnnounced() {
@@ -306,7 +306,7 @@ func (l *loop) finishDrains(s *service) {
 func (l *loop) raiseDrained(s *service, d ipvs.Destination, reason string) {
 	e := event{kind: model.EventDrained, service: s, server: s.server(d.Addr), reason: reason}
 	if e.server == nil {
-		id, wasServer := l.registry.departed.Find(s.key(), d.Addr)
+		id, wasServer := l.shared.departed.Find(s.key(), d.Addr)
 		// The declaration cannot tell, because an edit may have deleted the page.
 		isSorryPage := !wasServer && d.Addr == sorrypage.Destination(s.key()).Addr
 		if isSorryPage {
@@ -342,7 +342,7 @@ func serverName(srv *server.Server, addr netip.AddrPort) string {
 	return srv.Name()
 }
 
-// deadlineText says for the log when the remaining connections of a marked server are cut off.
+// deadlineText says for the log when the remaining connections of a server with an admin state are cut off.
 func (s *service) deadlineText(srv *server.Server) string {
 	deadline, immediateReason := s.newRemoval(srv.Addr(), srv).Deadline(time.Now())
 	if immediateReason != "" {
@@ -378,7 +378,7 @@ const drainPollInterval = time.Second
 // drainRemoved drains a server that is being removed. If it is draining already, that drain continues with a deadline.
 func (l *loop) drainRemoved(s *service, srv *server.Server, now time.Time) {
 	addr := srv.Addr()
-	srv.SetMark(model.Mark{})
+	srv.SetAdminState(model.AdminState{})
 	if s.hasDrain(addr) {
 		s.ensureDeadline(addr, srv, now)
 		return

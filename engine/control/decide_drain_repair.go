@@ -13,8 +13,8 @@ import (
 
 // drainsAwaitingRepair returns the servers of a service whose drain has to wait for that reason, sorted.
 func (l *loop) drainsAwaitingRepair(s *service) []netip.AddrPort {
-	rolled := filter(s.drains.Marked(), func(addr netip.AddrPort) bool {
-		return slices.ContainsFunc(s.marks[addr], override.IsOfRoll)
+	rolled := filter(s.drains.TakenOut(), func(addr netip.AddrPort) bool {
+		return slices.ContainsFunc(s.adminStates[addr], override.IsOfRoll)
 	})
 	if len(rolled) == 0 {
 		return nil

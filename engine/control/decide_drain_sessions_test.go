@@ -75,7 +75,7 @@ func TestADrainWaitsForStickyClientsOnlyOnRequest(t *testing.T) {
 					}
 				}
 				advance(margin)
-				if firstServiceStatus(t, e).Servers[0].Mark.Out.IsZero() {
+				if firstServiceStatus(t, e).Servers[0].AdminState.Out.IsZero() {
 					t.Error("the server is still in the table")
 				}
 			})

@@ -63,12 +63,12 @@ func (s *service) postponed() []ipvs.Destination {
 }
 
 // savedChange returns the current step in its saved form, or nil if no step has begun.
-func (s *service) savedChange() *model.KeptStep {
+func (s *service) savedChange() *model.SavedStep {
 	step := s.changeStep
 	if step == nil || step.Since.IsZero() {
 		return nil
 	}
-	return &model.KeptStep{Since: step.Since, Began: addresses(step.Before), Held: addresses(step.Postponed)}
+	return &model.SavedStep{Since: step.Since, Began: addresses(step.Before), Held: addresses(step.Postponed)}
 }
 
 func addresses(all []ipvs.Destination) []netip.AddrPort {
@@ -81,7 +81,7 @@ func addresses(all []ipvs.Destination) []netip.AddrPort {
 
 // restoreChange returns the step that was in progress when the state was saved, or nil if there was none. If the clock
 // was set back since, the step begins now, so that it does not last too long.
-func restoreChange(saved *model.KeptStep, now time.Time) *limitedChange {
+func restoreChange(saved *model.SavedStep, now time.Time) *limitedChange {
 	if saved == nil {
 		return nil
 	}

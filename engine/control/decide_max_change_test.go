@@ -11,7 +11,7 @@ import (
 
 func TestPostponedServersAreFoundInWhateverOrderTheyWereSaved(t *testing.T) {
 	now := time.Now()
-	saved := &model.KeptStep{Since: now, Held: []netip.AddrPort{poolAddr(3), poolAddr(1), poolAddr(2)}}
+	saved := &model.SavedStep{Since: now, Held: []netip.AddrPort{poolAddr(3), poolAddr(1), poolAddr(2)}}
 
 	step := restoreChange(saved, now)
 

@@ -24,7 +24,7 @@ func TestAReasonIsNoNewEventIfOnlyItsNumbersChange(t *testing.T) {
 		})
 
 		must(t, err)
-		got := filter(e.Journal().Find(history.Query{}).Entries, func(e history.Entry) bool { return e.Kind == history.Decided })
+		got := filter(e.History().Find(history.Query{}).Entries, func(e history.Entry) bool { return e.Kind == history.Decided })
 		if len(got) != 2 {
 			t.Errorf("got %+v, want one entry for each server", got)
 		}

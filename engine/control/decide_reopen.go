@@ -32,7 +32,7 @@ func (s *service) lastDecisionServed() bool {
 		return false
 	}
 	return slices.ContainsFunc(s.lastGood.Choices, func(c model.Choice) bool {
-		return !c.Guest && !c.State.IsMarked() && c.ReturnedWeight() > 0
+		return !c.Guest && !c.State.IsTakenOut() && c.ReturnedWeight() > 0
 	})
 }
 

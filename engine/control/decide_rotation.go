@@ -141,7 +141,7 @@ func (s *service) cutOffUnusable(selected []ipvs.Destination) {
 	}
 }
 
-// setMembers puts members in rotation, except marked ones, and drains all other destinations. A draining
+// setMembers puts members in rotation, except those that are taken out, and drains all other destinations. A draining
 // destination that is a member again gets its weight back.
 func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 	r := rotation.Apply(rotation.Admit, s.facts(), rotation.Rotation{Members: members})
@@ -154,8 +154,8 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 		s.members = r.Members
 	}
 	for _, srv := range s.roster.All() {
-		if srv.IsMarked() {
-			l.drainMarked(s, srv, time.Now())
+		if srv.IsTakenOut() {
+			l.drainTakenOut(s, srv, time.Now())
 		}
 	}
 }

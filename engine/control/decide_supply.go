@@ -31,16 +31,16 @@ func (s *service) countSupply() *supply {
 	counted := &supply{dependable: map[netip.AddrPort]bool{}, weights: map[netip.AddrPort]int{}}
 	view := s.newView()
 	for _, srv := range s.roster.Listed() {
-		carriesClients := s.failingOpen && s.servesWhileDown(srv) && !srv.IsMarked()
+		carriesClients := s.failingOpen && s.servesWhileDown(srv) && !srv.IsTakenOut()
 		if view.Assess(srv.Addr()).Dependable || carriesClients {
 			counted.dependable[srv.Addr()] = true
 		}
 	}
 
 	for _, member := range s.members {
-		// A server that was just marked is still a member until the cycle applies its mark.
-		isMarked := len(s.marksInForce(member.Addr)) > 0
-		if !isMarked {
+		// A server that was just taken out is still a member until the cycle applies its admin state.
+		isTakenOut := len(s.adminStatesInForce(member.Addr)) > 0
+		if !isTakenOut {
 			weight := weightTowards(s.floor(), view, member)
 			counted.weights[member.Addr] = weight
 			counted.totalWeight += weight

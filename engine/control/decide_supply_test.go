@@ -22,8 +22,8 @@ func TestConcurrentDrainsTogetherRespectKeep(t *testing.T) {
 
 		var refused atomic.Int32
 		err := pool.inTasks(func(addr netip.AddrPort) error {
-			drain := model.Mark{Kind: model.MarkDrain}
-			err := pool.handle.MarkKeeping(t.Context(), pool.key, addr, drain, model.Reserve{Amount: 70})
+			drain := model.AdminState{Kind: model.AdminDrain}
+			err := pool.handle.TakeOutKeeping(t.Context(), pool.key, addr, drain, model.Reserve{Amount: 70})
 			if errors.Is(err, model.ErrKeep) {
 				refused.Add(1)
 				return nil
@@ -42,7 +42,7 @@ func TestADrainDoesNotMakeTheNextOneCountThePoolAgain(t *testing.T) {
 	pool := newListedPool(t, poolKinds[0], 4)
 	counted := pool.service.currentSupply()
 
-	pool.loop.mark(pool.service, poolAddr(0), operatorDrain)
+	pool.loop.adminState(pool.service, poolAddr(0), operatorDrain)
 
 	if pool.service.currentSupply() != counted {
 		t.Error("the pool was counted again, want the earlier count to be corrected")
@@ -55,7 +55,7 @@ func TestTheCachedSupplyIsRightAfterAnyChanges(t *testing.T) {
 	l, s := pool.loop, pool.service
 	random := rand.New(rand.NewPCG(1, 2))
 	changes := []func(serverKey){
-		func(key serverKey) { l.mark(s, key.addr, operatorDrain) },
+		func(key serverKey) { l.adminState(s, key.addr, operatorDrain) },
 		func(key serverKey) { l.resume(s, key.addr, nil, anybody) },
 		func(key serverKey) { l.setWeight(s, key.addr, random.IntN(3), 0, anybody) },
 		func(key serverKey) { pool.reportOne(key.addr, checks.Fail) },

@@ -17,7 +17,7 @@
 //	                                │
 //	   monitor.Set ──▶ servers ─────┤ each cycle:
 //	                                ▼
-//	      read the kernel ▶ update servers ▶ apply marks ▶ decide ▶ save ▶ reconcile ▶ send events
+//	      read the kernel ▶ update servers ▶ apply admin states ▶ decide ▶ save ▶ reconcile ▶ send events
 //
 // Each policy has one loop. Its goroutine alone uses the parts below it, which are plain structs without locks.
 // A feature that can be separated is a package that owns its state, and sees the loop only through a small Env
@@ -47,15 +47,15 @@
 //	service*  services come and go
 //	server*   servers come, go and change their state
 //	command*  what operators and the policy's code request
-//	marks*    drains and maintenance
+//	admin_state*  drains and maintenance
 //	decide*   calls the policy function, runs the rules of rotation, and acts on their results
 //	kernel*   reads and changes the IPVS table
 //	vrrp*     whether this director can serve a VIP, and the table of a backup director
 //	status*   what others can read: views, events, problems and hints
 //	preview*  "luavs plan"
 //
-// A service is a virtual server, a member is a destination in rotation, and a mark is a drain or a maintenance. Code
-// that changes a service reports that with changeQueue.add, and the next cycle does the rest.
+// A service is a virtual server, a member is a destination in rotation, and an admin state is a drain or a maintenance.
+// Code that changes a service reports that with changeQueue.add, and the next cycle does the rest.
 //
 // # Ownership
 //
@@ -72,7 +72,7 @@
 // The kernel is read first, so that no decision uses old facts. Servers are added and removed before a decision, so
 // that it knows all of them. The commands of other directors come next, so that a server that they have drained never
 // enters the rotation. Events are sent last, so that a handler sees what has resulted from its event.
-// Marks are applied before a decision, so that they never wait for a policy function. State is saved before the
+// Admin states are applied before a decision, so that they never wait for a policy function. State is saved before the
 // kernel is changed, so that there is always saved state for the services that we own. A new service waits until that
 // state is on disk; the others do not.
 //
@@ -94,5 +94,5 @@
 // server at all responds ([Isolation]). Drift is restored and reported. A rejected change is shown
 // by [Engine.Status] and tried again after reading the service again; it never ends Run. While the
 // kernel rejects a new server or a higher weight, the present servers stay in rotation, unless they
-// are down or marked. Run leaves the table in place and returns when everything it started has ended.
+// are down or taken out. Run leaves the table in place and returns when everything it started has ended.
 package control

@@ -32,17 +32,17 @@ var ErrStopped = errors.New("engine is not running")
 // Engine runs policies against one IPVS table. Each policy has a loop with its own goroutine, and the Engine holds what
 // the loops share.
 type Engine struct {
-	kernel   plan.Kernel
-	paths    *datapath.CheckPaths
-	stalls   *stall.Detector
-	traffic  *passive.Watcher
-	poller   *checks.Poller
-	registry *registry
-	machine  monitor.Machine
-	files    *monitor.OpenFiles
-	pages    *sorrypage.Server
-	log      *slog.Logger
-	owners   serviceOwners
+	kernel  plan.Kernel
+	paths   *datapath.CheckPaths
+	stalls  *stall.Detector
+	traffic *passive.Watcher
+	poller  *checks.Poller
+	shared  *shared
+	machine monitor.Machine
+	files   *monitor.OpenFiles
+	pages   *sorrypage.Server
+	log     *slog.Logger
+	owners  serviceOwners
 
 	// firstLoad says whether every policy has been loaded since the start.
 	firstLoad firstLoad
@@ -103,11 +103,11 @@ func New(kernel plan.Kernel, log *slog.Logger) *Engine {
 	}
 	e := &Engine{
 		kernel:   kernel,
-		paths:    datapath.NewPaths(kernel, log, datapath.PathMarks),
+		paths:    datapath.NewPaths(kernel, log, datapath.DefaultFWMarks),
 		stalls:   stall.NewDetector(log),
 		traffic:  passive.NewWatcher(kernel),
 		poller:   checks.NewPoller(),
-		registry: newRegistry(),
+		shared:   newShared(),
 		machine:  checks.NewMachine(),
 		files:    monitor.NewOpenFiles(),
 		pages:    pages,
@@ -117,15 +117,15 @@ func New(kernel plan.Kernel, log *slog.Logger) *Engine {
 		done:     make(chan struct{}),
 		changed:  changedTopics{ready: make(chan struct{}, 1)},
 	}
-	e.registry.subjects = e.subjects
-	e.registry.readLoops = e.readLoops
-	e.registry.commands.OnRunEnd = e.changed.add
+	e.shared.subjects = e.subjects
+	e.shared.readLoops = e.readLoops
+	e.shared.commands.OnRunEnd = e.changed.add
 	return e
 }
 
-// UsePathMarks sets the range of firewall marks for the private services that data-path checks use. The default is
-// [datapath.PathMarks]. Call it before Run.
-func (e *Engine) UsePathMarks(m datapath.Marks) { e.paths.Marks = m }
+// UseFWMarkRange sets the range of firewall marks for the private services that data-path checks use. The default is
+// [datapath.DefaultFWMarks]. Call it before Run.
+func (e *Engine) UseFWMarkRange(m datapath.FWMarkRange) { e.paths.Marks = m }
 
 // UseResync sets how often the IPVS table is read; the default is 5 s. Drift lasts no longer
 // than that, and rejected changes are tried again as often. Call it before Run.
@@ -159,14 +159,14 @@ func (e *Engine) Run(ctx context.Context) error {
 		select {
 		case <-resync.C:
 			e.paths.Resync()
-			e.registry.jobs.Tidy(time.Now())
-			e.registry.commands.GC(time.Now())
-			e.Journal().Tidy()
+			e.shared.jobs.Tidy(time.Now())
+			e.shared.commands.GC(time.Now())
+			e.History().Tidy()
 			// The error is ignored, because the next tick tries again.
 			e.reapLoops(ctx, loops)
 		case <-ctx.Done():
 			e.stopAll(loops)
-			e.registry.jobs.Close()
+			e.shared.jobs.Close()
 			stopWorkers()
 			workers.Wait()
 			return ctx.Err()
@@ -188,7 +188,7 @@ func (l *policyLoop) stop() {
 func (e *Engine) start(name string) *policyLoop {
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &policyLoop{
-		loop:   newLoop(ctx, name, e.kernel, e.paths, e.stalls, e.traffic, e.registry, e.log),
+		loop:   newLoop(ctx, name, e.kernel, e.paths, e.stalls, e.traffic, e.shared, e.log),
 		cancel: cancel,
 		done:   make(chan struct{}),
 	}

@@ -26,7 +26,7 @@ func (e *Engine) Load(ctx context.Context, configs ...config.Config) error {
 		}
 
 		for _, c := range configs {
-			e.registry.elections.Expect(c.VIPs)
+			e.shared.elections.Expect(c.VIPs)
 		}
 
 		// New sorry pages must be served before the loops use them, and old ones until no loop uses them.

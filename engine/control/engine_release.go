@@ -12,7 +12,7 @@ import (
 // another policy can take them over with their state.
 func (e *Engine) Hold() {
 	e.firstLoad.begin()
-	e.registry.isHolding.Store(true)
+	e.shared.isHolding.Store(true)
 }
 
 // ExpectNoMoreServices says that the policies which have not loaded declare no services, so that [Engine.Health] does
@@ -28,7 +28,7 @@ func (e *Engine) Release(ctx context.Context) error { return e.ReleaseExcept(ctx
 // may yet be loaded.
 func (e *Engine) ReleaseExcept(ctx context.Context, policies []string) error {
 	return e.do(ctx, func(loops loopSet) error {
-		e.registry.isHolding.Store(false)
+		e.shared.isHolding.Store(false)
 		if len(policies) == 0 {
 			e.firstLoad.complete()
 		}
@@ -36,7 +36,7 @@ func (e *Engine) ReleaseExcept(ctx context.Context, policies []string) error {
 			return err
 		}
 		var failed []error
-		for policy, keys := range e.registry.unowned() {
+		for policy, keys := range e.shared.unowned() {
 			if slices.Contains(policies, policy) {
 				continue
 			}

@@ -43,29 +43,29 @@ func startFarm(t *testing.T, kernel plan.Kernel) (*loop, *service) {
 
 func expectDrained(t *testing.T, s *service, n int, want bool) {
 	t.Helper()
-	if got := !s.markOf(ipvstest.RIP(n)).Out.IsZero(); got != want {
+	if got := !s.adminStateOf(ipvstest.RIP(n)).Out.IsZero(); got != want {
 		t.Errorf("server %d counts as drained: %v, want %v", n, got, want)
 	}
 }
 
 func TestAServerThatTheKernelMayHaveAddedIsNotDrainedUntilTheTableIsRead(t *testing.T) {
-	for kind, tt := range map[model.MarkKind]struct {
+	for kind, tt := range map[model.AdminKind]struct {
 		table     string
 		isDrained bool
 	}{
-		model.MarkMaintenance: {table: "1 wrr: 2=3", isDrained: true},
-		model.MarkDrain:       {table: "1 wrr: 1=0 2=3", isDrained: false},
+		model.AdminMaintenance: {table: "1 wrr: 2=3", isDrained: true},
+		model.AdminDrain:       {table: "1 wrr: 1=0 2=3", isDrained: false},
 	} {
 		t.Run(string(kind), func(t *testing.T) {
 			kernel := &faultyKernel{Memory: ipvs.NewMemory()}
 			l, s := startFarm(t, kernel)
-			l.mark(s, ipvstest.RIP(1), model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerOperator})
+			l.adminState(s, ipvstest.RIP(1), model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerOperator})
 			l.runCycle()
 			kernel.faults = kernelFaults{losesReplies: true, isUnreadable: true}
 			l.resume(s, ipvstest.RIP(1), nil, anybody)
 			l.runCycle()
 
-			l.mark(s, ipvstest.RIP(1), model.Mark{Kind: kind, Owner: model.OwnerOperator})
+			l.adminState(s, ipvstest.RIP(1), model.AdminState{Kind: kind, Owner: model.OwnerOperator})
 			l.runCycle()
 
 			expectTable(t, kernel.Memory, "1 wrr: 1=1 2=3")
@@ -91,7 +91,7 @@ func TestAServerThatIsNeverAcceptedDelaysNoDrain(t *testing.T) {
 	for _, n := range []int{1, 2} {
 		kernel := &faultyKernel{Memory: ipvs.NewMemory(), faults: kernelFaults{reject: rejectServer2}}
 		l, s := startFarm(t, kernel)
-		l.mark(s, ipvstest.RIP(n), model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerOperator})
+		l.adminState(s, ipvstest.RIP(n), model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerOperator})
 
 		l.runCycle()
 		l.rereadKernel()

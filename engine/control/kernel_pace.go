@@ -15,7 +15,7 @@ import (
 type paces struct {
 	queue   *schedule.Queue
 	changes *changeQueue
-	// isOff is true if the kernel is a roundKeeper.
+	// isOff is true if the kernel is a roundSaver.
 	isOff bool
 	// byService has only services that use wrr, and had clients at their last write. The weights of others do not wait.
 	byService map[*service]*pace
@@ -27,11 +27,11 @@ type pace struct {
 	due schedule.Func
 }
 
-// A roundKeeper is a simulated kernel whose wrr loses nothing by a write, although it reports clients.
-type roundKeeper interface{ KeepsRound() }
+// A roundSaver is a simulated kernel whose wrr loses nothing by a write, although it reports clients.
+type roundSaver interface{ KeepsRound() }
 
 func newPaces(kernel plan.Kernel, queue *schedule.Queue, changes *changeQueue) paces {
-	_, keepsRound := kernel.(roundKeeper)
+	_, keepsRound := kernel.(roundSaver)
 	return paces{queue: queue, changes: changes, isOff: keepsRound, byService: map[*service]*pace{}}
 }
 

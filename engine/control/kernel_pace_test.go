@@ -30,7 +30,7 @@ server 3 100
 
 		s.run()
 
-		for _, entry := range s.engine.Journal().Find(history.Query{}).Entries {
+		for _, entry := range s.engine.History().Find(history.Query{}).Entries {
 			if entry.Kind == history.Change && entry.Reason == "" {
 				t.Errorf("the history has a change without a cause: %s", strings.Join(entry.Did, "; "))
 			}

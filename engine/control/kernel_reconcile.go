@@ -21,7 +21,7 @@ func (l *loop) reconcile() {
 	}
 	l.updatePins()
 	for s := range l.changes.needing(stepReconcile) {
-		l.journalReaction(s)
+		l.recordReaction(s)
 		l.finishDrains(s)
 		l.reportDrained(s)
 		l.sharedRuns(s).Publish()
@@ -50,8 +50,8 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 			}
 			continue
 		}
-		// A service is only created once it is saved as ours; see [registry.isPersisted].
-		if !l.registry.isPersisted(s.key()) {
+		// A service is only created once it is saved as ours; see [shared.isPersisted].
+		if !l.shared.isPersisted(s.key()) {
 			l.saved.awaitDisk(s.key())
 			continue
 		}
@@ -119,7 +119,7 @@ func (l *loop) reportAccepted(r plan.ApplyResult, accepted map[ipvs.ServiceKey][
 		s := l.services.find(key)
 		steps := r.StepsAt(accepted[key])
 		s.hashOrder.Record(steps)
-		l.events.journalSteps(s, steps, now)
+		l.events.recordSteps(s, steps, now)
 		if l.events.hasHandler(model.EventChange, key) {
 			observed[key] = plan.StepLines(steps)
 		}

@@ -26,7 +26,7 @@ func (l *loop) recordRejection(step plan.Step, err error) bool {
 	s := l.services.find(step.Service.ServiceKey)
 	isNew := s.reject(err.Error())
 	if isNew {
-		l.events.addToJournal(s, history.Rejected, err.Error())
+		l.events.addToHistory(s, history.Rejected, err.Error())
 	}
 	return isNew
 }

@@ -54,9 +54,9 @@ func (setup rejectionSetup) newServer(decl *model.Service, d ipvs.Destination) *
 	if slices.Contains(ipvstest.Addrs(setup.down), d.Addr) {
 		state = model.StateDown
 	}
-	srv := server.Former(decl, d, &model.KeptServer{Health: state})
+	srv := server.Former(decl, d, &model.SavedServer{Health: state})
 	if slices.Contains(ipvstest.Addrs(setup.inMaintenance), d.Addr) {
-		srv.SetMark(model.Mark{Kind: model.MarkMaintenance})
+		srv.SetAdminState(model.AdminState{Kind: model.AdminMaintenance})
 	}
 	return srv
 }

@@ -40,9 +40,9 @@ func BenchmarkLateness(b *testing.B) {
 	}
 
 	policy := mustStatus(b, e).Policies[0]
-	b.ReportMetric(float64(policy.Figures.Checks)/b.Elapsed().Seconds(), "checks/s")
-	b.ReportMetric(policy.Figures.LateP50, "late-p50-ms")
-	b.ReportMetric(policy.Figures.LateP99, "late-p99-ms")
+	b.ReportMetric(float64(policy.Stats.Checks)/b.Elapsed().Seconds(), "checks/s")
+	b.ReportMetric(policy.Stats.LateP50, "late-p50-ms")
+	b.ReportMetric(policy.Stats.LateP99, "late-p99-ms")
 	for _, srv := range policy.Services[0].Servers {
 		if srv.State != model.StateUp {
 			b.Fatalf("%s is %v (%s), want up", srv.Addr, srv.State, srv.Reason)

@@ -36,10 +36,10 @@ type loop struct {
 	stopped chan struct{}
 
 	// All loops share these.
-	paths    *datapath.CheckPaths
-	stalls   *stall.Detector
-	registry *registry
-	pages    *sorrypage.Server
+	paths  *datapath.CheckPaths
+	stalls *stall.Detector
+	shared *shared
+	pages  *sorrypage.Server
 
 	// Only the loop's own goroutine uses the remaining fields.
 
@@ -79,24 +79,24 @@ type loop struct {
 
 func newLoop(
 	ctx context.Context, name string, kernel plan.Kernel, paths *datapath.CheckPaths, stalls *stall.Detector,
-	traffic *passive.Watcher, reg *registry, log *slog.Logger,
+	traffic *passive.Watcher, reg *shared, log *slog.Logger,
 ) *loop {
 	l := &loop{
-		inbox:    inbox{ctx: ctx, messages: make(chan message)},
-		name:     name,
-		log:      log.With("policy", name),
-		stopped:  make(chan struct{}),
-		paths:    paths,
-		stalls:   stalls,
-		registry: reg,
-		events:   eventLog{policy: name, journal: &reg.journal, eventSignal: reg.eventSignal},
-		saved:    newSavedState(reg),
-		ignored:  map[ipvs.ServiceKey]string{},
+		inbox:   inbox{ctx: ctx, messages: make(chan message)},
+		name:    name,
+		log:     log.With("policy", name),
+		stopped: make(chan struct{}),
+		paths:   paths,
+		stalls:  stalls,
+		shared:  reg,
+		events:  eventLog{policy: name, events: &reg.events, eventSignal: reg.eventSignal},
+		saved:   newSavedState(reg),
+		ignored: map[ipvs.ServiceKey]string{},
 	}
 	l.services.declared = map[ipvs.ServiceKey]*service{}
 	l.services.removing = map[ipvs.ServiceKey]*service{}
 	l.config.ctx, l.config.cancel = context.WithCancel(ctx)
-	l.config.work = &joblog.Supervisor{Policy: name, Log: l.log, Journal: &reg.journal, JobLog: reg.jobs, Stop: &reg.stop}
+	l.config.work = &joblog.Supervisor{Policy: name, Log: l.log, History: &reg.events, JobLog: reg.jobs, Stop: &reg.stop}
 	l.steps.Log = l.log
 	l.observing = l.newObserving(traffic)
 	l.paces = newPaces(kernel, &l.queue, &l.changes)
@@ -110,15 +110,15 @@ func newLoop(
 func (l *loop) createComponents() {
 	l.jobs = jobs.NewSet(jobs.Env{
 		Policy:        l.name,
-		JobLog:        l.registry.jobs,
+		JobLog:        l.shared.jobs,
 		Queue:         &l.queue,
 		Log:           l.log,
 		Background:    l.inBackground,
 		BackgroundRun: l.runInBackground,
 		IsStopping:    l.config.work.IsStopping,
 		IsStarting:    l.awaitsFirstDecisions,
-		Elections:     &l.registry.elections,
-		Sync:          l.registry.sync,
+		Elections:     &l.shared.elections,
+		Sync:          l.shared.sync,
 		WatchFiles:    func(j *jobs.Job, files []string) { l.watchFiles(j, files) },
 		UnwatchFiles:  func(j *jobs.Job) { l.unwatchFiles(j) },
 	})
@@ -128,7 +128,7 @@ func (l *loop) createComponents() {
 		Background: l.inBackground,
 		Changed:    l.windowsChanged,
 	}}
-	l.pauses = jobs.NewPauseHistory(&l.registry.journal)
+	l.pauses = jobs.NewPauseHistory(&l.shared.events)
 	l.sources = &membership.Sources{Env: membership.Env{
 		Log:          l.log,
 		Queue:        &l.queue,
@@ -265,8 +265,8 @@ func (l *loop) runCycle() {
 		l.resolveDoubts(s)
 	}
 	for s := range l.changes.needing(stepReconcile) {
-		l.applyLastResortMarks(s)
-		l.applyMarks(s)
+		l.applyLastResortAdminStates(s)
+		l.applyAdminStates(s)
 		l.requestDecision(s)
 		l.chooseSuspects(s)
 	}

@@ -38,8 +38,8 @@ type activeConfig struct {
 	work *joblog.Supervisor
 
 	// The policy's code calls handle, which forwards to control while this config is active or finishing its runs.
-	handle  *model.Handle
-	control *control
+	handle *model.Handle
+	api    *policyAPI
 }
 
 // startGeneration cancels the background work of the active config, and makes the loop ignore its late results.
@@ -74,11 +74,11 @@ func (c *activeConfig) dismissFailures(problems []problem.Problem) (dismissed []
 
 // setHandle connects the handle of the active config to the loop. It may be nil.
 func (l *loop) setHandle(h *model.Handle, declared []model.Service) {
-	l.config.control = nil
+	l.config.api = nil
 	l.config.handle = h
 	if h != nil {
-		l.config.control = &control{l: l, handle: h, declared: declared, outranked: map[serverKey]bool{}}
-		h.Connect(l.config.control)
+		l.config.api = &policyAPI{l: l, handle: h, declared: declared, outranked: map[serverKey]bool{}}
+		h.Connect(l.config.api)
 	}
 }
 

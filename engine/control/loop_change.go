@@ -12,8 +12,8 @@ type step uint8
 const (
 	// stepMembers updates the list of servers that belong to the service.
 	stepMembers step = 1 << iota
-	// stepMarks takes the servers that are drained or in maintenance out of rotation.
-	stepMarks
+	// stepAdminStates takes the servers that are drained or in maintenance out of rotation.
+	stepAdminStates
 	// stepDecide makes a new decision. It stays pending beyond the cycle while the policy function is still running.
 	stepDecide
 	// stepSave saves the state of the service.
@@ -36,8 +36,8 @@ const (
 	rotationChanged = change(stepSave | stepReconcile | stepView)
 	// inputChanged is for anything that a decision depends on.
 	inputChanged = rotationChanged | change(stepDecide)
-	// marksChanged is for the drains and maintenance of servers.
-	marksChanged = rotationChanged | change(stepMarks)
+	// adminStatesChanged is for the drains and maintenance of servers.
+	adminStatesChanged = rotationChanged | change(stepAdminStates)
 	// listingChanged is for the servers that were added at run time or are listed by service discovery.
 	listingChanged = change(stepMembers)
 )

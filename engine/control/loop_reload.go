@@ -112,7 +112,7 @@ func (l *loop) declare(decls []model.Service) {
 		l.changes.add(s, inputChanged)
 	}
 
-	hold := l.registry.isHolding.Load()
+	hold := l.shared.isHolding.Load()
 	for key, s := range dropped {
 		delete(l.services.declared, key)
 		delete(l.ignored, key)
@@ -138,7 +138,7 @@ func (l *loop) declareService(decl *model.Service) {
 
 	l.redeclare(s, decl, restored)
 	if s.phase == phaseUnread {
-		s.restoreRemoved(l.registry.peek(key), l.monitors, l.config.since)
+		s.restoreRemoved(l.shared.peek(key), l.monitors, l.config.since)
 	}
 	l.retryAdditions(s)
 	l.restoreTakenBack(s, l.config.since)
@@ -153,10 +153,10 @@ func (l *loop) declareService(decl *model.Service) {
 // newService returns a service with its commands, and the servers that it had from commands and sources before a
 // restart, in another policy, or before it was removed for a short time.
 func (l *loop) newService(key ipvs.ServiceKey) (s *service, restored []model.Added) {
-	saved := l.registry.peek(key)
-	serviceCommands, remains := l.registry.commands.Open(key, saved)
+	saved := l.shared.peek(key)
+	serviceCommands, remains := l.shared.commands.Open(key, saved)
 	s = &service{policy: l.name, commands: serviceCommands, lastGood: remains.Decision}
-	return s, s.restoreMarks(cmp.Or(saved, &remains))
+	return s, s.restoreAdminStates(cmp.Or(saved, &remains))
 }
 
 // updateServers updates each server of a service after its checks were declared again.
@@ -182,7 +182,7 @@ func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added
 	l.paces.end(s)
 
 	now := l.config.since
-	l.registry.sourceless.noteLists(s, restored)
+	l.shared.sourceless.noteLists(s, restored)
 	l.sources.Declare(&s.listed, decl, s.roster.Listed(), restored, now)
 	all, rejected := s.listed.Resolve()
 	l.recordIgnored(s, rejected)
@@ -191,11 +191,11 @@ func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added
 		func(srv *server.Server, d server.Declaration) { l.redeclareServer(s, srv, d, now) },
 		func(d server.Declaration) *server.Server { return l.newServer(s, d, slowStart, now) })
 	s.roster.SetListed(next)
-	for _, id := range l.registry.noteUnlisted(s, restored) {
-		l.registry.sourceless.add(l, s, departedView(id))
+	for _, id := range l.shared.noteUnlisted(s, restored) {
+		l.shared.sourceless.add(l, s, departedView(id))
 	}
 	for _, srv := range removed {
-		l.registry.sourceless.add(l, s, srv.View(s.actual))
+		l.shared.sourceless.add(l, s, srv.View(s.actual))
 	}
 	l.removeServers(s, removed, now)
 	for _, srv := range s.roster.Removed() {

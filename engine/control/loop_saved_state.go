@@ -13,8 +13,8 @@ import (
 
 // savedState tracks what a loop has saved of its services, so that only changes are written.
 type savedState struct {
-	registry *registry
-	last     map[ipvs.ServiceKey]*model.Kept
+	registry *shared
+	last     map[ipvs.ServiceKey]*model.SavedService
 
 	// waiting holds new services, which must not be created in the kernel until their ownership is on disk.
 	waiting map[ipvs.ServiceKey]bool
@@ -22,12 +22,12 @@ type savedState struct {
 	syncing bool
 }
 
-func newSavedState(r *registry) savedState {
-	return savedState{registry: r, last: map[ipvs.ServiceKey]*model.Kept{}, waiting: map[ipvs.ServiceKey]bool{}}
+func newSavedState(r *shared) savedState {
+	return savedState{registry: r, last: map[ipvs.ServiceKey]*model.SavedService{}, waiting: map[ipvs.ServiceKey]bool{}}
 }
 
 // save saves the state of a service if it has changed.
-func (s *savedState) save(key ipvs.ServiceKey, k *model.Kept) (changed bool) {
+func (s *savedState) save(key ipvs.ServiceKey, k *model.SavedService) (changed bool) {
 	changed = !k.Same(s.last[key])
 	if changed {
 		s.write(key, k)
@@ -35,14 +35,14 @@ func (s *savedState) save(key ipvs.ServiceKey, k *model.Kept) (changed bool) {
 	return changed
 }
 
-// write saves the state of a service, even if [model.Kept.Same] sees no change.
-func (s *savedState) write(key ipvs.ServiceKey, k *model.Kept) {
+// write saves the state of a service, even if [model.SavedService.Same] sees no change.
+func (s *savedState) write(key ipvs.ServiceKey, k *model.SavedService) {
 	s.last[key] = k
 	s.registry.save(key, k)
 }
 
 // resume records what another loop or process has saved of a service.
-func (s *savedState) resume(key ipvs.ServiceKey, k *model.Kept) { s.last[key] = k }
+func (s *savedState) resume(key ipvs.ServiceKey, k *model.SavedService) { s.last[key] = k }
 
 // forget deletes the saved state of a service.
 func (s *savedState) forget(key ipvs.ServiceKey) {
@@ -68,7 +68,7 @@ func (l *loop) persistOwnership() {
 	l.saved.syncing = true
 	keys := slices.Collect(maps.Keys(l.saved.waiting))
 	l.tasks.Go(func() {
-		l.registry.persist(l.ctx, keys)
+		l.shared.persist(l.ctx, keys)
 		l.send(l.ownershipPersisted)
 	})
 }
@@ -88,7 +88,7 @@ func (l *loop) ownershipPersisted() {
 // reconciled, so that there is always saved state for the services we own.
 func (l *loop) saveState() {
 	defer l.changes.done(stepSave)
-	if l.registry.keeper == nil || !l.changes.needs(stepSave) {
+	if l.shared.saver == nil || !l.changes.needs(stepSave) {
 		return
 	}
 	now := time.Now()
@@ -99,9 +99,8 @@ func (l *loop) saveState() {
 		}
 	}
 
-	// An unchanged state is not passed to the keeper, so the memory of its server list can be reused for the next
-	// service.
-	var spare []model.KeptServer
+	// An unchanged state is not passed to the saver, so the memory of its server list can be reused for the next service.
+	var spare []model.SavedServer
 	for s := range l.changes.needing(stepSave) {
 		key := s.key()
 		isForgotten := l.services.find(key) != s
@@ -134,14 +133,14 @@ func (l *loop) saveFinalState() {
 }
 
 // hasReports reports whether the saved state of a service has the result of a passive check.
-func hasReports(k *model.Kept) bool {
-	isReported := func(check model.KeptCheck) bool { return check.Reported }
-	return slices.ContainsFunc(k.Servers, func(srv model.KeptServer) bool { return slices.ContainsFunc(srv.Checks, isReported) })
+func hasReports(k *model.SavedService) bool {
+	isReported := func(check model.SavedCheck) bool { return check.Reported }
+	return slices.ContainsFunc(k.Servers, func(srv model.SavedServer) bool { return slices.ContainsFunc(srv.Checks, isReported) })
 }
 
 // stateToSave returns the state of a service in its saved form. While the service is being removed, that is its state
 // when it was last declared, because it may be declared again. The result may reuse the memory of spare.
-func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
+func (l *loop) stateToSave(s *service, spare []model.SavedServer) *model.SavedService {
 	if s.removing && s.lastSaved != nil {
 		k := *s.lastSaved
 		k.Policy = l.name
@@ -150,9 +149,9 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 	}
 	servers := s.roster.ToSave()
 	if len(spare) != len(servers) {
-		spare = make([]model.KeptServer, len(servers))
+		spare = make([]model.SavedServer, len(servers))
 	}
-	k := &model.Kept{
+	k := &model.SavedService{
 		Policy:       l.name,
 		Name:         s.decl.Name,
 		Servers:      spare,
@@ -175,9 +174,9 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 	return k
 }
 
-func (s *service) savedDrains() (all []model.KeptDrain) {
+func (s *service) savedDrains() (all []model.SavedDrain) {
 	for _, d := range s.drains.Draining() {
-		all = append(all, model.KeptDrain{
+		all = append(all, model.SavedDrain{
 			Addr:   d.Destination.Addr,
 			Weight: d.Destination.Weight,
 			Why:    server.Truncate(d.Why),

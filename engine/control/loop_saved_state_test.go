@@ -11,42 +11,42 @@ import (
 	"luavs/ipvs"
 )
 
-// countingKeeper is a [model.Keeper] that saves nothing, and counts how often it is given the state of a service.
-type countingKeeper struct{ records int }
+// countingSaver is a [model.Saver] that saves nothing, and counts how often it is given the state of a service.
+type countingSaver struct{ records int }
 
-func (k *countingKeeper) Recall() map[ipvs.ServiceKey]*model.Kept { return nil }
-func (k *countingKeeper) Keep(ipvs.ServiceKey, *model.Kept)       { k.records++ }
-func (k *countingKeeper) Sync(context.Context) error              { return nil }
+func (k *countingSaver) Recall() map[ipvs.ServiceKey]*model.SavedService { return nil }
+func (k *countingSaver) Save(ipvs.ServiceKey, *model.SavedService)       { k.records++ }
+func (k *countingSaver) Sync(context.Context) error                      { return nil }
 
 func TestUnchangedStateIsNotSavedAgain(t *testing.T) {
-	keeper := &countingKeeper{}
+	saver := &countingSaver{}
 	l := idleLoop(t.Context())
-	l.registry.keeper = keeper
+	l.shared.saver = saver
 
 	l.activate(farm(passes))
 	l.runCycle()
-	if keeper.records != 1 {
-		t.Errorf("after the start: the service was saved %d times, want 1", keeper.records)
+	if saver.records != 1 {
+		t.Errorf("after the start: the service was saved %d times, want 1", saver.records)
 	}
 
 	l.rereadKernel()
-	if keeper.records != 1 {
-		t.Errorf("after a resync without a change: the service was saved %d times, want still 1", keeper.records)
+	if saver.records != 1 {
+		t.Errorf("after a resync without a change: the service was saved %d times, want still 1", saver.records)
 	}
 
 	web := l.services.declared[ipvstest.VIP(1)]
 	web.roster.Listed()[0].SetWeight(7, time.Now())
 	l.changes.add(web, progressChanged)
 	l.runCycle()
-	if keeper.records != 2 {
-		t.Errorf("after a new weight: the service was saved %d times, want 2", keeper.records)
+	if saver.records != 2 {
+		t.Errorf("after a new weight: the service was saved %d times, want 2", saver.records)
 	}
 }
 
 // BenchmarkSaveState measures how long it takes to find that the saved state of a service is still up to date.
 func BenchmarkSaveState(b *testing.B) {
 	l := idleLoop(b.Context())
-	l.registry.keeper = &countingKeeper{}
+	l.shared.saver = &countingSaver{}
 	l.activate(farm(passes))
 	l.runCycle()
 	web := l.services.declared[ipvstest.VIP(1)]
@@ -60,10 +60,10 @@ func BenchmarkSaveState(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(web.roster.Listed())), "ns/server")
 }
 
-// stuckKeeper simulates a disk that never completes a write.
-type stuckKeeper struct{ countingKeeper }
+// stuckSaver simulates a disk that never completes a write.
+type stuckSaver struct{ countingSaver }
 
-func (k *stuckKeeper) Sync(ctx context.Context) error {
+func (k *stuckSaver) Sync(ctx context.Context) error {
 	<-ctx.Done()
 	return context.Cause(ctx)
 }
@@ -74,7 +74,7 @@ func withStuckDisk(t *testing.T, test func(t *testing.T, e *Engine, kernel *ipvs
 	synctest.Test(t, func(t *testing.T) {
 		kernel := ipvs.NewMemory()
 		e := New(kernel, discardLog)
-		e.UseKeeper(&stuckKeeper{})
+		e.UseSaver(&stuckSaver{})
 		startEngine(t, e)
 		test(t, e, kernel)
 	})

@@ -30,7 +30,7 @@ func (e *Engine) UseGroup(ctx context.Context, g *cluster.Group) error {
 			g.Orders.OnChange(e.changed.addKeys)
 			shared = g.Orders
 		}
-		e.registry.commands.Share(shared)
+		e.shared.commands.Share(shared)
 		for _, l := range loops {
 			l.send(func() { l.useGroup(g) })
 		}
@@ -132,13 +132,13 @@ func showClusterDrains(s *status.ServiceStatus, g *cluster.Group) {
 		progressOf := g.DrainProgress(s.Service)
 		s.ClusterDrain = new(progressOf(override.AllServers.String()))
 	}
-	isMarked := func(srv status.ServerStatus) bool { return srv.Mark != nil }
-	if g == nil || !slices.ContainsFunc(s.Servers, isMarked) {
+	isTakenOut := func(srv status.ServerStatus) bool { return srv.AdminState != nil }
+	if g == nil || !slices.ContainsFunc(s.Servers, isTakenOut) {
 		return
 	}
 	progress := g.DrainProgress(s.Service)
 	for i, srv := range s.Servers {
-		if srv.Mark != nil {
+		if srv.AdminState != nil {
 			s.Servers[i].ClusterDrain = new(progress(srv.Addr))
 		}
 	}

@@ -19,7 +19,7 @@ const maxWorkNamed = 5
 // FinishWork prepares a stop. From now on no job or remedy begins, while everything else continues. It returns when no
 // policy has work to wait for at this stage, or ctx is cancelled. If it has to wait, it first calls onWait.
 func (e *Engine) FinishWork(ctx context.Context, stage model.StopStage, onWait func()) {
-	e.registry.stop.Await(ctx, stage, onWait)
+	e.shared.stop.Await(ctx, stage, onWait)
 }
 
 // runInBackground is [loop.inBackground] for the run of a job, which counts as begun from now on.
@@ -51,7 +51,7 @@ func (e *Engine) CancelWork(ctx context.Context, r JobRequest) (model.Work, erro
 		return w, fmt.Errorf("cancel %s: %w", w.Title(), err)
 	}
 	progress := "it was " + w.Progress(time.Now())
-	e.Journal().Add(w.Policy, joblog.Subject(w.Policy, w.Title()), history.JobCancelled, progress, r.By)
+	e.History().Add(w.Policy, joblog.Subject(w.Policy, w.Title()), history.JobCancelled, progress, r.By)
 	return w, nil
 }
 
@@ -64,7 +64,7 @@ func (e *Engine) DismissWarnings(ctx context.Context, policy string) ([]string, 
 	}
 	dismissed := []string{}
 	for path := range configs {
-		dismissed = append(dismissed, e.registry.jobs.Dismiss(path)...)
+		dismissed = append(dismissed, e.shared.jobs.Dismiss(path)...)
 	}
 	isSelected := func(l policyLoop) bool { return selectsPolicy(policy, l.name) }
 	err = e.readLoops(ctx, isSelected, func(l policyLoop) {

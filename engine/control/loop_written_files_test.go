@@ -201,7 +201,7 @@ func (f *watchedFile) startLoop() {
 	handle := &model.Handle{}
 	mustLoad(f.t, f.engine, config.Config{Name: "farm", Handle: handle})
 	controller := *handle.To.Load()
-	f.loop = controller.(*control).l
+	f.loop = controller.(*policyAPI).l
 	f.inLoop(func() {
 		f.loop.files = filewatch.New[fileDependent](discardLog)
 		f.loop.monitors.WatchFiles = func(m *monitor.Monitor, _ []string) { f.reader = m }

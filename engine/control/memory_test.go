@@ -47,9 +47,9 @@ func TestServersThatHaveComeAndGoneTakeNoMemory(t *testing.T) {
 				advance(time.Second)
 			}
 			advance(roster.DepartedRetention)
-			p.loop.registry.departed.Expire(func(ipvs.ServiceKey) bool { return false })
+			p.loop.shared.departed.Expire(func(ipvs.ServiceKey) bool { return false })
 			// The event history has a limit of its own, which so few servers do not reach.
-			p.loop.registry.journal = history.Log{}
+			p.loop.shared.events = history.Log{}
 		}
 		replace(size)
 		before := heapSize()

@@ -19,7 +19,7 @@ type listedPool struct {
 	b       testing.TB
 	loop    *loop
 	service *service
-	members []model.Member
+	members []model.DynamicServer
 }
 
 // A poolKind is a feature of a virtual server that adds work to the cycle.
@@ -40,24 +40,24 @@ var poolKinds = []poolKind{
 type discardingJournal struct{}
 
 func (discardingJournal) Recall() map[string][]byte { return nil }
-func (discardingJournal) Keep(string, any)          {}
+func (discardingJournal) Save(string, any)          {}
 
 func newListedPool(b testing.TB, kind poolKind, size int) *listedPool {
 	config := listingFarm(1, tcpCheck(0))
 	kind.declare(&config.Services[0])
 
 	l := idleLoop(b.Context())
-	l.registry.keeper = discardingKeeper{}
+	l.shared.saver = discardingSaver{}
 	if kind.isPair {
-		l.group = cluster.New(cluster.Options{Name: "a", Log: slog.New(slog.DiscardHandler), Keeper: discardingJournal{}})
+		l.group = cluster.New(cluster.Options{Name: "a", Log: slog.New(slog.DiscardHandler), Saver: discardingJournal{}})
 	}
 	l.activate(config)
 	l.runCycle()
 
 	p := &listedPool{b: b, loop: l, service: l.serviceAt(0)}
-	l.registry.persist(b.Context(), []ipvs.ServiceKey{p.service.key()})
+	l.shared.persist(b.Context(), []ipvs.ServiceKey{p.service.key()})
 	for n := range size {
-		p.members = append(p.members, model.Member{Addr: poolAddr(n), Name: fmt.Sprint("web-", n), Weight: 1})
+		p.members = append(p.members, model.DynamicServer{Addr: poolAddr(n), Name: fmt.Sprint("web-", n), Weight: 1})
 	}
 	p.list(p.members)
 	if len(p.service.actual.Destinations) != size {
@@ -67,17 +67,17 @@ func newListedPool(b testing.TB, kind poolKind, size int) *listedPool {
 }
 
 // half returns the servers that the benchmarks change. They are the last ones, which a linear search finds last.
-func (p *listedPool) half() []model.Member { return p.members[len(p.members)/2:] }
+func (p *listedPool) half() []model.DynamicServer { return p.members[len(p.members)/2:] }
 
 // list makes service discovery list some servers, and lets the new ones pass their check.
-func (p *listedPool) list(members []model.Member) {
+func (p *listedPool) list(members []model.DynamicServer) {
 	p.service.listed.Sources()[0].Receive(model.Listing{Members: members}, nil, time.Now())
 	p.loop.runCycle()
 	p.report(members, checks.Pass)
 }
 
 // report gives the checks of some servers a result, and runs one cycle for all of them.
-func (p *listedPool) report(members []model.Member, outcome checks.Outcome) {
+func (p *listedPool) report(members []model.DynamicServer, outcome checks.Outcome) {
 	for _, m := range members {
 		p.reportOne(m.Addr, outcome)
 	}
@@ -90,7 +90,7 @@ func (p *listedPool) reportOne(addr netip.AddrPort, outcome checks.Outcome) {
 }
 
 // changeHalf makes a change to half of the servers, and runs one cycle for all of them.
-func (p *listedPool) changeHalf(change func(model.Member) error) {
+func (p *listedPool) changeHalf(change func(model.DynamicServer) error) {
 	for _, m := range p.half() {
 		if err := change(m); err != nil {
 			p.b.Fatal(err)
@@ -100,21 +100,21 @@ func (p *listedPool) changeHalf(change func(model.Member) error) {
 }
 
 func (p *listedPool) drainHalf() {
-	p.changeHalf(func(m model.Member) error {
-		p.loop.mark(p.service, m.Addr, operatorDrain)
+	p.changeHalf(func(m model.DynamicServer) error {
+		p.loop.adminState(p.service, m.Addr, operatorDrain)
 		return nil
 	})
 }
 
 func (p *listedPool) resumeHalf() {
-	p.changeHalf(func(m model.Member) error {
+	p.changeHalf(func(m model.DynamicServer) error {
 		p.loop.resume(p.service, m.Addr, nil, anybody)
 		return nil
 	})
 }
 
 func (p *listedPool) weighHalf(weight int) {
-	p.changeHalf(func(m model.Member) error {
+	p.changeHalf(func(m model.DynamicServer) error {
 		p.loop.setWeight(p.service, m.Addr, weight, 0, anybody)
 		return nil
 	})
@@ -158,9 +158,9 @@ func BenchmarkHalfOfThePool(b *testing.B) {
 		}},
 		{"AddAndRemove", func(p *listedPool) {
 			p.unlistHalf()
-			p.changeHalf(func(m model.Member) error { return p.loop.addMember(p.service, m, anybody) })
+			p.changeHalf(func(m model.DynamicServer) error { return p.loop.addMember(p.service, m, anybody) })
 			p.report(p.half(), checks.Pass)
-			p.changeHalf(func(m model.Member) error { return p.loop.removeMember(p.service, m.Addr, anybody) })
+			p.changeHalf(func(m model.DynamicServer) error { return p.loop.removeMember(p.service, m.Addr, anybody) })
 			p.list(p.members)
 		}},
 	}

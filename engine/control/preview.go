@@ -108,7 +108,7 @@ func (p *previewViews) of(key ipvs.ServiceKey) *model.ServiceView {
 	return v
 }
 
-// prepare gives a service the servers, health and marks that it would have, and returns its view.
+// prepare gives a service the servers, health and admin states that it would have, and returns its view.
 func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.Maintenance) *model.ServiceView {
 	if s.actual != nil {
 		s.applied = s.actual
@@ -147,18 +147,18 @@ func (p Previewer) listServers(ctx context.Context, s *service) (sources []model
 	return sources
 }
 
-// applyOverrides gives the servers of a service the weights that were set in the daemon, and the marks (drains and
-// maintenance) that come from the daemon, from discovery sources and from maintenance windows.
+// applyOverrides gives the servers of a service the weights that were set in the daemon, and the admin states (drains
+// and maintenance) that come from the daemon, from discovery sources and from maintenance windows.
 func (p Previewer) applyOverrides(s *service, maintenance window.Maintenance) {
 	running := p.Running.servers[s.key()]
 	running.restore(s)
-	s.updateListedMarks(everyEntry, func(srv *server.Server, listed model.MarkSet) { s.storeMarks(srv.Addr(), listed) })
+	s.updateListedAdminStates(everyEntry, func(srv *server.Server, listed model.AdminStateSet) { s.storeAdminStates(srv.Addr(), listed) })
 
 	now := time.Now()
 	update := func(srv *server.Server) {
-		all := maintenance.Marks(s.subject(srv), s.marks[srv.Addr()], now)
+		all := maintenance.AdminStates(s.subject(srv), s.adminStates[srv.Addr()], now)
 		srv.Update(all.InEffect(), now)
-		srv.SetOtherMarks(all.Others())
+		srv.SetOtherAdminStates(all.Others())
 	}
 	for _, srv := range s.roster.Listed() {
 		update(srv)
@@ -237,7 +237,7 @@ func (p Previewer) explain(v *model.ServiceView, d model.Decision) {
 	}
 	for _, srv := range v.Servers {
 		if a := v.Assess(srv.Destination.Addr); a.KeptOut {
-			p.Noted(fmt.Sprintf("%s: %s is kept out by %s (%s)", v.Name, srv.Name, a.KeptOutBy, srv.Mark.WhyText()))
+			p.Noted(fmt.Sprintf("%s: %s is kept out by %s (%s)", v.Name, srv.Name, a.KeptOutBy, srv.AdminState.WhyText()))
 		}
 	}
 	override := rotation.Explainer(v)

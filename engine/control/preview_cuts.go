@@ -35,7 +35,7 @@ func presumedServer(decl *model.Service, addr netip.AddrPort) *server.Server {
 	if decl.Join == nil {
 		return nil
 	}
-	declared, err := decl.Join(model.Member{Addr: addr})
+	declared, err := decl.Join(model.DynamicServer{Addr: addr})
 	if err != nil {
 		return nil
 	}

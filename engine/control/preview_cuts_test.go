@@ -22,7 +22,7 @@ func TestAPreviewWarnsOfConnectionsThatARemovalCuts(t *testing.T) {
 	}
 	removeWebServer := func(c *config.Config) {
 		remove(c)
-		c.Services[0].Join = func(model.Member) (model.Server, error) {
+		c.Services[0].Join = func(model.DynamicServer) (model.Server, error) {
 			return model.Server{Checks: []model.Check{{IsHealthPage: true}}}, nil
 		}
 	}

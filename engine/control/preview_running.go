@@ -120,7 +120,7 @@ func (p Previewer) Gone(have ipvs.Table, isSelected func(policy string) bool, co
 type runningServers []status.ServerStatus
 
 // listedIn returns the discovered servers that are also in the kernel's entry.
-func (all runningServers) listedIn(e *ipvs.Entry) (listed []model.Member) {
+func (all runningServers) listedIn(e *ipvs.Entry) (listed []model.DynamicServer) {
 	for _, srv := range all {
 		if srv.Origin == "" || srv.Origin == model.OriginAdded {
 			continue
@@ -144,18 +144,18 @@ func (all runningServers) addServers(to *membership.List) {
 
 // memberOf rebuilds a server as it was added or discovered. Parse errors are ignored, because the daemon has formatted
 // the values.
-func memberOf(srv status.ServerStatus) model.Member {
+func memberOf(srv status.ServerStatus) model.DynamicServer {
 	addr, _ := netip.ParseAddrPort(srv.Addr)
 	tags, _ := model.NewTags(srv.Tags)
 	weight := *cmp.Or(srv.DeclaredWeight, &srv.Weight)
-	listed := marksOf(srv).Of(model.OwnerSource)
-	return model.Member{
-		Addr:    addr,
-		Name:    srv.Name,
-		Weight:  weight,
-		Tags:    tags,
-		Mark:    listed.Kind,
-		Failing: listed.Failing,
+	listed := adminStatesOf(srv).Of(model.OwnerSource)
+	return model.DynamicServer{
+		Addr:       addr,
+		Name:       srv.Name,
+		Weight:     weight,
+		Tags:       tags,
+		AdminState: listed.Kind,
+		Failing:    listed.Failing,
 	}
 }
 
@@ -165,7 +165,7 @@ func (all runningServers) restore(s *service) {
 	// A closure also keeps out the servers that the daemon does not have yet.
 	closures := all.closures()
 	for _, srv := range s.roster.Listed() {
-		s.storeMarks(srv.Addr(), closures)
+		s.storeAdminStates(srv.Addr(), closures)
 	}
 
 	index := s.roster.Listed().Index()
@@ -175,11 +175,11 @@ func (all runningServers) restore(s *service) {
 		if srv == nil {
 			continue
 		}
-		s.storeMarks(addr, marksOf(running))
+		s.storeAdminStates(addr, adminStatesOf(running))
 		if f := running.Force; f != nil && !s.hasOneWriter() {
 			waits := running.State != model.StateUp
-			command := model.Command{By: f.By, Why: f.Why, For: f.Expires.Sub(f.Since), UnlessDead: waits}
-			srv.SetForce(&model.CommandRecord{Command: command, Since: f.Since})
+			command := model.Override{By: f.By, Why: f.Why, For: f.Expires.Sub(f.Since), UnlessDead: waits}
+			srv.SetForce(&model.OverrideRecord{Override: command, Since: f.Since})
 		}
 		if declared := running.DeclaredWeight; declared != nil && *declared == srv.Declared().Destination.Weight {
 			srv.SetWeight(running.Weight, time.Now())
@@ -187,17 +187,17 @@ func (all runningServers) restore(s *service) {
 	}
 }
 
-// closures returns the marks of the commands that close the service, which each of its servers has.
-func (all runningServers) closures() model.MarkSet {
+// closures returns the admin states of the commands that close the service, which each of its servers has.
+func (all runningServers) closures() model.AdminStateSet {
 	if len(all) == 0 {
 		return nil
 	}
-	return marksOf(all[0]).Without(func(o model.Owner) bool { return o.Kind() != model.OwnerClosure })
+	return adminStatesOf(all[0]).Without(func(o model.Owner) bool { return o.Kind() != model.OwnerClosure })
 }
 
-func marksOf(srv status.ServerStatus) model.MarkSet {
-	if srv.Mark == nil {
+func adminStatesOf(srv status.ServerStatus) model.AdminStateSet {
+	if srv.AdminState == nil {
 		return nil
 	}
-	return append(model.MarkSet{*srv.Mark}, srv.OtherMarks...)
+	return append(model.AdminStateSet{*srv.AdminState}, srv.OtherAdminStates...)
 }

@@ -143,7 +143,7 @@ func TestAPreviewKeepsAListedServerOfWeightZero(t *testing.T) {
 	kernel := ipvs.NewMemory()
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		config := farm(passes)
-		source := sourceOf(model.Member{Addr: ipvstest.RIP(8), Weight: 0})
+		source := sourceOf(model.DynamicServer{Addr: ipvstest.RIP(8), Weight: 0})
 		config.Services[0].Sources = []model.Discovery{
 			{ID: "dns", Source: source, Every: time.Minute, Timeout: time.Second},
 		}

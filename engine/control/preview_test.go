@@ -76,8 +76,8 @@ func TestAPreviewAssumesThatServersAreUpUnlessItProbes(t *testing.T) {
 }
 
 func TestWithoutAListAPreviewAssumesThatASourceListsTheServersInTheKernel(t *testing.T) {
-	listsServer8 := sourceOf(model.Member{Addr: ipvstest.RIP(8), Weight: 1})
-	broken := listFunc(func() ([]model.Member, error) { return nil, errors.New("gone") })
+	listsServer8 := sourceOf(model.DynamicServer{Addr: ipvstest.RIP(8), Weight: 1})
+	broken := listFunc(func() ([]model.DynamicServer, error) { return nil, errors.New("gone") })
 
 	// The config declares servers 1 and 2, so server 7 can only have come from the source.
 	tests := []struct {
@@ -155,7 +155,7 @@ func TestAPreviewCombinesChecksAndAppliesTheirAdvice(t *testing.T) {
 	passing := farmCheck(always(checks.Result{Outcome: checks.Pass, Advice: halfWeight}))
 	failing := farmCheck(fails)
 	failing.ID = "second"
-	bothChecks := []model.Part{{Check: 0}, {Check: 1}}
+	bothChecks := []model.CheckGroupItem{{Check: 0}, {Check: 1}}
 	setsWeight40 := combineFunc(func(_ context.Context, v *model.ServerView) checks.Result {
 		if got := v.Checks[0].State; got != model.StateUp {
 			t.Errorf("the Combiner sees the first check %v, want up", got)
@@ -168,14 +168,14 @@ func TestAPreviewCombinesChecksAndAppliesTheirAdvice(t *testing.T) {
 
 	tests := []struct {
 		name     string
-		rule     *model.Rule
+		rule     *model.CheckGroup
 		combiner model.Combiner
 		want     string
 	}{
-		{name: "one of two checks is enough", rule: &model.Rule{Least: 1, Parts: bothChecks}, want: `
+		{name: "one of two checks is enough", rule: &model.CheckGroup{Least: 1, Parts: bothChecks}, want: `
 			+ tcp 10.0.0.1:80 wrr
 			+ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 2`},
-		{name: "both checks are needed", rule: &model.Rule{Least: 2, Parts: bothChecks}, want: `
+		{name: "both checks are needed", rule: &model.CheckGroup{Least: 2, Parts: bothChecks}, want: `
 			+ tcp 10.0.0.1:80 wrr`},
 		{name: "a Combiner decides", combiner: setsWeight40, want: `
 			+ tcp 10.0.0.1:80 wrr
@@ -260,7 +260,7 @@ func TestAPreviewNotesWhyTheDaemonWouldKeepAServerOutOrIn(t *testing.T) {
 		return func(c *config.Config) { c.Windows = []*model.Window{window} }
 	}
 	listDrainingServer := func(c *config.Config) {
-		source := sourceOf(model.Member{Addr: ipvstest.RIP(8), Name: "old", Weight: 1, Mark: model.MarkDrain})
+		source := sourceOf(model.DynamicServer{Addr: ipvstest.RIP(8), Name: "old", Weight: 1, AdminState: model.AdminDrain})
 		c.Services[0].Sources = []model.Discovery{{ID: "dns", Source: source, Timeout: time.Second}}
 	}
 	limitRemovals := func(c *config.Config) { c.Services[0].MaxChange = plan.MaxChange{Servers: 1, Within: time.Minute} }

@@ -117,7 +117,7 @@ func sharingFarm(services, servers int, check model.Check) config.Config {
 }
 
 // listFunc makes a function a [model.Source].
-type listFunc func() ([]model.Member, error)
+type listFunc func() ([]model.DynamicServer, error)
 
 func (f listFunc) List(context.Context) (model.Listing, error) {
 	members, err := f()
@@ -125,8 +125,8 @@ func (f listFunc) List(context.Context) (model.Listing, error) {
 }
 
 // sourceOf returns a source that always lists one server.
-func sourceOf(member model.Member) model.Source {
-	return listFunc(func() ([]model.Member, error) { return []model.Member{member}, nil })
+func sourceOf(member model.DynamicServer) model.Source {
+	return listFunc(func() ([]model.DynamicServer, error) { return []model.DynamicServer{member}, nil })
 }
 
 // decideFunc makes a function a [model.Decider], which stands for the policy function of a service.

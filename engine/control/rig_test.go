@@ -134,8 +134,8 @@ func expectTable(t *testing.T, k *ipvs.Memory, want string) {
 // state, and calls runCycle itself.
 func idleLoop(ctx context.Context) *loop {
 	kernel, log := ipvs.NewMemory(), slog.New(slog.DiscardHandler)
-	l := newLoop(ctx, "test", kernel, datapath.NewPaths(kernel, log, datapath.PathMarks), stall.NewDetector(log),
-		passive.NewWatcher(kernel), newRegistry(), log)
+	l := newLoop(ctx, "test", kernel, datapath.NewPaths(kernel, log, datapath.DefaultFWMarks), stall.NewDetector(log),
+		passive.NewWatcher(kernel), newShared(), log)
 	l.monitors.Cancel(ctx)
 	return l
 }

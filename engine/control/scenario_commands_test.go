@@ -42,7 +42,7 @@ var scenarioCommands = map[string]func(s *scenario, args []string) error{
 	// These commands concern the simulated servers, policy functions and sources.
 	"result":        (*scenario).setResult,
 	"runs":          (*scenario).expectCheckRuns,
-	"path":          (*scenario).expectPathMark,
+	"path":          (*scenario).expectPathAdminState,
 	"decide":        (*scenario).setDecideRule,
 	"list":          (*scenario).setListing,
 	"source-runs":   (*scenario).expectSourceRuns,

@@ -91,7 +91,7 @@ func (s *scenario) parseServiceLine(svc *model.Service, keyword string, args []s
 		d := ipvstest.Dest(args[0] + "=" + args[1])
 		svc.Servers = append(svc.Servers, s.parseServer(d, args[2:]))
 	case "joins":
-		svc.Join = func(m model.Member) (model.Server, error) {
+		svc.Join = func(m model.DynamicServer) (model.Server, error) {
 			srv := s.parseServer(ipvs.Destination{Addr: m.Addr, Weight: m.Weight}, args)
 			srv.Drain = svc.Drain
 			return srv, srv.Destination.Validate(svc.Spec)
@@ -119,7 +119,7 @@ func (s *scenario) parseServiceLine(svc *model.Service, keyword string, args []s
 	case "early":
 		svc.DecidesEarly = true
 	case "adds":
-		svc.Adds = append(svc.Adds, ipvstest.Dest(args[0]))
+		svc.SorryServers = append(svc.SorryServers, ipvstest.Dest(args[0]))
 	case "existing":
 		svc.RefuseExisting = args[0] == "refuse"
 	default:

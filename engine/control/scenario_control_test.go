@@ -42,14 +42,14 @@ func (s *scenario) mark(args []string) error {
 			return err
 		}
 
-		m := model.Mark{Kind: model.MarkKind(args[2])}
+		m := model.AdminState{Kind: model.AdminKind(args[2])}
 		if len(args) > 3 && args[3] != "-" {
 			m.Until = time.Now().Add(s.duration(args[3]))
 		}
 		if len(args) > 4 {
 			m.Why = strings.Join(args[4:], " ")
 		}
-		return s.handle.Mark(s.t.Context(), key, addr, m)
+		return s.handle.TakeOut(s.t.Context(), key, addr, m)
 	})
 }
 
@@ -57,14 +57,14 @@ func (s *scenario) mark(args []string) error {
 // first check.
 func (s *scenario) addServer(args []string) error {
 	return wantOutcome(args, func(args []string) error {
-		m := model.Member{
+		m := model.DynamicServer{
 			Addr:   ipvstest.RIP(s.number(args[0])),
 			Name:   args[0],
 			Weight: s.number(args[1]),
 			AtOnce: optionalArg(args, 2) == "at-once",
 		}
 		if optionalArg(args, 2) == "maintenance" {
-			m.Mark = model.MarkMaintenance
+			m.AdminState = model.AdminMaintenance
 		}
 		return s.handle.Add(s.t.Context(), ipvstest.VIP(1), m)
 	})

@@ -18,9 +18,9 @@ import (
 
 // This file has the saved state of scenarios (see TestScenarios), and the commands that concern restarts.
 
-// memoryKeeper is a [model.Keeper] that simulates a state file. It encodes the state as JSON, as the real one does, and
+// memorySaver is a [model.Saver] that simulates a state file. It encodes the state as JSON, as the real one does, and
 // new state only reaches its simulated disk with Sync.
-type memoryKeeper struct {
+type memorySaver struct {
 	mu sync.Mutex
 
 	// latest is what a clean shutdown would leave, and onDisk is what a killed process would leave.
@@ -28,19 +28,19 @@ type memoryKeeper struct {
 	onDisk map[ipvs.ServiceKey][]byte
 }
 
-func newMemoryKeeper() *memoryKeeper {
-	return &memoryKeeper{latest: map[ipvs.ServiceKey][]byte{}, onDisk: map[ipvs.ServiceKey][]byte{}}
+func newMemorySaver() *memorySaver {
+	return &memorySaver{latest: map[ipvs.ServiceKey][]byte{}, onDisk: map[ipvs.ServiceKey][]byte{}}
 }
 
-// Recall implements [model.Keeper]. A new process calls it, so what it returns must have been on disk.
-func (k *memoryKeeper) Recall() map[ipvs.ServiceKey]*model.Kept {
+// Recall implements [model.Saver]. A new process calls it, so what it returns must have been on disk.
+func (k *memorySaver) Recall() map[ipvs.ServiceKey]*model.SavedService {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.onDisk = maps.Clone(k.latest)
 
-	all := map[ipvs.ServiceKey]*model.Kept{}
+	all := map[ipvs.ServiceKey]*model.SavedService{}
 	for key, encoded := range k.latest {
-		all[key] = new(model.Kept)
+		all[key] = new(model.SavedService)
 		if err := json.Unmarshal(encoded, all[key]); err != nil {
 			panic(err)
 		}
@@ -48,8 +48,8 @@ func (k *memoryKeeper) Recall() map[ipvs.ServiceKey]*model.Kept {
 	return all
 }
 
-// Keep implements [model.Keeper]. A deletion reaches the disk immediately, which is the worst case for expectOnDisk.
-func (k *memoryKeeper) Keep(key ipvs.ServiceKey, state *model.Kept) {
+// Save implements [model.Saver]. A deletion reaches the disk immediately, which is the worst case for expectOnDisk.
+func (k *memorySaver) Save(key ipvs.ServiceKey, state *model.SavedService) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if state == nil {
@@ -65,8 +65,8 @@ func (k *memoryKeeper) Keep(key ipvs.ServiceKey, state *model.Kept) {
 	k.latest[key] = encoded
 }
 
-// Sync implements [model.Keeper].
-func (k *memoryKeeper) Sync(context.Context) error {
+// Sync implements [model.Saver].
+func (k *memorySaver) Sync(context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.onDisk = maps.Clone(k.latest)
@@ -76,7 +76,7 @@ func (k *memoryKeeper) Sync(context.Context) error {
 // expectOnDisk checks that the services which are about to be changed in the kernel are on disk. Otherwise a crash
 // would leave them without an owner. Services with a firewall mark are exempt: in these tests, they are the private
 // services of data-path checks, which the next process recognises by their marks.
-func (k *memoryKeeper) expectOnDisk(t *testing.T, changes []ipvs.Change) {
+func (k *memorySaver) expectOnDisk(t *testing.T, changes []ipvs.Change) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, c := range changes {
@@ -92,7 +92,7 @@ func (k *memoryKeeper) expectOnDisk(t *testing.T, changes []ipvs.Change) {
 var jsonTime = regexp.MustCompile(`"[12][0-9]{3}-[^"]+T[^"]+"`)
 
 // shiftTimes makes all saved times later, which is how they look after the clock was set back.
-func (k *memoryKeeper) shiftTimes(by time.Duration) {
+func (k *memorySaver) shiftTimes(by time.Duration) {
 	const layout = `"` + time.RFC3339Nano + `"`
 	shift := func(quoted []byte) []byte {
 		saved, err := time.Parse(layout, string(quoted))
@@ -116,13 +116,13 @@ func (s *scenario) restart(args []string) error {
 	s.stop()
 	switch optionalArg(args, 0) {
 	case "lost":
-		s.saved = newMemoryKeeper()
+		s.saved = newMemorySaver()
 	case "killed":
 		s.saved.latest = s.saved.onDisk
 	case "upgraded":
 		for key, saved := range s.saved.Recall() {
-			saved.Servers = filter(saved.Servers, func(k model.KeptServer) bool { return k.Removed == nil })
-			s.saved.Keep(key, saved)
+			saved.Servers = filter(saved.Servers, func(k model.SavedServer) bool { return k.Removed == nil })
+			s.saved.Save(key, saved)
 		}
 	case "back":
 		s.saved.shiftTimes(s.duration(args[1]))
@@ -157,7 +157,7 @@ func (s *scenario) expectSaved(args []string) error {
 
 // expectOwned implements "owned SERVICE yes|no", which expects whether the engine regards the service as its own.
 func (s *scenario) expectOwned(args []string) error {
-	got := s.engine.registry.owns(ipvstest.VIP(s.number(args[0])))
+	got := s.engine.shared.owns(ipvstest.VIP(s.number(args[0])))
 	if want := args[1] == "yes"; got != want {
 		return fmt.Errorf("got %v, want %v", got, want)
 	}

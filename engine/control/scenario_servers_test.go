@@ -27,8 +27,8 @@ type scenarioServer struct {
 	runs    int
 	running int
 
-	// pathMark is the firewall mark with which the latest check was sent through IPVS, or 0.
-	pathMark uint32
+	// pathAdminState is the firewall mark with which the latest check was sent through IPVS, or 0.
+	pathAdminState uint32
 }
 
 // serverNamed returns a server, which it creates on first use. The caller holds the lock.
@@ -67,7 +67,7 @@ func (s *scenario) Check(ctx context.Context, t checks.Target) checks.Result {
 	srv := s.serverNamed(ipvstest.ServerName(t.Addr))
 	srv.runs++
 	srv.running++
-	srv.pathMark = t.PathMark
+	srv.pathAdminState = t.PathMark
 	result := srv.result
 
 	// Runs that take no time may overlap by chance if the server has two checks, so only hanging ones count.
@@ -134,11 +134,11 @@ func (s *scenario) expectCheckRuns(args []string) error {
 	return wantBetween(runs, s.number(args[1]), s.number(args[2]))
 }
 
-// expectPathMark implements "path SERVER MARK", which expects the firewall mark of the server's latest check, or 0.
-func (s *scenario) expectPathMark(args []string) error {
+// expectPathAdminState implements "path SERVER MARK", which expects the firewall mark of the server's latest check, or 0.
+func (s *scenario) expectPathAdminState(args []string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return wantNumber(int(s.serverNamed(args[0]).pathMark), args[1])
+	return wantNumber(int(s.serverNamed(args[0]).pathAdminState), args[1])
 }
 
 // setDecideRule implements "decide RULE [ARGUMENT]", which sets what policy functions do from now on:

@@ -87,12 +87,12 @@ func (src scenarioSource) List(ctx context.Context) (model.Listing, error) {
 		return model.Listing{}, fmt.Errorf("%s; %w", text, model.ErrShort)
 	}
 
-	listing := model.Listing{Keep: src.validFor}
+	listing := model.Listing{TTL: src.validFor}
 	servers, areFailing := strings.CutPrefix(response, "failing ")
 	for _, d := range ipvstest.Members(servers) {
-		m := model.Member{Addr: d.Addr, Weight: d.Weight}
+		m := model.DynamicServer{Addr: d.Addr, Weight: d.Weight}
 		if areFailing {
-			m.Mark, m.Failing = model.MarkDrain, true
+			m.AdminState, m.Failing = model.AdminDrain, true
 		}
 		listing.Members = append(listing.Members, m)
 	}
@@ -134,7 +134,7 @@ func (s *scenario) changeSourceFiles(args []string) error {
 	}
 
 	controller := *s.handle.To.Load()
-	l := controller.(*control).l
+	l := controller.(*policyAPI).l
 	notifySource := func() error {
 		for _, src := range l.services.declared[ipvstest.VIP(1)].listed.Sources() {
 			if src.ID() == args[0] {

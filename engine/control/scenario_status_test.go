@@ -64,7 +64,7 @@ func (s *scenario) expectState(args []string) error {
 // expectRecorded implements "recorded SERVER REASON", which expects an entry with that reason in the event history.
 func (s *scenario) expectRecorded(args []string) error {
 	var reasons []string
-	for _, entry := range s.engine.Journal().Find(history.Query{Server: args[0]}).Entries {
+	for _, entry := range s.engine.History().Find(history.Query{Server: args[0]}).Entries {
 		reasons = append(reasons, entry.Reason)
 	}
 	if want := strings.Join(args[1:], " "); !slices.Contains(reasons, want) {
@@ -105,7 +105,7 @@ func (s *scenario) expectMembers(args []string) error {
 // their replacement is up.
 func (s *scenario) expectStandIns(args []string) error {
 	var got []string
-	for _, addr := range s.serviceStatus(args[0]).Kept {
+	for _, addr := range s.serviceStatus(args[0]).AwaitingReplacement {
 		got = append(got, serverNumber(addr))
 	}
 	return wantWords(got, args[1:])

@@ -55,7 +55,7 @@ type scenario struct {
 
 	// These fields survive the command restart.
 	kernel *faultyKernel
-	saved  *memoryKeeper
+	saved  *memorySaver
 	pages  pagePorts
 	log    servertest.LogText
 
@@ -92,7 +92,7 @@ func newScenario(t *testing.T, archive *txtar.Archive) *scenario {
 		script:  string(archive.Comment),
 		files:   map[string]string{},
 		kernel:  &faultyKernel{Memory: ipvs.NewMemory()},
-		saved:   newMemoryKeeper(),
+		saved:   newMemorySaver(),
 		keys:    map[string]ipvs.ServiceKey{},
 		servers: map[string]*scenarioServer{},
 		sources: map[string]*sourceState{},
@@ -130,7 +130,7 @@ func (s *scenario) run() {
 func (s *scenario) start() {
 	output := io.MultiWriter(&s.log, s.t.Output())
 	s.engine = New(s.kernel, slog.New(slog.NewTextHandler(output, nil)))
-	s.engine.UseKeeper(s.saved)
+	s.engine.UseSaver(s.saved)
 	s.engine.machine = machineWith("")
 	s.engine.pages.Listen = s.pages.listen
 	s.stopEngine = startEngine(s.t, s.engine)

@@ -17,7 +17,7 @@ func (s *service) mustAbandon(srv *server.Server) bool {
 	if !s.listed.ListsNobody(srv.Origin()) {
 		return false
 	}
-	isOutAlready := srv.Removed() || srv.IsAbandoned() || srv.MarkOf(model.OwnerSource).Kind != ""
+	isOutAlready := srv.Removed() || srv.IsAbandoned() || srv.AdminStateOf(model.OwnerSource).Kind != ""
 	return !isOutAlready && srv.IsGone()
 }
 

@@ -196,8 +196,8 @@ func TestACombinerDoesNotWaitForTheNextRunToSeeExistingResults(t *testing.T) {
 	second := &discovering.Services[1]
 	discovered := second.Servers[0]
 	second.Servers = nil
-	second.Join = func(model.Member) (model.Server, error) { return discovered, nil }
-	source := sourceOf(model.Member{Addr: discovered.Destination.Addr, Weight: 1})
+	second.Join = func(model.DynamicServer) (model.Server, error) { return discovered, nil }
+	source := sourceOf(model.DynamicServer{Addr: discovered.Destination.Addr, Weight: 1})
 	second.Sources = []model.Discovery{{ID: "list", Source: source, Every: time.Hour, Timeout: time.Minute}}
 
 	tests := map[string]struct{ before, after config.Config }{

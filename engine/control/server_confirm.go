@@ -11,14 +11,14 @@ import (
 
 // This file tells the checks of a server that a remedy, a notifier or a roll is waiting for their results.
 
-func (c *control) ConfirmFailure(
+func (c *policyAPI) ConfirmFailure(
 	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, due time.Time,
 ) (isConfirmed bool) {
 	c.withServer(ctx, key, addr, func(srv *server.Server) { isConfirmed = srv.ConfirmFailure(due, time.Now()) })
 	return isConfirmed
 }
 
-func (c *control) Repaired(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, countsFor time.Duration) {
+func (c *policyAPI) Repaired(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, countsFor time.Duration) {
 	c.withServer(ctx, key, addr, func(srv *server.Server) {
 		for _, m := range srv.Checks() {
 			m.Repaired(time.Now(), countsFor)
@@ -27,13 +27,13 @@ func (c *control) Repaired(ctx context.Context, key ipvs.ServiceKey, addr netip.
 }
 
 // withServer calls f in the loop that has a server, if there is one. A notifier can cover other policies than its own.
-func (c *control) withServer(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, f func(*server.Server)) {
+func (c *policyAPI) withServer(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, f func(*server.Server)) {
 	hasService := func(l policyLoop) bool {
 		_, found := l.services.views.Load(key)
 		return found
 	}
 	// This fails only if the caller or the engine is stopping.
-	_ = c.l.registry.readLoops(ctx, hasService, func(l policyLoop) {
+	_ = c.l.shared.readLoops(ctx, hasService, func(l policyLoop) {
 		if s := l.services.declared[key]; s != nil && s.server(addr) != nil {
 			f(s.server(addr))
 		}

@@ -16,8 +16,8 @@ import (
 // An event about a server has its name, address, tags and origin, also after the server has gone. This file enters
 // servers in the register of package departed, and describes them from there.
 
-// UseDepartedKeeper lets events name the servers that were removed before a restart. Call it before Run.
-func (e *Engine) UseDepartedKeeper(k history.Keeper) { e.registry.departed.UseKeeper(k) }
+// UseDepartedSaver lets events name the servers that were removed before a restart. Call it before Run.
+func (e *Engine) UseDepartedSaver(k history.Saver) { e.shared.departed.UseSaver(k) }
 
 func identityOf(srv *server.Server) roster.Identity {
 	return roster.Identity{
@@ -30,7 +30,7 @@ func identityOf(srv *server.Server) roster.Identity {
 }
 
 // noteUnlisted registers those of a service's saved servers that it no longer lists, and returns them.
-func (r *registry) noteUnlisted(s *service, saved []model.Added) (unlisted []roster.Identity) {
+func (r *shared) noteUnlisted(s *service, saved []model.Added) (unlisted []roster.Identity) {
 	// If several sources have listed an address, the first one counts.
 	seen := map[netip.AddrPort]bool{}
 	for _, a := range saved {
@@ -59,7 +59,7 @@ func departedView(id roster.Identity) *model.ServerView {
 
 // expireDeparted forgets the servers about which no further event can come.
 func (e *Engine) expireDeparted(ctx context.Context) {
-	register := &e.registry.departed
+	register := &e.shared.departed
 	if register.IsEmpty() {
 		return
 	}
@@ -74,6 +74,6 @@ func (e *Engine) expireDeparted(ctx context.Context) {
 		}
 	})
 	if err == nil {
-		register.Expire(func(key ipvs.ServiceKey) bool { return e.registry.peek(key) != nil })
+		register.Expire(func(key ipvs.ServiceKey) bool { return e.shared.peek(key) != nil })
 	}
 }

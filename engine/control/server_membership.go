@@ -32,7 +32,7 @@ func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) 
 		l.changes.add(s, listingChanged)
 	} else {
 		// A resume overrides the drain or maintenance in a server's entry only until the next list, even an equal one.
-		l.applyListedMarks(s, everyEntry)
+		l.applyListedAdminStates(s, everyEntry)
 	}
 	l.changes.add(s, countersChanged)
 	l.retainInRotation(s)
@@ -41,7 +41,7 @@ func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) 
 // sourceFailed records the failure of a discovery source in the event history.
 func (l *loop) sourceFailed(decl *model.Service, problem string) {
 	s := l.services.declared[decl.Spec.ServiceKey]
-	l.events.addToJournal(s, history.Failed, problem)
+	l.events.addToHistory(s, history.Failed, problem)
 }
 
 // retainInRotation handles a discovery source that fails at startup. The source may have listed the servers that the
@@ -81,8 +81,8 @@ func (l *loop) updateMembership() {
 
 	for s := range l.changes.needing(stepMembers) {
 		if l.services.declared[s.key()] == s {
-			l.applyListedMarks(s, everyEntry)
-			l.applyWindowMarks(s)
+			l.applyListedAdminStates(s, everyEntry)
+			l.applyWindowAdminStates(s)
 			l.applyRegistryHealth(s, time.Now())
 		}
 	}
@@ -101,8 +101,8 @@ func (l *loop) updateMembership() {
 // syncServers updates the server list of a service, and returns the servers that were removed. The checks of the
 // remaining servers keep running.
 func (l *loop) syncServers(s *service) (removed server.List) {
-	// A server that is about to be removed should still drain as a mark from this cycle says.
-	l.applyMarks(s)
+	// A server that is about to be removed should still drain as an admin state from this cycle says.
+	l.applyAdminStates(s)
 
 	s.abandonGoneServers()
 	all, rejected := s.listed.Resolve()

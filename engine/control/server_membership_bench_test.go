@@ -14,16 +14,16 @@ import (
 // BenchmarkLargeListChanges measures the loop's work when a source replaces one of the 5,000 servers that it lists.
 func BenchmarkLargeListChanges(b *testing.B) {
 	const servers = 5000
-	pod := func(n int) model.Member {
+	pod := func(n int) model.DynamicServer {
 		ip := netip.AddrFrom4([4]byte{10, 1 + byte(n>>16), byte(n >> 8), byte(n)})
-		return model.Member{
+		return model.DynamicServer{
 			Addr:   netip.AddrPortFrom(ip, 80),
 			Name:   fmt.Sprint("web-", n),
 			Weight: 1,
 			Tags:   `{"node":"worker-1","zone":"a"}`,
 		}
 	}
-	listing := model.Listing{Members: make([]model.Member, servers)}
+	listing := model.Listing{Members: make([]model.DynamicServer, servers)}
 	for i := range listing.Members {
 		listing.Members[i] = pod(i)
 	}

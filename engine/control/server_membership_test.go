@@ -18,7 +18,7 @@ func listingFarm(services int, check model.Check) config.Config {
 	for i := range config.Services {
 		s := &config.Services[i]
 		s.Sources = []model.Discovery{{ID: "file", Every: time.Minute, Timeout: time.Second}}
-		s.Join = func(m model.Member) (model.Server, error) {
+		s.Join = func(m model.DynamicServer) (model.Server, error) {
 			d := ipvs.Destination{Addr: m.Addr, Weight: m.Weight}
 			return model.Server{Name: m.Addr.String(), Destination: d, Checks: []model.Check{check}}, nil
 		}
@@ -31,7 +31,7 @@ func (l *loop) serviceAt(i int) *service { return l.services.declared[l.services
 
 // listOnly acts as if the source of a service had listed a single server.
 func (l *loop) listOnly(s *service, addr netip.AddrPort) {
-	listing := model.Listing{Members: []model.Member{{Addr: addr, Weight: 1}}}
+	listing := model.Listing{Members: []model.DynamicServer{{Addr: addr, Weight: 1}}}
 	s.listed.Sources()[0].Receive(listing, nil, time.Now())
 }
 
@@ -81,7 +81,7 @@ func TestACheckContinuesWhenItsServerMovesToAnotherService(t *testing.T) {
 func TestACheckThatIsDeclaredTwiceStopsWhenItsServerIsRemoved(t *testing.T) {
 	config := listingFarm(1, tcpCheck(0))
 	join := config.Services[0].Join
-	config.Services[0].Join = func(m model.Member) (model.Server, error) {
+	config.Services[0].Join = func(m model.DynamicServer) (model.Server, error) {
 		srv, err := join(m)
 		srv.Checks = append(srv.Checks, srv.Checks[0])
 		return srv, err

@@ -29,7 +29,7 @@ func (s *service) rosterTable() roster.Table {
 func (l *loop) removeServers(s *service, removed server.List, now time.Time) {
 	leavesNow := map[netip.AddrPort]bool{}
 	for _, srv := range removed {
-		l.registry.departed.Add(identityOf(srv))
+		l.shared.departed.Add(identityOf(srv))
 		phase := s.roster.Remove(srv, s.rosterTable())
 		if phase != roster.Outgoing {
 			l.drainRemoved(s, srv, now)
@@ -48,7 +48,7 @@ func (l *loop) removeServers(s *service, removed server.List, now time.Time) {
 			// It was out of rotation already, so its commands end or wait as they would without persistence.
 			s.beginAbsence(srv, now)
 			s.commands.EndAtRemoval(srv.Addr(), now)
-			delete(s.marks, srv.Addr())
+			delete(s.adminStates, srv.Addr())
 			srv.SetForce(nil)
 			l.updateServer(srv, s, now)
 		case mayChangeState:
@@ -99,13 +99,13 @@ func (l *loop) retireServer(s *service, srv *server.Server, now time.Time) {
 	addr := srv.Addr()
 	l.stopMonitors(srv)
 	s.beginAbsence(srv, now)
-	delete(s.marks, addr)
+	delete(s.adminStates, addr)
 	if s.hasDrain(addr) {
 		s.ensureDeadline(addr, srv, now)
 		s.watchGrace(l, srv, now)
 	}
 	hasWeight := s.commands.Get(override.Key{Server: addr, Setting: override.Weight}) != nil
-	if srv.IsMarked() || hasWeight || s.commands.Force(addr) != nil {
+	if srv.IsTakenOut() || hasWeight || s.commands.Force(addr) != nil {
 		l.changes.add(s, rotationChanged)
 	}
 }
@@ -131,7 +131,7 @@ func (l *loop) relistServer(s *service, srv *server.Server, d server.Declaration
 
 // restoreRemoved creates the servers that were in use before a restart or in another policy, but are not listed now.
 // Like the listed ones, they get their health when the service is adopted.
-func (s *service) restoreRemoved(saved *model.Kept, monitors *monitor.Set, now time.Time) {
+func (s *service) restoreRemoved(saved *model.SavedService, monitors *monitor.Set, now time.Time) {
 	for _, d := range s.roster.Former(s.decl, saved) {
 		addr := d.Destination.Addr
 		if s.decl.IsDeclaredSorry(addr) {
@@ -141,7 +141,7 @@ func (s *service) restoreRemoved(saved *model.Kept, monitors *monitor.Set, now t
 		srv.Remove()
 		srv.SetForce(s.commands.Force(addr))
 		srv.Assign(monitors, now)
-		s.storeMarks(addr, s.allMarks(addr))
+		s.storeAdminStates(addr, s.allAdminStates(addr))
 		s.roster.Restore(srv)
 	}
 }

@@ -22,7 +22,7 @@ const reportLifetime = 10 * time.Minute
 
 // A reportingServer is a test rig for the server "a", which has a check of its port and a passive check.
 type reportingServer struct {
-	*memoryKeeper
+	*memorySaver
 
 	t      *testing.T
 	kernel *ipvs.Memory
@@ -42,7 +42,7 @@ type reportingServer struct {
 // withReportingServer runs a test in virtual time, once the server is up after a report.
 func withReportingServer(t *testing.T, test func(*reportingServer)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &reportingServer{memoryKeeper: newMemoryKeeper(), t: t, kernel: ipvs.NewMemory(), maxAge: reportLifetime}
+		r := &reportingServer{memorySaver: newMemorySaver(), t: t, kernel: ipvs.NewMemory(), maxAge: reportLifetime}
 		r.combiner = r
 		r.start()
 		r.report("pass", "first")
@@ -51,10 +51,10 @@ func withReportingServer(t *testing.T, test func(*reportingServer)) {
 	})
 }
 
-// Keep implements [model.Keeper], and counts the writes.
-func (r *reportingServer) Keep(key ipvs.ServiceKey, state *model.Kept) {
+// Save implements [model.Saver], and counts the writes.
+func (r *reportingServer) Save(key ipvs.ServiceKey, state *model.SavedService) {
 	r.writes.Add(1)
-	r.memoryKeeper.Keep(key, state)
+	r.memorySaver.Save(key, state)
 }
 
 // Combine implements [model.Combiner]. It repeats the report, unless the port is closed or the report is too old.
@@ -73,7 +73,7 @@ func (r *reportingServer) Combine(_ context.Context, v *model.ServerView) checks
 
 func (r *reportingServer) start() {
 	r.engine = New(r.kernel, slog.New(slog.NewTextHandler(r.t.Output(), nil)))
-	r.engine.UseKeeper(r)
+	r.engine.UseSaver(r)
 	r.stop = startEngine(r.t, r.engine)
 
 	config := farm(checks.Func(func(context.Context, checks.Target) checks.Result {
@@ -245,7 +245,7 @@ func TestAnExpiredReportFromAnEarlierReleaseIsNoProblem(t *testing.T) {
 			report := &saved.Servers[0].Checks[1]
 			report.State = model.StateDown
 			report.Reported = false
-			r.Keep(key, saved)
+			r.Save(key, saved)
 		}
 
 		r.start()
@@ -262,7 +262,7 @@ func TestTheStatusNamesTheReportThatACombinerLacks(t *testing.T) {
 	withReportingServer(t, func(r *reportingServer) {
 		const reason = "in rotation when LuaVS started; " + reportIsMissing
 		r.stop()
-		r.memoryKeeper = newMemoryKeeper()
+		r.memorySaver = newMemorySaver()
 		r.start()
 
 		web := r.expect(model.StateUp, reason)

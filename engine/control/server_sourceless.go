@@ -29,7 +29,7 @@ type deletedSource struct {
 
 // SetLacksPolicies says whether the present text of some policy is not active, as when it was rejected. A deleted source
 // may have moved there, so its servers raise no event meanwhile.
-func (e *Engine) SetLacksPolicies(lacks bool) { e.registry.sourceless.lacksPolicies.Store(lacks) }
+func (e *Engine) SetLacksPolicies(lacks bool) { e.shared.sourceless.lacksPolicies.Store(lacks) }
 
 func isDeletedSource(s *service, origin string) bool {
 	isSource := origin != "" && origin != model.OriginAdded
@@ -128,7 +128,7 @@ func collectMachines(l *policyLoop, lastDeletion time.Time, inUse map[netip.Addr
 		for _, srv := range s.roster.Listed() {
 			inUse[srv.Addr().Addr()] = true
 		}
-		for _, sorry := range s.decl.Adds {
+		for _, sorry := range s.decl.SorryServers {
 			inUse[sorry.Addr.Addr()] = true
 		}
 	}

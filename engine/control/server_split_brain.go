@@ -55,5 +55,5 @@ func (s *service) countsAsPrimary(srv *server.Server) bool {
 	case isUp && srv.Doubt() == model.DoubtBusy:
 		return srv.View(nil).Role() == model.RolePrimary
 	}
-	return srv.FailsInRegistry() && !srv.IsMarked() && srv.View(nil).ClaimsPrimary()
+	return srv.FailsInRegistry() && !srv.IsTakenOut() && srv.View(nil).ClaimsPrimary()
 }

@@ -10,15 +10,15 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// updateServer recomputes the state and the weight of a server after a change of its checks or marks. It records a new
+// updateServer recomputes the state and the weight of a server after a change of its checks or admin states. It records a new
 // state in the log and the event history, and reports whether anything has changed.
 func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool {
 	l.reviewForce(s, srv)
 	forcedBefore := forcedHealthOf(srv)
 	wasPresumedStandby := srv.HasOtherRole() && !srv.WasStandby()
-	all := s.marksInForce(srv.Addr())
+	all := s.adminStatesInForce(srv.Addr())
 	change := srv.Update(all.InEffect(), now)
-	srv.SetOtherMarks(all.Others())
+	srv.SetOtherAdminStates(all.Others())
 	if change.Turned {
 		l.scheduleRecovery(srv, now)
 		l.recordTransition(srv, s, change.Old, now)
@@ -30,12 +30,12 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 	}
 	confirmsStandby := wasPresumedStandby && srv.WasStandby() && !change.Turned && historyKind(srv) == history.Standby
 	if change.ChangedRole || confirmsStandby {
-		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), "")
+		l.events.events.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), "")
 	}
 	if change.ChangedRole {
 		logDown(l.log, srv, transitionAttrs(srv, s, change.Old))
 	}
-	l.events.journalReweighting(s, srv, change.Reweighting, now)
+	l.events.recordReweighting(s, srv, change.Reweighting, now)
 	return change.Any
 }
 
@@ -70,7 +70,7 @@ func historyKind(srv *server.Server) history.Kind {
 // historyReason returns the reason for a server's new state as the history has it. A drain or maintenance that is
 // restored after a restart says so, because its entry would otherwise read like a second command.
 func (l *loop) historyReason(srv *server.Server, old model.State) string {
-	since := srv.Mark().Since
+	since := srv.AdminState().Since
 	isRestored := old == model.StateUnknown && !since.IsZero() && since.Before(l.config.since)
 	if isRestored {
 		return srv.Reason() + " (restored when LuaVS restarted or reloaded)"
@@ -87,7 +87,7 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old model.State,
 		return
 	}
 	// A removed server is expected to stop, so that is neither an event nor an outage in its history.
-	if srv.Removed() && !srv.IsMarked() {
+	if srv.Removed() && !srv.IsTakenOut() {
 		l.log.Info("removed server changed state", append(transitionAttrs(srv, s, old), "state", state)...)
 		return
 	}
@@ -96,9 +96,9 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old model.State,
 	case srv.IsUpByForce():
 		// The force has an entry of its own. The outage continues, so the end of the force does not count as flapping.
 	case old == model.StateUnknown && state == model.StateUp:
-		l.events.journal.AddRoutine(now, l.name, s.subject(srv), history.Up, srv.Reason())
+		l.events.events.AddRoutine(now, l.name, s.subject(srv), history.Up, srv.Reason())
 	default:
-		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), l.historyReason(srv, old), srv.Mark().By)
+		l.events.events.AddAt(now, l.name, s.subject(srv), historyKind(srv), l.historyReason(srv, old), srv.AdminState().By)
 	}
 
 	attrs := func(more ...any) []any { return append(transitionAttrs(srv, s, old), more...) }
@@ -132,7 +132,7 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old model.State,
 func transitionAttrs(srv *server.Server, s *service, old model.State) []any {
 	attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
 	// Without the former state, a resumed server would look like one that has recovered from a failure.
-	if old.IsMarked() {
+	if old.IsTakenOut() {
 		attrs = append(attrs, "was", old)
 	}
 	return attrs

@@ -28,19 +28,19 @@ type service struct {
 	listed membership.List
 	kernelEntry
 
-	// marks holds the drains and maintenance of each server; see marks.go. It is nil until the first one is set.
-	marks map[netip.AddrPort]model.MarkSet
+	// adminStates holds the drains and maintenance of each server; see admin_state.go. It is nil until the first one is set.
+	adminStates map[netip.AddrPort]model.AdminStateSet
 	// closure is nil unless the service is closed or reopening; see marks_closure.go.
 	closure *closure
 	// waiver is nil unless a drain is suspended because no other server can take the clients.
 	waiver *waiver
 	// commands is lent by the store for as long as the loop is responsible for the service. It is nil in a preview.
-	commands *override.ServiceCommands
+	commands *override.Service
 
 	// lastGood is the last decision that the policy function made without an error, or nil. If the function has only
 	// ever failed, it is the substitute that decideFallback has stored.
 	lastGood *model.DecisionRecord
-	// beforeStart is nil except for a while after a start with an empty table, or while marks interrupt a quorum.
+	// beforeStart is nil except for a while after a start with an empty table, or while admin states interrupt a quorum.
 	beforeStart *rotation.PreviousState
 	// decisionError says why the last call of the policy function failed. It is empty after a success.
 	decisionError string
@@ -62,7 +62,7 @@ type service struct {
 	changeStep *limitedChange
 
 	// lastSaved is only set while the service is being removed. It is the state when the service was last declared.
-	lastSaved *model.Kept
+	lastSaved *model.SavedService
 	cache     viewCache
 	history   status.Recorder
 
@@ -78,8 +78,8 @@ type service struct {
 	decisions uint8
 	// exclusive is [model.Decision.Exclusive] of the last good decision.
 	exclusive bool
-	// noneCompetes is true while it is known that no server competes for writes, so that [service.hasOneWriter] need not search
-	// them again for each forced server. It is false before the first search.
+	// noneCompetes is true while it is known that no server competes for writes, so that [service.hasOneWriter] need not
+	// search them again for each forced server. It is false before the first search.
 	noneCompetes bool
 	// failingOpen is [model.Decision.FailingOpen] of the decision that applies.
 	failingOpen bool
@@ -109,7 +109,7 @@ const (
 	phaseUnread phase = iota
 	// phaseForeign means that the entry belongs to another program, and is never changed.
 	phaseForeign
-	// phaseStarting waits for the first check results. Servers may enter the rotation, but only those that are marked
+	// phaseStarting waits for the first check results. Servers may enter the rotation, but only those that are taken out
 	// or down leave it.
 	phaseStarting
 	// phaseChecked waits for the first decision.

@@ -21,7 +21,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.enter(phaseStarting)
 	s.actual = actual
 	// If the policy refuses existing entries and there is none yet, another program may still create it before us.
-	mayLoseToOthers := actual == nil && s.decl.RefuseExisting && !l.registry.owns(s.key())
+	mayLoseToOthers := actual == nil && s.decl.RefuseExisting && !l.shared.owns(s.key())
 	if !mayLoseToOthers {
 		l.takeOwnership(s)
 	}
@@ -32,7 +32,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.applied = actual
 	l.changes.add(s, inputChanged)
 
-	saved := l.registry.take(s.key())
+	saved := l.shared.take(s.key())
 	s.takenOver = actual != nil && saved == nil
 	if saved != nil {
 		s.lastGood = saved.Decision
@@ -48,7 +48,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	if saved != nil && actual == nil {
 		s.beforeStart = rotation.RecallState(saved, now)
 	}
-	s.dropMarksOfFormerServers(saved)
+	s.dropAdminStatesOfFormerServers(saved)
 	l.restoreDrains(s, saved, now)
 
 	if actual != nil {
@@ -67,46 +67,48 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	}
 }
 
-// restoreMarks restores the marks of a service from its saved state, which may be nil, for the sake of those that no
-// command has set, and of the progress of drains. It returns the saved servers that were added or discovered.
-func (s *service) restoreMarks(saved *model.Kept) []model.Added {
+// restoreAdminStates restores the admin states of a service from its saved state, which may be nil, for the sake of
+// those that no command has set, and of the progress of drains. It returns the saved servers that were added or
+// discovered.
+func (s *service) restoreAdminStates(saved *model.SavedService) []model.Added {
 	if saved == nil {
 		return nil
 	}
 	now := time.Now()
 	for _, k := range saved.Servers {
-		if k.Mark == nil {
+		if k.AdminState == nil {
 			s.restoreWaiver(k.Addr)
 			continue
 		}
-		all := append(model.MarkSet{*k.Mark}, k.OtherMarks...)
-		// A saved mark may only record that service discovery reported the server as failing. It is not restored,
+		all := append(model.AdminStateSet{*k.AdminState}, k.OtherAdminStates...)
+		// A saved admin state may only record that service discovery reported the server as failing. It is not restored,
 		// because the saved server list has the same information.
-		all = slices.DeleteFunc(all, func(m model.Mark) bool { return m.Failing })
+		all = slices.DeleteFunc(all, func(m model.AdminState) bool { return m.Failing })
 		for i := range all {
 			m := &all[i]
-			*m = restoredMark(*m, now)
+			*m = restoredAdminState(*m, now)
 			m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
 		}
-		s.storeMarks(k.Addr, all)
+		s.storeAdminStates(k.Addr, all)
 	}
 	return saved.Added
 }
 
-// dropMarksOfFormerServers drops the restored marks of servers that do not belong to the service any more.
-func (s *service) dropMarksOfFormerServers(saved *model.Kept) {
+// dropAdminStatesOfFormerServers drops the restored admin states of servers that do not belong to the service any more.
+func (s *service) dropAdminStatesOfFormerServers(saved *model.SavedService) {
 	if saved == nil {
 		return
 	}
 	for _, k := range saved.Servers {
-		if k.Mark != nil && s.roster.Find(k.Addr) == nil {
-			delete(s.marks, k.Addr)
+		if k.AdminState != nil && s.roster.Find(k.Addr) == nil {
+			delete(s.adminStates, k.Addr)
 		}
 	}
 }
 
-// restoredMark returns a saved mark with its times corrected for a clock that was set back; see clampToNow.
-func restoredMark(m model.Mark, now time.Time) model.Mark {
+// restoredAdminState returns a saved admin state with its times corrected for a clock that was set back; see
+// clampToNow.
+func restoredAdminState(m model.AdminState, now time.Time) model.AdminState {
 	_, m.Expires = clampToNow(m.Since, m.Expires, now)
 	m.Since, m.Until = clampToNow(m.Since, m.Until, now)
 	return m
@@ -129,7 +131,7 @@ func clampToNow(since, until, now time.Time) (time.Time, time.Time) {
 // restoreServer gives a server its initial state, from the kernel's table and from its saved state, which may be nil.
 // If the kernel does not have the service at all, the machine was restarted or the table was emptied, and the server's
 // checks start without a state.
-func (l *loop) restoreServer(srv *server.Server, s *service, k *model.KeptServer, now time.Time) {
+func (l *loop) restoreServer(srv *server.Server, s *service, k *model.SavedServer, now time.Time) {
 	l.restoreSettings(s, srv, k, now)
 	if s.actual != nil {
 		srv.Restore(k, plan.HasWeight(s.actual, srv.Addr()), plan.Has(s.postponed(), srv.Addr()))
@@ -151,7 +153,7 @@ func (s *service) wasLeftOut(srv *server.Server) bool {
 }
 
 // restoreSettings restores the weight that was set for a server, and continues its hold-down or slow start.
-func (l *loop) restoreSettings(s *service, srv *server.Server, k *model.KeptServer, now time.Time) {
+func (l *loop) restoreSettings(s *service, srv *server.Server, k *model.SavedServer, now time.Time) {
 	srv.RestoreSettings(k, now)
 	// A command may have changed since the weight was saved.
 	s.readWeight(srv)
@@ -161,16 +163,16 @@ func (l *loop) restoreSettings(s *service, srv *server.Server, k *model.KeptServ
 // restoreDrains continues the saved drains of a service with their deadlines, if the kernel still has the destination
 // at weight 0. If the server no longer belongs to the service, nobody can resume it, so a drain without a deadline is
 // given one. A drain whose destination has vanished, as at a reboot, is reported as finished.
-func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
+func (l *loop) restoreDrains(s *service, saved *model.SavedService, now time.Time) {
 	if saved == nil {
 		return
 	}
 	for _, savedDrain := range saved.Drains {
 		addr := savedDrain.Addr
 		inKernel := plan.DestinationAt(s.actual, addr)
-		// The drain of a marked server starts again, and reports its own end.
-		isMarked := s.roster.Find(addr) != nil && s.markOf(addr).Kind != ""
-		if inKernel == nil && !isMarked && drain.SavedCause(savedDrain.Why).IsAnnounced() {
+		// The drain of a server with an admin state starts again, and reports its own end.
+		isTakenOut := s.roster.Find(addr) != nil && s.adminStateOf(addr).Kind != ""
+		if inKernel == nil && !isTakenOut && drain.SavedCause(savedDrain.Why).IsAnnounced() {
 			l.raiseDrained(s, ipvs.Destination{Addr: addr, Weight: savedDrain.Weight}, "no longer in the IPVS table")
 		}
 		if inKernel == nil || inKernel.Weight > 0 {
@@ -180,7 +182,7 @@ func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
 		resumed := model.Drain{Destination: inKernel.Destination, Why: savedDrain.Why}
 		resumed.Destination.Weight = savedDrain.Weight
 		resumed.Since, resumed.Until = clampToNow(savedDrain.Since, savedDrain.Until, now)
-		if deadline := s.markOf(addr).Until; !deadline.IsZero() {
+		if deadline := s.adminStateOf(addr).Until; !deadline.IsZero() {
 			resumed.Until = deadline
 		}
 		l.resumeDrain(s, resumed, now)
@@ -196,6 +198,6 @@ func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
 
 // formerServer rebuilds a server that no longer belongs to the service from the saved state, so that its drain time is
 // known. It returns nil if the server was not saved.
-func formerServer(saved *model.Kept, s *service, d ipvs.Destination) *server.Server {
+func formerServer(saved *model.SavedService, s *service, d ipvs.Destination) *server.Server {
 	return server.Former(s.decl, d, saved.Server(d.Addr))
 }

@@ -15,14 +15,14 @@ func (l *loop) isForeign(s *service, actual *ipvs.Entry) bool {
 	}
 	// If we manage the service without owning it, we have not created the entry. At the first reading, however, the
 	// saved state may show that an earlier run of the daemon has.
-	return s.isManaged() || !l.registry.owns(s.key())
+	return s.isManaged() || !l.shared.owns(s.key())
 }
 
 // takeOwnership records that this daemon owns a service, and so may change and delete it.
 func (l *loop) takeOwnership(s *service) {
 	if !s.owned {
 		s.owned = true
-		l.registry.own(s.key())
+		l.shared.own(s.key())
 	}
 }
 

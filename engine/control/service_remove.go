@@ -31,13 +31,13 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 	l.sources.Stop(&s.listed)
 	s.waits.stop(&l.queue)
 	for _, srv := range s.roster.Listed() {
-		l.registry.departed.Add(identityOf(srv))
+		l.shared.departed.Add(identityOf(srv))
 	}
 	// The result of a policy function that is still running is dropped, so nothing may wait for it.
 	s.deciding = false
 	switch {
 	case !l.owns(s):
-		l.registry.commands.Close(s.commands, nil)
+		l.shared.commands.Close(s.commands, nil)
 		l.forget(s)
 	case hold:
 		l.handOver(s)
@@ -51,7 +51,7 @@ func (l *loop) owns(s *service) bool {
 	if s.isManaged() {
 		return s.owned
 	}
-	return s.phase != phaseForeign && l.registry.owns(s.key())
+	return s.phase != phaseForeign && l.shared.owns(s.key())
 }
 
 // drainService drains all destinations of a service, and moves it to the services that are being removed.
@@ -85,7 +85,7 @@ func (l *loop) rememberState(s *service) {
 		s.lastSaved = l.stateToSave(s, nil)
 		return
 	}
-	s.lastSaved = l.registry.take(s.key())
+	s.lastSaved = l.shared.take(s.key())
 	if s.lastSaved != nil {
 		l.saved.resume(s.key(), s.lastSaved)
 	}
@@ -94,7 +94,7 @@ func (l *loop) rememberState(s *service) {
 // removeOrphaned removes services that an earlier run of the daemon owned, and that no policy declares now.
 func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 	for _, key := range keys {
-		saved := l.registry.take(key)
+		saved := l.shared.take(key)
 		l.saved.resume(key, saved)
 		s := &service{
 			policy:    l.name,
@@ -103,9 +103,9 @@ func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 			lastGood:  saved.Decision,
 			removing:  true,
 		}
-		s.commands, _ = l.registry.commands.Open(key, saved)
-		s.restoreMarks(saved)
-		l.registry.noteUnlisted(s, saved.Added)
+		s.commands, _ = l.shared.commands.Open(key, saved)
+		s.restoreAdminStates(saved)
+		l.shared.noteUnlisted(s, saved.Added)
 		l.services.removing[key] = s
 	}
 	l.reader.allRequested = true
@@ -144,9 +144,9 @@ func (l *loop) blockedRemovals() (keys []ipvs.ServiceKey) {
 func (l *loop) forgetIfRemoved(s *service) {
 	isGone := s.isManaged() && s.actual == nil && s.drains.Len() == 0
 	if l.services.removing[s.key()] == s && isGone {
-		l.registry.commands.Close(s.commands, s.lastSaved)
+		l.shared.commands.Close(s.commands, s.lastSaved)
 		l.forget(s)
-		l.registry.disown(s.key())
+		l.shared.disown(s.key())
 	}
 }
 
@@ -161,7 +161,7 @@ func (l *loop) forget(s *service) {
 	l.paces.end(s)
 	s.drains.Stop()
 	delete(l.services.removing, key)
-	s.pending.clear(stepMarks | stepReconcile | stepView)
+	s.pending.clear(stepAdminStates | stepReconcile | stepView)
 	l.saved.forget(key)
 }
 
@@ -171,9 +171,9 @@ func (l *loop) handOver(s *service) {
 	switch {
 	case !s.isManaged():
 		// For a declared service lastSaved is nil, and the registry still has its state.
-		l.registry.put(s.key(), s.lastSaved)
+		l.shared.put(s.key(), s.lastSaved)
 	case !s.removing || s.actual != nil:
-		l.registry.put(s.key(), l.stateToSave(s, nil))
+		l.shared.put(s.key(), l.stateToSave(s, nil))
 	}
 	s.removing = true
 	l.saved.handOver(s.key())
@@ -202,8 +202,9 @@ func (l *loop) handOverServices(keys []ipvs.ServiceKey) {
 	l.services.sequence = filter(l.services.sequence, isDeclared)
 }
 
-// takeBack cancels the removal of a service that is declared again. It returns the service, which keeps its marks, and
-// the servers that had been added or discovered. It returns nil if the service has to start from the kernel's entry.
+// takeBack cancels the removal of a service that is declared again. It returns the service, which keeps its admin
+// states, and the servers that had been added or discovered. It returns nil if the service has to start from the
+// kernel's entry.
 func (l *loop) takeBack(key ipvs.ServiceKey) (s *service, restored []model.Added) {
 	s = l.services.removing[key]
 	switch {
@@ -240,7 +241,7 @@ func (l *loop) restoreTakenBack(s *service, now time.Time) {
 	if s.lastSaved == nil {
 		return
 	}
-	s.dropMarksOfFormerServers(s.lastSaved)
+	s.dropAdminStatesOfFormerServers(s.lastSaved)
 	for _, srv := range s.roster.Listed() {
 		l.restoreSettings(s, srv, s.lastSaved.Server(srv.Addr()), now)
 	}

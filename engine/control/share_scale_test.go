@@ -105,8 +105,8 @@ func (s *site) start(n int) (join, kill func()) {
 	g := cluster.New(cluster.Options{
 		Name:    name,
 		Log:     log,
-		Journal: e.Journal(),
-		Keeper:  store.Volatile().Records(""),
+		History: e.History(),
+		Saver:   store.Volatile().Records(""),
 		Dial:    s.etcd.Dialer(name),
 	})
 	s.kernels = append(s.kernels, kernel)

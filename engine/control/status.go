@@ -36,7 +36,7 @@ func (e *Engine) Status(ctx context.Context) (status.Status, error) {
 // ctx is cancelled. Neither its memory use nor the time for which it blocks a loop grows with the number of services.
 func (e *Engine) Stream(ctx context.Context) (status.Stream, error) {
 	all, err := e.stream(ctx, everyService)
-	all.Paths = e.paths.Figures()
+	all.Paths = e.paths.Stats()
 	return all, err
 }
 
@@ -63,7 +63,7 @@ func (e *Engine) stream(ctx context.Context, which selection) (status.Stream, er
 			break
 		}
 	}
-	all.Stopping = e.registry.stop.Status()
+	all.Stopping = e.shared.stop.Status()
 	if e.describeDirector != nil {
 		e.describeDirector(&all.Status)
 	}
@@ -72,12 +72,12 @@ func (e *Engine) stream(ctx context.Context, which selection) (status.Stream, er
 
 	annotate := e.problemAnnotator(all.Policies, all.Now)
 	all.SetOpen(annotate(summary.DirectorProblems(all.Status)))
-	flapping := flappingProblems(e.Journal(), all.Now)
+	flapping := flappingProblems(e.History(), all.Now)
 	all.Services = func(policy string) iter.Seq2[status.ServiceStatus, error] {
 		return loops[policy].serviceStatuses(ctx, which, flapping, func(s *status.ServiceStatus) {
 			showClusterDrains(s, e.group.Load())
 			e.showListener(s)
-			s.Open = annotate(summary.RowOf(policy, s).Open)
+			s.Open = annotate(summary.OfService(policy, s).Open)
 		})
 	}
 	return all, err
@@ -117,7 +117,7 @@ func (e *Engine) problemAnnotator(policies []status.PolicyStatus, now time.Time)
 		}
 	}
 	return func(problems []problem.Problem) []problem.Problem {
-		e.registry.problems.Date(problems, now)
+		e.shared.problems.Date(problems, now)
 		for i, p := range problems {
 			problems[i].Silenced = isolated[p.Policy] && p.Name.Kind().FollowsIsolation
 		}
@@ -153,7 +153,7 @@ func (l policyLoop) status(now time.Time) status.PolicyStatus {
 		Name:     l.name,
 		Since:    l.config.since,
 		Removed:  l.unloaded,
-		Figures:  l.counters.Export(now),
+		Stats:    l.counters.Export(now),
 		Isolated: l.monitors.IsIsolated(),
 		Services: []status.ServiceStatus{},
 		Jobs:     l.jobs.Statuses(now),

@@ -82,7 +82,7 @@ type eventLog struct {
 	// observer runs the policy's handlers. It is nil if there are none.
 	observer model.Observer
 	waiting  []event
-	journal  *history.Log
+	events   *history.Log
 	// eventSignal wakes the goroutine that looks for problems; see status_survey.go.
 	eventSignal chan<- struct{}
 	// count is the number of events so far.
@@ -102,7 +102,7 @@ func (l *eventLog) hasHandler(kind model.EventKind, key ipvs.ServiceKey) bool {
 // forward.
 func (l *eventLog) record(e event) {
 	l.count++
-	l.journalEvent(e)
+	l.recordEvent(e)
 	l.enqueue(e)
 
 	// Weights that follow the load change the table all the time, which must not cause constant surveys.

@@ -39,10 +39,10 @@ func (l *loop) warnSticky(s *service) {
 // may never end.
 func (s *service) isSticky() bool { return s.drains.Len() > 0 && s.sysctls.ReturnsClients(s.decl.Spec) }
 
-// hintForMark returns the hint for whoever has just set a mark. It also says what this mark means
+// hintForAdminState returns the hint for whoever has just set an admin state. It also says what this admin state means
 // for sticky clients.
-func (s *service) hintForMark(m model.Mark, v *model.ServiceView) string {
-	removesAtOnce := m.Kind == model.MarkMaintenance && len(v.Draining) == 0
+func (s *service) hintForAdminState(m model.AdminState, v *model.ServiceView) string {
+	removesAtOnce := m.Kind == model.AdminMaintenance && len(v.Draining) == 0
 	mayKeepClients := v.Spec.Persistence != 0 && !removesAtOnce
 	if !mayKeepClients && !m.Sessions {
 		return v.Hint
@@ -52,7 +52,7 @@ func (s *service) hintForMark(m model.Mark, v *model.ServiceView) string {
 }
 
 // sessionsHint is empty if sticky clients fare as the operator must expect.
-func (s *service) sessionsHint(m model.Mark) string {
+func (s *service) sessionsHint(m model.AdminState) string {
 	returnsClients := s.sysctls.ReturnsClients(s.decl.Spec)
 	switch {
 	case m.Sessions == returnsClients:
@@ -88,7 +88,7 @@ func (s *service) hint(draining []model.Drain) string {
 		all = append(all, text)
 	}
 	if !s.sysctls.Proxy {
-		all = append(all, hostcheck.ServerHints(spec, slices.Concat(s.members, s.decl.Adds))...)
+		all = append(all, hostcheck.ServerHints(spec, slices.Concat(s.members, s.decl.SorryServers))...)
 	}
 	return strings.Join(all, "; ")
 }

@@ -39,7 +39,7 @@ func TestAnUndecidedProxyNeitherBeginsNorEndsAnOutage(t *testing.T) {
 			advance(time.Minute)
 
 			var got []history.Kind
-			for _, entry := range e.Journal().Find(history.Query{}).Entries {
+			for _, entry := range e.History().Find(history.Query{}).Entries {
 				if entry.Kind == history.Problem || entry.Kind == history.Cleared {
 					got = append(got, entry.Kind)
 				}

@@ -35,8 +35,8 @@ const (
 // VIPs. The callback must be safe for concurrent use. Call UseDirector before Run.
 func (e *Engine) UseDirector(describe func(*status.Status)) { e.describeDirector = describe }
 
-// UseProblemKeeper makes open problems survive a restart, so that none is reported twice. Call it before Run.
-func (e *Engine) UseProblemKeeper(k history.Keeper) { e.registry.problems.UseKeeper(k) }
+// UseProblemSaver makes open problems survive a restart, so that none is reported twice. Call it before Run.
+func (e *Engine) UseProblemSaver(k history.Saver) { e.shared.problems.UseSaver(k) }
 
 // trackProblems surveys the director and reports what has changed, until ctx ends.
 func (e *Engine) trackProblems(ctx context.Context) {
@@ -48,11 +48,11 @@ func (e *Engine) trackProblems(ctx context.Context) {
 			// A survey only fails when the engine is stopping.
 			return
 		}
-		changes := e.registry.problems.Update(found, began)
+		changes := e.shared.problems.Update(found, began)
 		e.reportProblems(ctx, changes)
 		e.expireDeparted(ctx)
 		// This too fails only when the engine is stopping.
-		e.do(ctx, func(loops loopSet) error { return e.registry.sourceless.report(ctx, loops) })
+		e.do(ctx, func(loops loopSet) error { return e.shared.sourceless.report(ctx, loops) })
 
 		delay = max(surveyAfterEvent, surveyDelayFactor*time.Since(began))
 		delay = min(delay, surveyInterval)
@@ -64,7 +64,7 @@ func (e *Engine) trackProblems(ctx context.Context) {
 func (e *Engine) awaitSurvey(ctx context.Context, delay time.Duration) bool {
 	periodic := time.NewTimer(surveyInterval)
 	defer periodic.Stop()
-	events := e.registry.eventSignal
+	events := e.shared.eventSignal
 	var afterEvent <-chan time.Time
 	for {
 		select {
@@ -152,7 +152,7 @@ func (e *Engine) reportProblems(ctx context.Context, changes []tracker.Change) {
 		return
 	}
 	for _, c := range changes {
-		c.Record(e.Journal())
+		c.Record(e.History())
 		c.Log(e.log)
 	}
 	// Errors are ignored here, because they only occur when the engine is stopping.
@@ -182,7 +182,7 @@ func (l policyLoop) problemEvent(c tracker.Change) event {
 	}
 
 	listed := e.service.server(addr)
-	id, hasDeparted := l.registry.departed.Find(key, addr)
+	id, hasDeparted := l.shared.departed.Find(key, addr)
 	// A new server may have taken the address of the one that had the problem.
 	isSuccessor := listed != nil && hasDeparted && id.Name == c.Problem.Server && id.Name != listed.Name()
 	if listed != nil && !isSuccessor {

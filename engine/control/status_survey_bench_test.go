@@ -9,8 +9,8 @@ import (
 	"luavs/ipvs"
 )
 
-// BenchmarkSurveyOfAnOutage measures a survey of 1,000 virtual servers whose five servers are down, and the part of it that only
-// notifiers need.
+// BenchmarkSurveyOfAnOutage measures a survey of 1,000 virtual servers whose five servers are down, and the part of it
+// that only notifiers need.
 func BenchmarkSurveyOfAnOutage(b *testing.B) {
 	const services, servers = 1000, 5
 	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))

@@ -27,7 +27,7 @@ import (
 // savedRecords is a store with the records that an earlier process has saved. It saves nothing itself.
 type savedRecords map[string][]byte
 
-func (savedRecords) Keep(string, any)            {}
+func (savedRecords) Save(string, any)            {}
 func (r savedRecords) Recall() map[string][]byte { return r }
 
 // readSavedProblems returns the open problems that a version saved, both as JSON and decoded. The file must never
@@ -70,7 +70,7 @@ func TestTheSavedProblemsCoverEachField(t *testing.T) {
 func TestSavedProblemsOfEarlierVersionsAreResolvedAndNotRepeated(t *testing.T) {
 	encoded, saved := readSavedProblems(t, "0.4")
 	var tr tracker.Tracker
-	tr.UseKeeper(savedRecords{"open": encoded})
+	tr.UseSaver(savedRecords{"open": encoded})
 	start := time.Now()
 
 	changes := tr.Update(tracker.Survey{Present: saved}, start)
@@ -149,7 +149,7 @@ func TestASurveyExaminesAServiceOnItsSorryPageAlthoughAllChecksPass(t *testing.T
 		advance(time.Minute)
 
 		isOutage := func(entry history.Entry) bool { return entry.Kind == history.Problem }
-		if entries := e.Journal().Find(history.Query{}).Entries; !slices.ContainsFunc(entries, isOutage) {
+		if entries := e.History().Find(history.Query{}).Entries; !slices.ContainsFunc(entries, isOutage) {
 			t.Errorf("got the history %+v, want the outage in it", entries)
 		}
 	})

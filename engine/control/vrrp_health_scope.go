@@ -39,14 +39,14 @@ func userTest(specs []vrrp.Spec) serviceTest {
 	for _, spec := range specs {
 		vips = append(vips, vrrp.Status{ID: spec.ID, Addresses: spec.Addresses})
 	}
-	carriers := summary.CarriersOf(vips)
+	holders := summary.VIPHoldersOf(vips)
 	return func(key ipvs.ServiceKey) bool {
 		if key.IsMonitor() {
 			return false
 		}
 		addr := key.Addr.Addr()
 		takesAnyAddress := !addr.IsValid() || addr.IsUnspecified()
-		isCarried := carriers.VIPOf(addr) != "" || carriers.Announces(addr)
+		isCarried := holders.VIPOf(addr) != "" || holders.Announces(addr)
 		return takesAnyAddress || isCarried
 	}
 }

@@ -225,8 +225,8 @@ func TestTheMonitorOfAClosedSiteMovesNoVIP(t *testing.T) {
 }
 
 func TestAVIPThatNoCheckedVirtualServerUsesGoesByTheMonitorsBesideIt(t *testing.T) {
-	marked, wildcard := serviceIn(passing, 2), serviceIn(passing, 2)
-	marked.Spec.ServiceKey = ipvs.ServiceKey{Family: ipvs.INET, FWMark: 7}
+	takenOut, wildcard := serviceIn(passing, 2), serviceIn(passing, 2)
+	takenOut.Spec.ServiceKey = ipvs.ServiceKey{Family: ipvs.INET, FWMark: 7}
 	wildcard.Spec.Addr = netip.MustParseAddrPort("0.0.0.0:80")
 	tests := map[string]struct {
 		monitor    checkTrend
@@ -236,7 +236,7 @@ func TestAVIPThatNoCheckedVirtualServerUsesGoesByTheMonitorsBesideIt(t *testing.
 		"the monitor fails":             {allDead, serviceIn(passing, 2), true},
 		"an unrelated site fails":       {passing, serviceIn(allDead, 2), false},
 		"a site is on the VIP":          {allDead, serviceIn(passing, 1), false},
-		"a firewall mark may be on it":  {allDead, marked, false},
+		"a firewall mark may be on it":  {allDead, takenOut, false},
 		"a wildcard gets those clients": {allDead, wildcard, false},
 	}
 	for name, test := range tests {

@@ -26,7 +26,7 @@ func (e *Engine) FollowVIPs(ctx context.Context, all []vrrp.Status) error {
 	// Each loop reads the roles in its next cycle, which Pass triggers and waits for. If Pass fails, only some loops
 	// may have the new roles. No roles equal nil, not even empty ones, so the next call will then try again.
 	e.followedRoles = nil
-	e.registry.roles.Store(roles)
+	e.shared.roles.Store(roles)
 	if err := e.Pass(ctx); err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (l *loop) declaredSpec(key ipvs.ServiceKey) ipvs.Service {
 // updatePins pins or unpins the services that have changed in this cycle, or all services if the VRRP roles have
 // changed.
 func (l *loop) updatePins() {
-	roles := l.registry.roles.Load()
+	roles := l.shared.roles.Load()
 	if roles == l.table.roles {
 		for s := range l.changes.needing(stepReconcile) {
 			l.updatePin(s, roles)

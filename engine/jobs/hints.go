@@ -20,7 +20,7 @@ func (s *Set) Hints(now time.Time) []string {
 	}
 	var names []string
 	for _, j := range s.listed(now) {
-		if j.duty != nil && j.standby() == "" {
+		if j.claim != nil && j.standby() == "" {
 			names = append(names, "job "+j.Tracking.Name)
 		}
 	}

@@ -29,7 +29,7 @@ func TestAJobWithOnceGetsAHintWhileItRunsOnTheBackupOfItsOwnVRRP(t *testing.T) {
 		withLoop(t, func(l *fakeLoop) {
 			l.setVIPs(test.vips...)
 			job := reportEvery(time.Hour)
-			job.Tracking.Once = &model.JobOnce{Charge: func() model.Charge { return model.Charge{IsHere: test.isInCharge} }}
+			job.Tracking.Once = &model.JobOnce{Leadership: func() model.Leadership { return model.Leadership{IsHere: test.isInCharge} }}
 			l.Start(job)
 
 			got := strings.Join(l.Hints(time.Now()), "\n")

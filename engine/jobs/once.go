@@ -14,14 +14,14 @@ func (j *Job) fireOnce(now time.Time) {
 	}
 	run := j.record.Due(now)
 	// The director that still runs the job skips for all, even if it is no longer in charge.
-	isSkipped := j.duty.IsShared() && j.record.SkipIfRunning(now)
+	isSkipped := j.claim.IsShared() && j.record.SkipIfRunning(now)
 	if isSkipped {
-		j.duty.ClaimSkipped(run.Due, now)
+		j.claim.ClaimSkipped(run.Due, now)
 		j.scheduleByRecord(now)
 		return
 	}
 
-	turn := j.duty.Decide(run, now)
+	turn := j.claim.Decide(run, now)
 	switch turn.Action {
 	case joblog.TurnWait:
 		j.record.Wait()
@@ -38,7 +38,7 @@ func (j *Job) fireOnce(now time.Time) {
 	case joblog.TurnLeave:
 		hasEndedFailure := j.record.Leave(turn)
 		if hasEndedFailure {
-			j.duty.ForgetError()
+			j.claim.ForgetError()
 		}
 	case joblog.TurnMiss:
 		j.record.Miss(turn, now)
@@ -51,7 +51,7 @@ func (j *Job) claimAndBegin(due time.Time) {
 	env := j.set.env
 	j.isClaiming = true
 	env.Background(func(ctx context.Context) func() {
-		mayBegin := j.duty.ClaimRun(ctx, due)
+		mayBegin := j.claim.ClaimRun(ctx, due)
 		return func() {
 			j.isClaiming = false
 			now := time.Now()
@@ -76,25 +76,25 @@ func (j *Job) claimAndBegin(due time.Time) {
 // EndOutdatedFailures ends the failures and warnings of the jobs that have succeeded on another director since.
 func (s *Set) EndOutdatedFailures() {
 	for _, j := range s.tracked {
-		begun := j.duty.LastSuccessElsewhere()
+		begun := j.claim.LastSuccessElsewhere()
 		hasEndedFailure := !begun.IsZero() && j.record.NoteSuccessElsewhere(begun)
 		if hasEndedFailure {
-			j.duty.ForgetError()
+			j.claim.ForgetError()
 		}
 	}
 }
 
 // standby says why this director is not in charge of the job. It is empty if it is.
 func (j *Job) standby() string {
-	if j.duty == nil {
+	if j.claim == nil {
 		return ""
 	}
-	return j.duty.Standby()
+	return j.claim.Standby()
 }
 
 // holdUp says which run on another director keeps this one from beginning the job. It is empty if there is none.
 func (j *Job) holdUp() string {
-	if director := j.duty.BusyDirector(); director != "" {
+	if director := j.claim.BusyDirector(); director != "" {
 		return director + " is still running it"
 	}
 	return ""

@@ -11,7 +11,7 @@ import (
 // A PauseHistory records in the event history when the pauses of one policy begin and end, whichever director has got the
 // command. It belongs to the loop of its policy, which alone calls it.
 type PauseHistory struct {
-	journal *history.Log
+	events *history.Log
 
 	// started is when the loop has started. An older pause was not given to this process, which does not record it.
 	started time.Time
@@ -22,7 +22,7 @@ type PauseHistory struct {
 
 // NewPauseHistory returns a history that has seen no pause yet.
 func NewPauseHistory(j *history.Log) *PauseHistory {
-	return &PauseHistory{journal: j, started: time.Now()}
+	return &PauseHistory{events: j, started: time.Now()}
 }
 
 // Update records the pauses that have begun or ended since its last call.
@@ -55,7 +55,7 @@ func (h *PauseHistory) Resumed(t PauseTarget, why, by string) {
 }
 
 func (h *PauseHistory) add(t PauseTarget, kind history.Kind, reason, by string) {
-	h.journal.Add(t.Policy, joblog.Subject(t.Policy, t.title()), kind, reason, by)
+	h.events.Add(t.Policy, joblog.Subject(t.Policy, t.title()), kind, reason, by)
 }
 
 func reasonOf(p model.Pause) string {

@@ -63,8 +63,8 @@ type Job struct {
 
 	record *joblog.Record // decides when a tracked job runs; nil for others
 
-	duty       *joblog.Duty // nil if every director runs the job
-	isClaiming bool         // see [Job.claimAndBegin]
+	claim      *joblog.JobClaim // nil if every director runs the job
+	isClaiming bool             // see [Job.claimAndBegin]
 }
 
 // Index implements [schedule.Timer].

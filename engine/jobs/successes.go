@@ -10,7 +10,7 @@ import (
 func (s *Set) OnceSuccesses() map[problem.Key]time.Time {
 	var successes map[problem.Key]time.Time
 	for id, j := range s.tracked {
-		if j.duty == nil {
+		if j.claim == nil {
 			continue
 		}
 		if successes == nil {

@@ -25,7 +25,7 @@ func (s *Set) track(j *Job, now time.Time) {
 		s.Stop(cancelled)
 	}
 	s.tracked[j.Tracking.ID] = j
-	j.duty = joblog.NewDuty(j.Job, s.group)
+	j.claim = joblog.NewJobClaim(j.Job, s.group)
 	j.record = s.env.JobLog.Acquire(s.env.Policy, j.Job, now)
 	j.scheduleByRecord(now)
 }
@@ -67,8 +67,8 @@ func (j *Job) fireTracked(now time.Time) {
 	case j.isCancelled(now):
 		j.set.Stop(j)
 	case j.currentPause() != nil:
-		if j.duty != nil && j.standby() == "" {
-			j.duty.ClaimSkipped(j.record.Due(now).Due, now)
+		if j.claim != nil && j.standby() == "" {
+			j.claim.ClaimSkipped(j.record.Due(now).Due, now)
 		}
 		j.record.SkipPaused(now)
 		j.scheduleByRecord(now)
@@ -83,7 +83,7 @@ func (j *Job) fireTracked(now time.Time) {
 	case j.isTooEarly():
 		j.record.Postpone()
 		j.set.env.Queue.Schedule(j, now.Add(startPoll))
-	case j.duty != nil:
+	case j.claim != nil:
 		j.fireOnce(now)
 	default:
 		if j.started.IsZero() {
@@ -106,7 +106,7 @@ func (j *Job) begin(now time.Time) {
 func (j *Job) runTracked() <-chan status.JobRun {
 	record, result := j.record, make(chan status.JobRun, 1)
 	j.set.env.BackgroundRun(func(ctx context.Context) {
-		err := j.duty.Perform(func() error { return j.runWhenRecorded(ctx) })
+		err := j.claim.Perform(func() error { return j.runWhenRecorded(ctx) })
 		result <- record.End(err, time.Now())
 	})
 	return result
@@ -115,7 +115,7 @@ func (j *Job) runTracked() <-chan status.JobRun {
 // runWhenRecorded first waits until the start is on disk, if a crash could otherwise repeat the run.
 func (j *Job) runWhenRecorded(ctx context.Context) error {
 	env := j.set.env
-	if j.Tracking.CatchUp > 0 || j.duty.HasGroup() {
+	if j.Tracking.CatchUp > 0 || j.claim.HasGroup() {
 		env.Sync(ctx)
 	}
 	wasCancelledFirst := ctx.Err() != nil
@@ -240,7 +240,7 @@ func (s *Set) RunNow(name, by string) (<-chan status.JobRun, error) {
 	if standby := j.standby(); standby != "" {
 		return nil, fmt.Errorf("job %s runs only on the director in charge, because it has once = true; %s", name, standby)
 	}
-	if director := j.duty.BusyDirector(); director != "" {
+	if director := j.claim.BusyDirector(); director != "" {
 		return nil, fmt.Errorf("job %s is still running on %s; try again when it has finished, or cancel it there", name, director)
 	}
 	if err := j.record.BeginManual(by, time.Now()); err != nil {

@@ -51,7 +51,7 @@ type Assessment struct {
 	// KeptOut is true if the server is drained or in maintenance.
 	KeptOut bool
 
-	// KeptOutBy is the owner of the [Mark] that keeps the server out.
+	// KeptOutBy is the owner of the [AdminState] that keeps the server out.
 	KeptOutBy Owner
 }
 
@@ -85,8 +85,8 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 		return a
 	}
 
-	a.KeptOut = srv.Mark.Kind != ""
-	a.KeptOutBy = srv.Mark.Owner
+	a.KeptOut = srv.AdminState.Kind != ""
+	a.KeptOutBy = srv.AdminState.Owner
 
 	member, _ := plan.Find(v.Members, addr)
 	isSelected := member.Weight > 0

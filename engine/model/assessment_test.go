@@ -83,7 +83,7 @@ var circumstances = map[string]func(*ServiceView, *ServerView){
 	},
 	"drained": func(_ *ServiceView, s *ServerView) {
 		s.State = StateDraining
-		s.Mark = Mark{Kind: MarkDrain, Owner: OwnerOperator}
+		s.AdminState = AdminState{Kind: AdminDrain, Owner: OwnerOperator}
 	},
 }
 

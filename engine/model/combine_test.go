@@ -3,23 +3,23 @@ package model
 import "testing"
 
 // ruleOf returns a rule that needs some of the first n checks.
-func ruleOf(least, n int) *Rule {
-	r := &Rule{Least: least}
+func ruleOf(least, n int) *CheckGroup {
+	r := &CheckGroup{Least: least}
 	for i := range n {
-		r.Parts = append(r.Parts, Part{Check: i})
+		r.Parts = append(r.Parts, CheckGroupItem{Check: i})
 	}
 	return r
 }
 
 func TestARuleIsUpIfEnoughOfItsPartsAre(t *testing.T) {
 	// This rule needs the first check, and one of the two others.
-	either := &Rule{Least: 1, Parts: []Part{{Check: 1}, {Check: 2}}}
-	nested := &Rule{Least: 2, Parts: []Part{{Check: 0}, {Rule: either}}}
+	either := &CheckGroup{Least: 1, Parts: []CheckGroupItem{{Check: 1}, {Check: 2}}}
+	nested := &CheckGroup{Least: 2, Parts: []CheckGroupItem{{Check: 0}, {Rule: either}}}
 	states := map[byte]State{'U': StateUp, 'D': StateDown, '?': StateUnknown}
 
 	for _, tt := range []struct {
 		name   string
-		rule   *Rule
+		rule   *CheckGroup
 		states string
 		want   State
 		check  int

@@ -9,7 +9,7 @@ import (
 )
 
 // A DecisionRecord is what a policy function saw and returned in its last successful call. The engine falls back on it
-// while the function fails, and saves it as part of [Kept].
+// while the function fails, and saves it as part of [SavedService].
 type DecisionRecord struct {
 	// At is the time of the call. If it is zero, the function has never succeeded, and the record describes what was
 	// in rotation instead.

@@ -7,7 +7,7 @@
 //   - [config.Config], which is everything that a policy declares;
 //   - [ServiceView], [ServerView] and [Event], which are the snapshots that a policy sees;
 //   - [Handle], through which the code of a policy calls its loop;
-//   - [Kept], which is the state that survives a restart;
+//   - [SavedService], which is the state that survives a restart;
 //   - [problem.Problem], which is something that needs an operator's attention.
 //
 // Configs, views and saved states are immutable once they have been handed over, so any goroutine may read them.

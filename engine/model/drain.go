@@ -23,7 +23,7 @@ type Drain struct {
 	// Active and Inactive are the connection counts from the last time that the kernel was read.
 	Active, Inactive uint32
 
-	// Sessions is how many sticky clients the drain waits for; see [Mark.Sessions].
+	// Sessions is how many sticky clients the drain waits for; see [AdminState.Sessions].
 	Sessions uint32
 }
 

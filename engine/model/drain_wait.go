@@ -8,7 +8,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A DrainWait has the conditions under which [Handle.MarkAndWait] keeps waiting.
+// A DrainWait has the conditions under which [Handle.TakeOutAndWait] keeps waiting.
 type DrainWait struct {
 	// Keep is how many other servers must stay in rotation. It does not apply to a server that is down at the call.
 	Keep Reserve
@@ -20,17 +20,18 @@ type DrainWait struct {
 	Permit func() error
 }
 
-// A waitingController is a [Controller] that supports [Handle.MarkAndWait].
+// A waitingController is a [Controller] that supports [Handle.TakeOutAndWait].
 type waitingController interface {
-	MarkAndWait(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, w DrainWait) error
+	TakeOutAndWait(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState, w DrainWait) error
 }
 
-// MarkAndWait is like [Handle.Mark], but returns nil only once that mark has taken the server out of the table on all
-// directors that can be reached. It fails as soon as the mark ends, the server is removed, or a condition of w breaks.
+// TakeOutAndWait is like [Handle.TakeOut], but returns nil only once that admin state has taken the server out of the
+// table on all directors that can be reached. It fails as soon as the admin state ends, the server is removed, or a
+// condition of w breaks.
 //
-// A wait that fails or is interrupted, even by a crash, ends the mark unless that was there before the call. After a
-// wait that succeeds, the [Run] of ctx is responsible for the mark.
-func (h *Handle) MarkAndWait(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, w DrainWait) error {
+// A wait that fails or is interrupted, even by a crash, ends the admin state unless that was there before the call.
+// After a wait that succeeds, the [Run] of ctx is responsible for the admin state.
+func (h *Handle) TakeOutAndWait(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState, w DrainWait) error {
 	c := h.controller()
 	if c == nil {
 		return ErrNotInForce
@@ -40,5 +41,5 @@ func (h *Handle) MarkAndWait(ctx context.Context, key ipvs.ServiceKey, addr neti
 	if !ok {
 		return errors.ErrUnsupported
 	}
-	return waiting.MarkAndWait(ctx, key, addr, m, w)
+	return waiting.TakeOutAndWait(ctx, key, addr, m, w)
 }

@@ -24,15 +24,15 @@ type Controller interface {
 	Start(ctx context.Context, j Job) (cancel func(), err error)
 	SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error
 	Decide(ctx context.Context, key ipvs.ServiceKey) error
-	Mark(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark) error
+	TakeOut(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState) error
 	Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error
-	Add(ctx context.Context, key ipvs.ServiceKey, m Member) error
+	Add(ctx context.Context, key ipvs.ServiceKey, m DynamicServer) error
 	Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error
 }
 
-// A KeepingController is a [Controller] that supports [Handle.MarkKeeping].
+// A KeepingController is a [Controller] that supports [Handle.TakeOutKeeping].
 type KeepingController interface {
-	MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, keep Reserve) error
+	TakeOutKeeping(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState, keep Reserve) error
 }
 
 // A RecordingController is a [Controller] that supports [Handle.Record].
@@ -40,9 +40,9 @@ type RecordingController interface {
 	Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind history.Kind, reason string) error
 }
 
-// A resumingController is a [Controller] that supports [Handle.ResumeMarks].
+// A resumingController is a [Controller] that supports [Handle.ResumeAdminStates].
 type resumingController interface {
-	ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption) ([]Mark, error)
+	ResumeAdminStates(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption) ([]AdminState, error)
 }
 
 // A Handle lets the code of a policy call the policy's loop from any goroutine. Its methods return [ErrNotInForce]
@@ -142,38 +142,38 @@ func (h *Handle) Decide(ctx context.Context, key ipvs.ServiceKey) error {
 	return c.Decide(ctx, key)
 }
 
-// Mark drains a server or puts it in maintenance on behalf of m.Owner. If m has no Kind, it removes that owner's
-// [Mark] instead. It returns once the change is saved.
-func (h *Handle) Mark(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark) error {
+// TakeOut drains a server or puts it in maintenance on behalf of m.Owner. If m has no Kind, it removes that owner's
+// [AdminState] instead. It returns once the change is saved.
+func (h *Handle) TakeOut(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState) error {
 	c := h.controller()
 	if c == nil {
 		return ErrNotInForce
 	}
-	return c.Mark(ctx, key, addr, m)
+	return c.TakeOut(ctx, key, addr, m)
 }
 
-// MarkKeeping is like [Handle.Mark], but if fewer servers than keep would stay in rotation, it changes nothing and
+// TakeOutKeeping is like [Handle.TakeOut], but if fewer servers than keep would stay in rotation, it changes nothing and
 // returns an error that matches [ErrKeep].
-func (h *Handle) MarkKeeping(
-	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, keep Reserve,
+func (h *Handle) TakeOutKeeping(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState, keep Reserve,
 ) error {
 	c := h.controller()
 	if c == nil {
 		return ErrNotInForce
 	}
 	if keep == (Reserve{}) {
-		return c.Mark(ctx, key, addr, m)
+		return c.TakeOut(ctx, key, addr, m)
 	}
 
 	keeping, ok := c.(KeepingController)
 	if !ok {
 		return errors.ErrUnsupported
 	}
-	return keeping.MarkKeeping(ctx, key, addr, m, keep)
+	return keeping.TakeOutKeeping(ctx, key, addr, m, keep)
 }
 
-// Resume removes the policy's own mark from a server. If there is none, it removes that of an operator or a source.
-// It returns once the change is saved.
+// Resume removes the policy's own admin state from a server. If there is none, it removes that of an operator or a
+// source. It returns once the change is saved.
 func (h *Handle) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
 	c := h.controller()
 	if c == nil {
@@ -182,16 +182,16 @@ func (h *Handle) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.Add
 	return c.Resume(ctx, key, addr)
 }
 
-// A Resumption selects the marks that [Handle.ResumeMarks] removes. The first of Owner, All and OwnOnly that is set
-// applies. If none is set, it selects the same marks as [Handle.Resume].
+// A Resumption selects the admin states that [Handle.ResumeAdminStates] removes. The first of Owner, All and OwnOnly
+// that is set applies. If none is set, it selects the same admin states as [Handle.Resume].
 type Resumption struct {
-	// Owner selects only the mark of this owner.
+	// Owner selects only the admin state of this owner.
 	Owner Owner
 
-	// All selects the marks that an operator's "luavs resume" would remove.
+	// All selects the admin states that an operator's "luavs resume" would remove.
 	All bool
 
-	// OwnOnly selects only the marks of [OwnerPolicy] and [OwnerRemedy] that have no name.
+	// OwnOnly selects only the admin states of [OwnerPolicy] and [OwnerRemedy] that have no name.
 	OwnOnly bool
 
 	// Where is the position of the call in the policy's source, which the event history shows.
@@ -201,10 +201,11 @@ type Resumption struct {
 	Why string
 }
 
-// ResumeMarks removes the selected marks from a server. Once the change is saved, it returns the remaining marks.
-func (h *Handle) ResumeMarks(
+// ResumeAdminStates removes the selected admin states from a server. Once the change is saved, it returns the remaining
+// admin states.
+func (h *Handle) ResumeAdminStates(
 	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption,
-) ([]Mark, error) {
+) ([]AdminState, error) {
 	c := h.controller()
 	if c == nil {
 		return nil, ErrNotInForce
@@ -214,11 +215,11 @@ func (h *Handle) ResumeMarks(
 	if !ok {
 		return nil, errors.ErrUnsupported
 	}
-	return resuming.ResumeMarks(ctx, key, addr, r)
+	return resuming.ResumeAdminStates(ctx, key, addr, r)
 }
 
 // Add adds a server to a service, or updates one that was added before.
-func (h *Handle) Add(ctx context.Context, key ipvs.ServiceKey, m Member) error {
+func (h *Handle) Add(ctx context.Context, key ipvs.ServiceKey, m DynamicServer) error {
 	c := h.controller()
 	if c == nil {
 		return ErrNotInForce

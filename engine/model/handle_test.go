@@ -22,11 +22,13 @@ func (fakeLoop) Start(context.Context, Job) (func(), error)   { return nil, errR
 func (fakeLoop) SetWeight(context.Context, ipvs.ServiceKey, netip.AddrPort, int) error {
 	return errReached
 }
-func (fakeLoop) Decide(context.Context, ipvs.ServiceKey) error                     { return errReached }
-func (fakeLoop) Mark(context.Context, ipvs.ServiceKey, netip.AddrPort, Mark) error { return errReached }
-func (fakeLoop) Resume(context.Context, ipvs.ServiceKey, netip.AddrPort) error     { return errReached }
-func (fakeLoop) Add(context.Context, ipvs.ServiceKey, Member) error                { return errReached }
-func (fakeLoop) Remove(context.Context, ipvs.ServiceKey, netip.AddrPort) error     { return errReached }
+func (fakeLoop) Decide(context.Context, ipvs.ServiceKey) error { return errReached }
+func (fakeLoop) TakeOut(context.Context, ipvs.ServiceKey, netip.AddrPort, AdminState) error {
+	return errReached
+}
+func (fakeLoop) Resume(context.Context, ipvs.ServiceKey, netip.AddrPort) error { return errReached }
+func (fakeLoop) Add(context.Context, ipvs.ServiceKey, DynamicServer) error     { return errReached }
+func (fakeLoop) Remove(context.Context, ipvs.ServiceKey, netip.AddrPort) error { return errReached }
 
 // callBasicMethods calls each method of h that every Controller supports, and returns the errors by method.
 func callBasicMethods(ctx context.Context, h *Handle) map[string]error {
@@ -38,22 +40,22 @@ func callBasicMethods(ctx context.Context, h *Handle) map[string]error {
 		"Start":     startErr,
 		"SetWeight": h.SetWeight(ctx, key, web1, 1),
 		"Decide":    h.Decide(ctx, key),
-		"Mark":      h.Mark(ctx, key, web1, Mark{}),
+		"Mark":      h.TakeOut(ctx, key, web1, AdminState{}),
 		"Resume":    h.Resume(ctx, key, web1),
-		"Add":       h.Add(ctx, key, Member{}),
+		"Add":       h.Add(ctx, key, DynamicServer{}),
 		"Remove":    h.Remove(ctx, key, web1),
 
-		"MarkKeeping without a reserve": h.MarkKeeping(ctx, key, web1, Mark{}, Reserve{}),
+		"MarkKeeping without a reserve": h.TakeOutKeeping(ctx, key, web1, AdminState{}, Reserve{}),
 	}
 }
 
 // callOptionalMethods is like callBasicMethods, for the methods that need an optional interface.
 func callOptionalMethods(ctx context.Context, h *Handle) map[string]error {
 	key := shop.ServiceKey
-	_, resumeErr := h.ResumeMarks(ctx, key, web1, Resumption{})
+	_, resumeErr := h.ResumeAdminStates(ctx, key, web1, Resumption{})
 	return map[string]error{
 		"ResumeMarks": resumeErr,
-		"MarkKeeping": h.MarkKeeping(ctx, key, web1, Mark{}, Reserve{Amount: 1}),
+		"MarkKeeping": h.TakeOutKeeping(ctx, key, web1, AdminState{}, Reserve{Amount: 1}),
 		"Record":      h.Record(ctx, key, web1, history.Kind(""), "why"),
 	}
 }

@@ -13,8 +13,8 @@ const (
 	StateUnknown State = iota
 	StateUp
 	StateDown
-	StateDraining    // see [MarkDrain]
-	StateMaintenance // see [MarkMaintenance]
+	StateDraining    // see [AdminDrain]
+	StateMaintenance // see [AdminMaintenance]
 )
 
 var stateWords = []string{"unknown", "up", "down", "draining", "maintenance"}
@@ -27,8 +27,8 @@ func (s State) String() string {
 	return stateWords[StateUnknown]
 }
 
-// IsMarked reports whether a drain or a maintenance keeps the server out of rotation, whatever its checks say.
-func (s State) IsMarked() bool { return s == StateDraining || s == StateMaintenance }
+// IsTakenOut reports whether a drain or a maintenance keeps the server out of rotation, whatever its checks say.
+func (s State) IsTakenOut() bool { return s == StateDraining || s == StateMaintenance }
 
 // MarshalText returns the name of the state, for JSON.
 func (s State) MarshalText() ([]byte, error) { return []byte(s.String()), nil }

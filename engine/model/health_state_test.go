@@ -55,7 +55,7 @@ func TestOnlyADrainAndAMaintenanceAreMarks(t *testing.T) {
 		StateDraining:    true,
 		StateMaintenance: true,
 	} {
-		if state.IsMarked() != want {
+		if state.IsTakenOut() != want {
 			t.Errorf("%s.IsMarked() is %t, want %t", state, !want, want)
 		}
 	}

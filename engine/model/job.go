@@ -54,7 +54,8 @@ type Tracking struct {
 	// Once is nil if every director runs the job.
 	Once *JobOnce
 
-	// LacksOnceAt is the position of a job that must say whether every director runs it, and does not; see [config.RequireOnce].
+	// LacksOnceAt is the position of a job that must say whether every director runs it, and does not; see
+	// [config.RequireOnce].
 	LacksOnceAt string
 
 	// Run is called instead of [Job.Run]. Its error is recorded as the result of the run.

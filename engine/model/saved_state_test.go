@@ -12,15 +12,15 @@ import (
 	"luavs/checks"
 )
 
-// decodeKept decodes a saved state in which the JSON object of every part is given by parts, or else is empty.
-func decodeKept(t *testing.T, parts map[string]string) *Kept {
+// decodeSaved decodes a saved state in which the JSON object of every part is given by parts, or else is empty.
+func decodeSaved(t *testing.T, parts map[string]string) *SavedService {
 	t.Helper()
 	const template = `{$service "servers": [{$server "mark": {$mark}, "other_marks": [{$other}], "startup": {$startup},
 		"checks": [{$check}], "combined": {$combined}}], "added": [{$added}], "drains": [{$drain}], "step": {$step},
 		"absent": [{$absent}], "decision": {$decision}}`
 	text := os.Expand(template, func(name string) string { return parts[name] })
 
-	kept := &Kept{}
+	kept := &SavedService{}
 	if err := json.Unmarshal([]byte(text), kept); err != nil {
 		t.Fatalf("decoding %s: %v", text, err)
 	}
@@ -60,20 +60,20 @@ func TestAChangeOfStateMustBeSaved(t *testing.T) {
 		"decision": {`"quorum": "lost"`, `"choices": [{"selected": true}]`},
 	} {
 		for _, change := range changes {
-			changed := decodeKept(t, map[string]string{part: change})
-			expect(t, "same after "+part+" "+change, decodeKept(t, nil).Same(changed), false)
+			changed := decodeSaved(t, map[string]string{part: change})
+			expect(t, "same after "+part+" "+change, decodeSaved(t, nil).Same(changed), false)
 		}
 	}
 }
 
 func TestNewReasonsAndRunTimesNeedNotBeSaved(t *testing.T) {
-	changed := decodeKept(t, map[string]string{
+	changed := decodeSaved(t, map[string]string{
 		"server":   `"reason": "a",`,
 		"check":    `"reason": "a", "at": ` + someTime,
 		"drain":    `"why": "a"`,
 		"decision": `"at": ` + someTime,
 	})
-	expect(t, "same", decodeKept(t, nil).Same(changed), true)
+	expect(t, "same", decodeSaved(t, nil).Same(changed), true)
 }
 
 // setNonZero gives a variable some value other than its zero value.
@@ -114,25 +114,25 @@ func ignoredBy[T any](same func(T, T) bool) string {
 
 // A new field that the comparison forgets would be saved only together with some other change.
 func TestOnlyListedFieldsAreIgnored(t *testing.T) {
-	sameKept := func(a, b Kept) bool { return a.Same(&b) }
+	sameSaved := func(a, b SavedService) bool { return a.Same(&b) }
 
-	expect(t, "Kept", ignoredBy(sameKept), "QuorumTold")
-	expect(t, "KeptServer", ignoredBy(KeptServer.same), "Reason Held")
-	expect(t, "KeptCheck", ignoredBy(KeptCheck.same), "Reason Cause Memory At")
-	expect(t, "KeptDrain", ignoredBy(KeptDrain.same), "Why")
+	expect(t, "Kept", ignoredBy(sameSaved), "QuorumTold")
+	expect(t, "KeptServer", ignoredBy(SavedServer.same), "Reason Held")
+	expect(t, "KeptCheck", ignoredBy(SavedCheck.same), "Reason Cause Memory At")
+	expect(t, "KeptDrain", ignoredBy(SavedDrain.same), "Why")
 	expect(t, "DecisionRecord", ignoredBy(DecisionRecord.same), "At Problem Floor")
-	expect(t, "KeptCommands", ignoredBy(KeptCommands.same), "")
-	expect(t, "KeptStep", ignoredBy(KeptStep.same), "")
-	expect(t, "Mark", ignoredBy(Mark.same), "")
+	expect(t, "KeptCommands", ignoredBy(SavedOverrides.same), "")
+	expect(t, "KeptStep", ignoredBy(SavedStep.same), "")
+	expect(t, "Mark", ignoredBy(AdminState.same), "")
 	expect(t, "Absent", ignoredBy(Absent.same), "")
 	expect(t, "Startup", ignoredBy(Startup.same), "")
 }
 
 func TestAMissingPartDiffersFromAnEmptyOne(t *testing.T) {
-	var none *Kept
-	without, with := &Kept{}, &Kept{Step: &KeptStep{}}
+	var none *SavedService
+	without, with := &SavedService{}, &SavedService{Step: &SavedStep{}}
 
-	expect(t, "both without a step", without.Same(&Kept{}), true)
+	expect(t, "both without a step", without.Same(&SavedService{}), true)
 	expect(t, "a step appears", without.Same(with), false)
 	expect(t, "a step disappears", with.Same(without), false)
 	expect(t, "nothing was saved before", none.Same(without), false)
@@ -140,8 +140,8 @@ func TestAMissingPartDiffersFromAnEmptyOne(t *testing.T) {
 }
 
 func TestSavedServersAreFoundByAddress(t *testing.T) {
-	var none *Kept
-	kept := &Kept{Servers: []KeptServer{{Addr: web1}, {Addr: web2}}}
+	var none *SavedService
+	kept := &SavedService{Servers: []SavedServer{{Addr: web1}, {Addr: web2}}}
 
 	expect(t, "a saved server", kept.Server(web2), &kept.Servers[1])
 	expect(t, "another server", kept.Server(web3), nil)
@@ -154,7 +154,7 @@ func TestTheOutcomeOfASavedCheckFollowsFromItsState(t *testing.T) {
 		StateDown:    checks.Fail,
 		StateUnknown: checks.Unknown,
 	} {
-		saved := KeptCheck{State: state, Reason: "why", Standby: true, Memory: "memo"}
+		saved := SavedCheck{State: state, Reason: "why", Standby: true, Memory: "memo"}
 		want := checks.Result{Outcome: outcome, Reason: "why", Standby: true, Memory: "memo"}
 		expect(t, state.String(), saved.Result(), want)
 	}

@@ -11,7 +11,7 @@ import (
 func TestAJoiningServerInheritsFromItsService(t *testing.T) {
 	service := &Service{Spec: shop, Drain: time.Minute, NoDrain: true}
 
-	server, err := service.Joining(Member{Addr: web1, Weight: 2, Tags: `{"a":1}`})
+	server, err := service.Joining(DynamicServer{Addr: web1, Weight: 2, Tags: `{"a":1}`})
 
 	expect(t, "error", err, nil)
 	expect(t, "server", server, Server{
@@ -25,16 +25,16 @@ func TestAJoiningServerInheritsFromItsService(t *testing.T) {
 
 func TestAnInvalidServerCannotJoin(t *testing.T) {
 	service := &Service{Spec: shop}
-	if _, err := service.Joining(Member{Addr: web1, Weight: -1}); err == nil {
+	if _, err := service.Joining(DynamicServer{Addr: web1, Weight: -1}); err == nil {
 		t.Error("a negative weight: got no error, want one")
 	}
 }
 
 func TestJoinGetsANameOfOneLine(t *testing.T) {
 	refused := errors.New("refused")
-	service := &Service{Join: func(m Member) (Server, error) { return Server{Name: m.Name}, refused }}
+	service := &Service{Join: func(m DynamicServer) (Server, error) { return Server{Name: m.Name}, refused }}
 
-	server, err := service.Joining(Member{Name: "web1\nforged line"})
+	server, err := service.Joining(DynamicServer{Name: "web1\nforged line"})
 
 	expect(t, "name", server.Name, "web1")
 	expect(t, "error", err, refused)

@@ -14,10 +14,10 @@ func (s *Service) IsDeclaredSorry(addr netip.AddrPort) bool {
 	return s.IsSorryServer(addr) || s.IsSorryPage(addr)
 }
 
-// IsSorryServer reports whether an address is that of a declared sorry server. The list is in the order of the policy, so it
-// allows no binary search.
+// IsSorryServer reports whether an address is that of a declared sorry server. The list is in the order of the policy,
+// so it allows no binary search.
 func (s *Service) IsSorryServer(addr netip.AddrPort) bool {
-	return slices.ContainsFunc(s.Adds, func(d ipvs.Destination) bool { return d.Addr == addr })
+	return slices.ContainsFunc(s.SorryServers, func(d ipvs.Destination) bool { return d.Addr == addr })
 }
 
 // IsSorryPage reports whether an address is that of the virtual server's sorry page.

@@ -34,12 +34,12 @@ type Watcher interface {
 // Listing is the result of a [Source].
 type Listing struct {
 	// Members may be in any order, but no address may appear twice. Port 0 stands for the port of the service.
-	// [Member.AtOnce] is ignored in favour of [Discovery.AtOnce].
-	Members []Member
+	// [DynamicServer.AtOnce] is ignored in favour of [Discovery.AtOnce].
+	Members []DynamicServer
 
-	// Keep is how long the list is valid, like the TTL of a DNS record. If it is positive and shorter than
+	// TTL is how long the list is valid, like the TTL of a DNS record. If it is positive and shorter than
 	// [Discovery.Every], the source is polled sooner.
-	Keep time.Duration
+	TTL time.Duration
 
 	// Skipped has a message for each entry that the source has left out, saying which one and why. The status shows
 	// the messages, and the rest of the list is still applied.

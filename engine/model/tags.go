@@ -9,7 +9,7 @@ import (
 )
 
 // Tags are the labels of a real server. They are stored as a JSON object with sorted keys instead of as a map, so that
-// a [Member] can be compared with ==. The empty string means that there are none.
+// a [DynamicServer] can be compared with ==. The empty string means that there are none.
 type Tags string
 
 // MaxListedTagBytes limits the tags of all servers in a list together. They are saved with each server, even if the list

@@ -14,19 +14,19 @@ import (
 // This file has the rules of the Admit stage, which runs whenever the selected destinations (the members) change.
 // Each rule is followed by the function that explains its effect for luavs why.
 
-// dropMarked removes the servers that are drained or in maintenance, whatever the policy has decided.
-func dropMarked(s Service, r Rotation) Rotation {
-	isMarked := (*server.Server).IsMarked
-	if slices.ContainsFunc(s.Servers, isMarked) || slices.ContainsFunc(s.Roster.Removed(), isMarked) {
-		r.Members = plan.Exclude(r.Members, s.isMarked)
+// dropTakenOut removes the servers that are drained or in maintenance, whatever the policy has decided.
+func dropTakenOut(s Service, r Rotation) Rotation {
+	isTakenOut := (*server.Server).IsTakenOut
+	if slices.ContainsFunc(s.Servers, isTakenOut) || slices.ContainsFunc(s.Roster.Removed(), isTakenOut) {
+		r.Members = plan.Exclude(r.Members, s.isTakenOut)
 	}
 	return r
 }
 
-func explainMark(o outcome) string {
+func explainAdminState(o outcome) string {
 	srv := o.View.Server(o.Addr)
-	isMarked := srv != nil && srv.Mark.Kind != ""
-	if !isMarked || !o.isDropped() {
+	isTakenOut := srv != nil && srv.AdminState.Kind != ""
+	if !isTakenOut || !o.isDropped() {
 		return ""
 	}
 	return srv.State.String() + ": " + srv.Reason
@@ -104,7 +104,7 @@ func (s Service) endsOutage(next []ipvs.Destination) bool {
 // graceCause says why a departing member may finish its connections. It returns no cause if the member may not, or is
 // not in the kernel.
 func (s Service) graceCause(addr netip.AddrPort, next []ipvs.Destination) drain.Cause {
-	if plan.DestinationAt(s.Actual, addr) == nil || s.isMarked(addr) || s.Grace(addr) == drain.NoGrace {
+	if plan.DestinationAt(s.Actual, addr) == nil || s.isTakenOut(addr) || s.Grace(addr) == drain.NoGrace {
 		return drain.NoCause
 	}
 

@@ -8,7 +8,7 @@ import (
 )
 
 func TestWhatHappensToTheConnectionsOfADepartingMember(t *testing.T) {
-	declaredSorryServer := func(s *Service) { s.Decl.Adds = ipvstest.Members("9=1") }
+	declaredSorryServer := func(s *Service) { s.Decl.SorryServers = ipvstest.Members("9=1") }
 	for _, tt := range []struct {
 		name  string
 		scene scene

@@ -16,8 +16,8 @@ import (
 // patience is how long a virtual server may be without a server after the start, before that counts as an outage.
 const patience = time.Minute
 
-// A PreviousState is what still matters of the time before the start. It never changes. Its methods accept nil, which means that
-// nothing matters any more.
+// A PreviousState is what still matters of the time before the start. It never changes. Its methods accept nil, which
+// means that nothing matters any more.
 type PreviousState struct {
 	startedAt time.Time
 
@@ -34,20 +34,20 @@ type PreviousState struct {
 type interruption uint8
 
 const (
-	// someMarks are an ordinary loss, unless the other servers of the quorum are drained or put in maintenance too.
-	someMarks interruption = iota + 1
-	// allMarks have taken out every server of the quorum, as a closure does.
-	allMarks
+	// someAdminStates are an ordinary loss, unless the other servers of the quorum are drained or put in maintenance too.
+	someAdminStates interruption = iota + 1
+	// allAdminStates have taken out every server of the quorum, as a closure does.
+	allAdminStates
 )
 
-// StateBeforeLoss returns the past of a virtual server that is losing the quorum of its last decision. [PreviousState.After] keeps it
-// only if marks are the cause.
+// StateBeforeLoss returns the past of a virtual server that is losing the quorum of its last decision.
+// [PreviousState.After] keeps it only if admin states are the cause.
 func StateBeforeLoss(last *model.DecisionRecord) *PreviousState {
-	return &PreviousState{quorum: quorumOf(&model.Kept{Decision: last}), interruptedBy: someMarks}
+	return &PreviousState{quorum: quorumOf(&model.SavedService{Decision: last}), interruptedBy: someAdminStates}
 }
 
 // RecallQuorum returns the past of a virtual server that is still in the table. It may have one if it is closed.
-func RecallQuorum(saved *model.Kept) *PreviousState {
+func RecallQuorum(saved *model.SavedService) *PreviousState {
 	if len(saved.FormerQuorum) == 0 {
 		return nil
 	}
@@ -55,14 +55,14 @@ func RecallQuorum(saved *model.Kept) *PreviousState {
 }
 
 // RecallState returns the past of a virtual server that the table lacks.
-func RecallState(saved *model.Kept, now time.Time) *PreviousState {
-	serves := func(srv model.KeptServer) bool { return srv.Serves }
+func RecallState(saved *model.SavedService, now time.Time) *PreviousState {
+	serves := func(srv model.SavedServer) bool { return srv.Serves }
 	hadClients := saved.HadClients || slices.ContainsFunc(saved.Servers, serves)
 	return &PreviousState{startedAt: now, hadClients: hadClients, quorum: quorumOf(saved)}
 }
 
 // quorumOf returns the healthy servers that had clients under a quorum. Idle backups did not count towards it.
-func quorumOf(saved *model.Kept) (servers []netip.AddrPort) {
+func quorumOf(saved *model.SavedService) (servers []netip.AddrPort) {
 	if len(saved.FormerQuorum) > 0 {
 		return saved.FormerQuorum
 	}
@@ -79,8 +79,8 @@ func quorumOf(saved *model.Kept) (servers []netip.AddrPort) {
 }
 
 // SaveIn adds the past to a saved state, whose other fields no longer show it.
-func (p *PreviousState) SaveIn(k *model.Kept) {
-	if p != nil && p.interruptedBy != someMarks {
+func (p *PreviousState) SaveIn(k *model.SavedService) {
+	if p != nil && p.interruptedBy != someAdminStates {
 		k.HadClients = p.hadClients
 		k.FormerQuorum = p.quorum
 	}
@@ -96,11 +96,11 @@ func (p *PreviousState) IsOverdue(v *model.ServiceView, now time.Time) bool {
 // ConfirmsQuorum reports whether all servers that made the quorum are up again. After a closure, one may be missing:
 // otherwise a server that fails meanwhile would keep the site on its sorry server for good.
 func (p *PreviousState) ConfirmsQuorum(v *model.ServiceView) bool {
-	if p == nil || p.interruptedBy == someMarks {
+	if p == nil || p.interruptedBy == someAdminStates {
 		return false
 	}
 	needed := len(p.quorum)
-	if p.interruptedBy == allMarks {
+	if p.interruptedBy == allAdminStates {
 		needed--
 	}
 	up := p.count(v, isUp)
@@ -118,17 +118,17 @@ func (p *PreviousState) count(v *model.ServiceView, meets func(*model.ServerView
 	return n
 }
 
-func isUp(srv *model.ServerView) bool      { return srv.State == model.StateUp }
-func isMarked(srv *model.ServerView) bool  { return srv.Mark.Kind != "" }
-func isJoining(srv *model.ServerView) bool { return srv.Joining }
+func isUp(srv *model.ServerView) bool       { return srv.State == model.StateUp }
+func isTakenOut(srv *model.ServerView) bool { return srv.AdminState.Kind != "" }
+func isJoining(srv *model.ServerView) bool  { return srv.Joining }
 
 // After returns what remains once a decision for a view has been applied, and has left the given quorum.
 func (p *PreviousState) After(v *model.ServiceView, quorum model.Quorum) *PreviousState {
 	if p == nil || quorum != model.QuorumLost || len(p.quorum) == 0 {
 		return nil
 	}
-	if p.count(v, isMarked) == len(p.quorum) {
-		return &PreviousState{quorum: p.quorum, interruptedBy: allMarks}
+	if p.count(v, isTakenOut) == len(p.quorum) {
+		return &PreviousState{quorum: p.quorum, interruptedBy: allAdminStates}
 	}
 	if !p.mayContinue(v) {
 		return nil
@@ -138,14 +138,14 @@ func (p *PreviousState) After(v *model.ServiceView, quorum model.Quorum) *Previo
 
 // mayContinue reports whether a quorum that is lost in a view may still be confirmed later.
 func (p *PreviousState) mayContinue(v *model.ServiceView) bool {
-	marked := p.count(v, isMarked)
+	takenOut := p.count(v, isTakenOut)
 	switch p.interruptedBy {
-	case someMarks:
+	case someAdminStates:
 		// An operator may be taking the servers out one by one. A failure among them makes it an outage.
-		return marked > 0 && marked+p.count(v, isUp) == len(p.quorum)
-	case allMarks:
+		return takenOut > 0 && takenOut+p.count(v, isUp) == len(p.quorum)
+	case allAdminStates:
 		// Servers that have used up their time to start are in an ordinary outage.
-		return marked > 0 || p.count(v, isJoining) > 0
+		return takenOut > 0 || p.count(v, isJoining) > 0
 	}
 	// The first decision does not wait for all reports, nor for checks that start as down.
 	return p.awaitsResults(v)

@@ -113,7 +113,7 @@ func (s Service) IsLeftOver(d ipvs.Destination) bool {
 }
 
 func explainReplacement(o outcome) string {
-	if !plan.Has(o.View.Kept, o.Addr) {
+	if !plan.Has(o.View.AwaitingReplacement, o.Addr) {
 		return ""
 	}
 	return "kept until a new server is up"
@@ -162,7 +162,7 @@ func addSorryPage(s Service, r Rotation) Rotation {
 	}
 
 	// Drained servers are normally removed in the next stage, but they must not keep the page out.
-	r = dropMarked(s, r)
+	r = dropTakenOut(s, r)
 	key := s.Decl.Spec.ServiceKey
 	r.Members = s.Decl.SorryPage.Join(r.Members, key)
 

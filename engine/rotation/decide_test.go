@@ -215,8 +215,8 @@ func TestTheSorryPageDefinesTheQuorumUnlessThePolicyDoes(t *testing.T) {
 }
 
 func TestSorryServersMayBeDeclaredInAnyOrder(t *testing.T) {
-	decl := &model.Service{Adds: []ipvs.Destination{ipvstest.Dest("9=1"), ipvstest.Dest("8=1")}}
-	for _, sorry := range decl.Adds {
+	decl := &model.Service{SorryServers: []ipvs.Destination{ipvstest.Dest("9=1"), ipvstest.Dest("8=1")}}
+	for _, sorry := range decl.SorryServers {
 		if !decl.IsDeclaredSorry(sorry.Addr) {
 			t.Errorf("%v does not count as a sorry server", sorry.Addr)
 		}

@@ -17,5 +17,5 @@
 //   - A destination is an address with a weight in the IPVS table. It need not be a server: a policy can also select
 //     a sorry server, which gets the clients when all servers have failed.
 //   - A member is a destination that the decision has selected and no rule has removed.
-//   - A server is marked while it is drained or in maintenance.
+//   - A server is taken out while it is drained or in maintenance.
 package rotation

@@ -94,7 +94,7 @@ func isDoubted(srv *server.Server) bool { return srv.Doubt() != "" }
 
 // isCandidate reports whether nothing but a doubt keeps a server from getting clients.
 func isCandidate(srv *server.Server) bool {
-	return isDoubted(srv) && !srv.IsMarked() && srv.Weight() > 0
+	return isDoubted(srv) && !srv.IsTakenOut() && srv.Weight() > 0
 }
 
 // CanTakeClients reports whether a server has a weight, and is up without the help of a force.
@@ -107,7 +107,7 @@ func roleOf(srv *server.Server) model.Role { return srv.View(nil).Role() }
 // promotedServers returns the former standbys that claim the primary role and can take over.
 func (s Service) promotedServers() (promoted server.List) {
 	for _, srv := range s.Servers {
-		if srv.WasPromoted() && !srv.IsMarked() {
+		if srv.WasPromoted() && !srv.IsTakenOut() {
 			promoted = append(promoted, srv)
 		}
 	}

@@ -23,7 +23,7 @@ func withDoubted(c scene, role model.Role, doubts ...model.Doubt) Service {
 		passed := monitor.FromResult(&decl.Checks[0], checks.Result{Outcome: checks.Pass}, s.Now)
 		srv := server.New(s.Decl, server.Declaration{Server: decl, Failing: true, Doubt: doubt})
 		srv.UseResults(context.Background(), []*monitor.Monitor{passed})
-		srv.Update(model.Mark{}, s.Now)
+		srv.Update(model.AdminState{}, s.Now)
 		s.Servers = append(s.Servers, srv)
 	}
 	s.Find = s.Servers.Find
@@ -33,7 +33,7 @@ func withDoubted(c scene, role model.Role, doubts ...model.Doubt) Service {
 // resolve applies the doubts as the engine does, and names the servers that are up afterwards.
 func resolve(d *Doubts, s Service) string {
 	for _, srv := range d.Resolve(s) {
-		srv.Update(model.Mark{}, s.Now)
+		srv.Update(model.AdminState{}, s.Now)
 	}
 	var up []string
 	for _, srv := range s.Servers {

@@ -84,7 +84,7 @@ func (s Service) failOpenCandidates(now time.Time) (candidates []*server.Server)
 	isDefault := s.Decl.FailOpen != model.FailOpenAll
 	failing := 0
 	for _, srv := range s.Servers {
-		if !srv.StillResponds() || srv.IsMarked() {
+		if !srv.StillResponds() || srv.IsTakenOut() {
 			continue
 		}
 		if isDefault && srv.HasOwnFault(now) {

@@ -117,14 +117,14 @@ func limitChange(s Service, r Rotation) Rotation {
 		return r
 	}
 
-	wish := plan.Wish{
-		Applied:  s.Applied,
-		Actual:   s.Actual,
-		Desired:  r.Desired,
-		IsDown:   s.isDown,
-		IsMarked: s.isMarked,
+	request := plan.ChangeRequest{
+		Applied:    s.Applied,
+		Actual:     s.Actual,
+		Desired:    r.Desired,
+		IsDown:     s.isDown,
+		IsTakenOut: s.isTakenOut,
 	}
-	r.Step, r.Entry = s.Step.Next(s.Decl.MaxChange, wish, s.Now)
+	r.Step, r.Entry = s.Step.Next(s.Decl.MaxChange, request, s.Now)
 	return r
 }
 
@@ -134,7 +134,7 @@ func (s Service) RoomToChange(inRotation int) int {
 	if !s.hasMaxChange() {
 		return inRotation
 	}
-	return s.Step.Room(s.Decl.MaxChange, s.Members, s.isMarked, inRotation, s.Now)
+	return s.Step.Room(s.Decl.MaxChange, s.Members, s.isTakenOut, inRotation, s.Now)
 }
 
 func (s Service) hasMaxChange() bool { return s.Decl.MaxChange != plan.MaxChange{} }

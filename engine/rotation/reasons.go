@@ -73,7 +73,7 @@ func (n Notes) ofRotation(view *model.ServiceView, srv *model.ServerView) reason
 func (o outcome) overrides(srv *model.ServerView) (all reason.List) {
 	add := func(cause reason.Reason, text string) {
 		// The drain or maintenance of a server already says why its connections finish.
-		isRepeated := cause == reason.Finishing && srv.Mark.Kind != ""
+		isRepeated := cause == reason.Finishing && srv.AdminState.Kind != ""
 		if text != "" && !isRepeated {
 			all.Add(cause.With(text))
 		}

@@ -49,7 +49,7 @@ var rules = []rule{
 	{name: "weight zero", stage: Decide, apply: dropUnusableZeros, explain: explainUnusableZero, reason: reason.UnusableZero},
 	{name: "sorry page", stage: Decide, apply: addSorryPage, explain: explainSorryPage},
 
-	{name: "drains and maintenance", stage: Admit, apply: dropMarked, explain: explainMark},
+	{name: "drains and maintenance", stage: Admit, apply: dropTakenOut, explain: explainAdminState},
 	{name: "deselection", stage: Admit, apply: findDepartures, explain: explainDeparture, reason: reason.Finishing},
 
 	{name: "suspects", stage: Place, apply: zeroSuspects, explain: explainSuspect},

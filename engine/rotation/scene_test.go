@@ -105,11 +105,11 @@ func newServer(service *model.Service, word string) *server.Server {
 
 	switch trait {
 	case "drained":
-		srv.Update(model.Mark{Kind: model.MarkDrain, Why: "new disk"}, time.Now())
+		srv.Update(model.AdminState{Kind: model.AdminDrain, Why: "new disk"}, time.Now())
 	case "suspect":
 		srv.SetSuspension(model.Suspension{Reason: "refuses"})
 	case "unready":
-		srv.Update(model.Mark{}, time.Now())
+		srv.Update(model.AdminState{}, time.Now())
 	}
 	return srv
 }
@@ -120,15 +120,15 @@ func (c scene) run() (Rotation, *model.ServiceView) {
 	r, members := ApplyAll(s, model.Decision{Members: ipvstest.Members(c.decision), Quorum: c.quorum})
 
 	view := &model.ServiceView{
-		Spec:      s.Decl.Spec,
-		Settled:   true,
-		SorryPage: s.Decl.SorryPage != nil,
-		Members:   members,
-		Kept:      r.StandIns,
-		Held:      r.Step.Postponed,
-		Suspects:  s.Suspects(),
-		Draining:  s.Draining,
-		PinnedTo:  r.Pin.Addr,
+		Spec:                s.Decl.Spec,
+		Settled:             true,
+		SorryPage:           s.Decl.SorryPage != nil,
+		Members:             members,
+		AwaitingReplacement: r.StandIns,
+		Held:                r.Step.Postponed,
+		Suspects:            s.Suspects(),
+		Draining:            s.Draining,
+		PinnedTo:            r.Pin.Addr,
 	}
 	for _, srv := range s.Servers {
 		view.Servers = append(view.Servers, srv.View(nil))

@@ -106,14 +106,14 @@ func (s Service) hasServerUp(members []ipvs.Destination) bool {
 	})
 }
 
-// isMarked reports whether the server with an address is drained or in maintenance.
-func (s Service) isMarked(addr netip.AddrPort) bool {
+// isTakenOut reports whether the server with an address is drained or in maintenance.
+func (s Service) isTakenOut(addr netip.AddrPort) bool {
 	srv := s.ServerOrRemoved(addr)
-	return srv != nil && srv.IsMarked()
+	return srv != nil && srv.IsTakenOut()
 }
 
 // mayServe reports whether a server is neither down nor drained nor in maintenance. That includes a server that has
 // not been checked yet.
 func mayServe(srv *server.Server) bool {
-	return srv.Health() != model.StateDown && !srv.IsMarked()
+	return srv.Health() != model.StateDown && !srv.IsTakenOut()
 }

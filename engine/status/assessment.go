@@ -53,7 +53,7 @@ func (s ServerStatus) IsForcedButDead() bool { return s.Force != nil && s.Failed
 
 // IsDrained reports whether a drain has removed the server from the IPVS table.
 func (s ServerStatus) IsDrained() bool {
-	return s.State == model.StateDraining && s.Mark != nil && !s.Mark.Out.IsZero()
+	return s.State == model.StateDraining && s.AdminState != nil && !s.AdminState.Out.IsZero()
 }
 
 // StateSince returns since when the server is suspect, or else in its State. The other words of
@@ -62,9 +62,9 @@ func (s ServerStatus) StateSince() time.Time {
 	if s.Suspect != nil {
 		return s.Suspect.Since
 	}
-	hasOlderMark := s.Mark != nil && !s.Mark.Since.IsZero() && s.Mark.Since.Before(s.Since)
-	if hasOlderMark && s.State.IsMarked() {
-		return s.Mark.Since // A drain or maintenance outlasts a restart, whereas Since begins anew.
+	hasOlderAdminState := s.AdminState != nil && !s.AdminState.Since.IsZero() && s.AdminState.Since.Before(s.Since)
+	if hasOlderAdminState && s.State.IsTakenOut() {
+		return s.AdminState.Since // A drain or maintenance outlasts a restart, whereas Since begins anew.
 	}
 	return s.Since
 }

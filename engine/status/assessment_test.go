@@ -11,9 +11,9 @@ func TestTheStateTextReplacesAMisleadingState(t *testing.T) {
 	tests := map[string]ServerStatus{
 		"suspect":     {State: up, Suspect: &SuspectStatus{}},
 		"standby":     {State: down, Standby: true},
-		"drained":     {State: draining, Mark: &model.Mark{Out: noon}},
-		"draining":    {State: draining, Mark: &model.Mark{}},
-		"maintenance": {State: model.StateMaintenance, Mark: &model.Mark{Out: noon}},
+		"drained":     {State: draining, AdminState: &model.AdminState{Out: noon}},
+		"draining":    {State: draining, AdminState: &model.AdminState{}},
+		"maintenance": {State: model.StateMaintenance, AdminState: &model.AdminState{Out: noon}},
 		"degraded":    {State: up, Degraded: true},
 		"unchecked":   {State: up, Unchecked: true},
 		"up":          {State: up, Unchecked: true, NoChecks: true},
@@ -26,7 +26,7 @@ func TestTheStateTextReplacesAMisleadingState(t *testing.T) {
 
 func TestTheTimeOfAState(t *testing.T) {
 	earlier := noon.Add(-time.Hour)
-	oldMark := &model.Mark{Since: earlier}
+	oldAdminState := &model.AdminState{Since: earlier}
 	tests := []struct {
 		name string
 		srv  ServerStatus
@@ -34,10 +34,10 @@ func TestTheTimeOfAState(t *testing.T) {
 	}{
 		{"up", ServerStatus{State: up}, noon},
 		{"suspect", ServerStatus{Suspect: &SuspectStatus{Since: earlier}}, earlier},
-		{"an older drain", ServerStatus{State: draining, Mark: oldMark}, earlier},
-		{"an older maintenance", ServerStatus{State: model.StateMaintenance, Mark: oldMark}, earlier},
-		{"a drain without a time", ServerStatus{State: draining, Mark: &model.Mark{}}, noon},
-		{"down during a drain", ServerStatus{State: down, Mark: oldMark}, noon},
+		{"an older drain", ServerStatus{State: draining, AdminState: oldAdminState}, earlier},
+		{"an older maintenance", ServerStatus{State: model.StateMaintenance, AdminState: oldAdminState}, earlier},
+		{"a drain without a time", ServerStatus{State: draining, AdminState: &model.AdminState{}}, noon},
+		{"down during a drain", ServerStatus{State: down, AdminState: oldAdminState}, noon},
 	}
 	for _, tt := range tests {
 		tt.srv.Since = noon

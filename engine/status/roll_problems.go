@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// rollSteps is for how many steps a roll can keep a server out: the drain after its deadline, the update, and
-	// the recovery. The grace of its mark is the time limit of each.
+	// rollSteps is for how many steps a roll can keep a server out: the drain after its deadline, the update, and the
+	// recovery. The grace of its admin state is the time limit of each.
 	rollSteps = 3
 
 	// rollSlack is how long a roll may take beyond that to end its command, outlast a restart, and say that it has stopped.
@@ -27,7 +27,7 @@ func (s *ServiceStatus) noteRollProblems(v *model.ServiceView, now time.Time) {
 	}
 	drainsEnd := lastDrainEnds(v)
 	for _, srv := range v.Servers {
-		for _, m := range marksOf(srv) {
+		for _, m := range adminStatesOf(srv) {
 			limit := drainsEnd[m.Owner].Add(rollSteps*m.Grace + rollSlack)
 			switch {
 			case m.Owner == model.OwnerOperator.Named(model.StoppedRoll):
@@ -46,7 +46,7 @@ func (s *ServiceStatus) noteRollProblems(v *model.ServiceView, now time.Time) {
 func lastDrainEnds(v *model.ServiceView) map[model.Owner]time.Time {
 	ends := map[model.Owner]time.Time{}
 	extend := func(srv *model.ServerView, deadline time.Time) {
-		for _, m := range marksOf(srv) {
+		for _, m := range adminStatesOf(srv) {
 			if m.Owner.IsRunningRoll() {
 				ends[m.Owner] = schedule.Latest(ends[m.Owner], schedule.Latest(deadline, cmp.Or(m.Out, m.Since)))
 			}
@@ -63,21 +63,21 @@ func lastDrainEnds(v *model.ServiceView) map[model.Owner]time.Time {
 	return ends
 }
 
-func marksOf(srv *model.ServerView) []model.Mark {
-	if srv.Mark.Kind == "" {
+func adminStatesOf(srv *model.ServerView) []model.AdminState {
+	if srv.AdminState.Kind == "" {
 		return nil
 	}
-	return append([]model.Mark{srv.Mark}, srv.OtherMarks...)
+	return append([]model.AdminState{srv.AdminState}, srv.OtherAdminStates...)
 }
 
-func stoppedRoll(m model.Mark) problem.Problem {
+func stoppedRoll(m model.AdminState) problem.Problem {
 	p := problem.New(problem.RollStopped, cmp.Or(m.Why, "a roll stopped at this server"))
 	p.Since = m.Since
 	return p
 }
 
 // interruptedJob sets no beginning, because the drain of a job is older than its interruption.
-func interruptedJob(m model.Mark) problem.Problem {
+func interruptedJob(m model.AdminState) problem.Problem {
 	p := problem.New(problem.RollStopped, "the roll stopped at this server: "+m.RollStopped)
 	if !m.Expires.IsZero() {
 		p.Advice = "Check its update, and run the job again. Its drain expires after the roll's timeout."
@@ -85,7 +85,7 @@ func interruptedJob(m model.Mark) problem.Problem {
 	return p
 }
 
-func killedRoll(m model.Mark, srv *model.ServerView) problem.Problem {
+func killedRoll(m model.AdminState, srv *model.ServerView) problem.Problem {
 	p := problem.New(problem.RollStopped, "a roll has exceeded its time limits at this server, and was probably killed")
 	p.Advice = fmt.Sprintf("Check its release, and end the drain with: luavs resume --owner %s %v", m.Owner.Name(), srv.Destination.Addr)
 	return p.About(m.Owner.Name())

@@ -26,7 +26,7 @@ func TestARollThatHasStoppedOrIsOverdueIsAProblem(t *testing.T) {
 	}
 	for _, tt := range tests {
 		v, srv := healthyView()
-		srv.Mark = model.Mark{Kind: model.MarkDrain, Owner: tt.owner, Grace: tt.grace, Since: noon}
+		srv.AdminState = model.AdminState{Kind: model.AdminDrain, Owner: tt.owner, Grace: tt.grace, Since: noon}
 		v.Draining = []model.Drain{{Destination: srv.Destination, Until: noon.Add(deadline)}}
 		var s ServiceStatus
 

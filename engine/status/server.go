@@ -20,12 +20,12 @@ type ServerStatus struct {
 	Weight int `json:"weight"`
 	Serves int `json:"effective_weight"`
 
-	State  model.State `json:"state"`
-	Since  time.Time   `json:"since"`
-	Reason string      `json:"reason"`
-	Health model.State `json:"health"`
-	Mark   *model.Mark `json:"mark,omitempty"`
-	Force  *Force      `json:"force,omitempty"`
+	State      model.State       `json:"state"`
+	Since      time.Time         `json:"since"`
+	Reason     string            `json:"reason"`
+	Health     model.State       `json:"health"`
+	AdminState *model.AdminState `json:"mark,omitempty"`
+	Force      *Force            `json:"force,omitempty"`
 
 	// Why lists the rules that apply to the server: first to its state, then to its weight, then to its rotation. It is
 	// empty if the server is simply up and in rotation at its declared weight.
@@ -35,14 +35,14 @@ type ServerStatus struct {
 	Flaps int       `json:"flaps,omitempty"`
 	Held  time.Time `json:"held_until,omitzero"`
 
-	Active     uint32        `json:"active_connections"`
-	Inactive   uint32        `json:"inactive_connections"`
-	Stats      Stats         `json:"stats,omitzero"`
-	Checks     []CheckStatus `json:"checks"`
-	OtherMarks []model.Mark  `json:"other_marks,omitempty"`
-	Returned   time.Time     `json:"returned,omitzero"`
+	Active           uint32             `json:"active_connections"`
+	Inactive         uint32             `json:"inactive_connections"`
+	Stats            Stats              `json:"stats,omitzero"`
+	Checks           []CheckStatus      `json:"checks"`
+	OtherAdminStates []model.AdminState `json:"other_marks,omitempty"`
+	Returned         time.Time          `json:"returned,omitzero"`
 
-	// ClusterDrain is the progress of the Mark on the directors that share it, or nil without a Mark or share.
+	// ClusterDrain is the progress of the AdminState on the directors that share it, or nil without an AdminState or share.
 	ClusterDrain *cluster.DrainProgress `json:"cluster_drain,omitempty"`
 
 	// Tags are those with which the server was declared, added or listed.
@@ -167,9 +167,9 @@ func serverStatus(v *model.ServerView, declaredTags model.Tags) ServerStatus {
 	if c := v.Force; c != nil {
 		s.Force = &Force{By: c.By, Why: c.Why, Since: c.Since, Expires: c.Expires()}
 	}
-	if v.Mark.Kind != "" {
-		s.Mark = &v.Mark
-		s.OtherMarks = v.OtherMarks
+	if v.AdminState.Kind != "" {
+		s.AdminState = &v.AdminState
+		s.OtherAdminStates = v.OtherAdminStates
 	}
 	for i, c := range v.Checks {
 		s.Checks[i] = checkStatus(c)

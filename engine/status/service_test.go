@@ -18,7 +18,7 @@ func TestAStatusOmitsWhatIsAsDeclared(t *testing.T) {
 	expect(t, "keep", s.Keep, "")
 	expect(t, "guest", s.Members[0].Guest, false)
 	expect(t, "the declared weight", s.Servers[0].DeclaredWeight, nil)
-	expect(t, "the mark", s.Servers[0].Mark, nil)
+	expect(t, "the mark", s.Servers[0].AdminState, nil)
 	expect(t, "no checks", s.Servers[0].NoChecks, false)
 	expect(t, "the label", s.Servers[0].Checks[0].DisplayName, "")
 }

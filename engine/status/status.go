@@ -13,8 +13,8 @@ import (
 // Status is the state of a director and all its policies. Its JSON form is what luavs status --json prints.
 type Status struct {
 	// Policies are sorted by name. Paths has the figures of the data-path checks, which all policies share.
-	Policies []PolicyStatus       `json:"policies"`
-	Paths    datapath.PathFigures `json:"paths"`
+	Policies []PolicyStatus     `json:"policies"`
+	Paths    datapath.PathStats `json:"paths"`
 
 	// These repeat some of Open as text. In this order, they say which policy files were
 	// rejected, why the state cannot be saved, which saved state was lost, and which TLS files cannot be used.
@@ -84,7 +84,7 @@ type PolicyStatus struct {
 	// Removed is true if the policy's file is gone, and its virtual servers are being removed.
 	Removed bool `json:"removed,omitempty"`
 
-	Figures  model.PolicyStats `json:"figures"`
+	Stats    model.PolicyStats `json:"figures"`
 	Services []ServiceStatus   `json:"services"`
 
 	// Usage is nil if the policy has no code.

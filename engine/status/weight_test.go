@@ -10,7 +10,7 @@ import (
 )
 
 func TestTheReasonOfAWeightNamesItsCommand(t *testing.T) {
-	tests := map[string]model.Command{
+	tests := map[string]model.Override{
 		"a command":                           {},
 		history.ByPolicy:                      {Owner: model.OwnerPolicy},
 		"maria: leak":                         {By: "maria", Why: "leak"},
@@ -19,7 +19,7 @@ func TestTheReasonOfAWeightNamesItsCommand(t *testing.T) {
 	for want, command := range tests {
 		v, srv := healthyView()
 		srv.Configured = 3
-		v.Weights = []*model.CommandRecord{{Command: command, Server: srv.Destination.Addr, Since: noon}}
+		v.Weights = []*model.OverrideRecord{{Override: command, Server: srv.Destination.Addr, Since: noon}}
 		expect(t, "the reason", OfService(v).Servers[0].WeightReason, "weight 3 instead of 10, set by "+want)
 	}
 }

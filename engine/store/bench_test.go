@@ -12,17 +12,17 @@ import (
 // fillStore saves 2,000 services, each with five servers that have one check.
 func fillStore(b *testing.B, s *Store) {
 	now := time.Now()
-	check := model.KeptCheck{
+	check := model.SavedCheck{
 		ID:     `check.http {path="/healthz", every="2s"}`,
 		State:  model.StateUp,
 		Reason: "status 200",
 		At:     now,
 	}
 	for i := range 2000 {
-		service := &model.Kept{Policy: "/etc/luavs/web.lua", Name: fmt.Sprint("web", i)}
+		service := &model.SavedService{Policy: "/etc/luavs/web.lua", Name: fmt.Sprint("web", i)}
 		for n := range 5 {
 			ip := netip.AddrFrom4([4]byte{192, 168, byte(i), byte(n)})
-			service.Servers = append(service.Servers, model.KeptServer{
+			service.Servers = append(service.Servers, model.SavedServer{
 				Addr:     netip.AddrPortFrom(ip, 80),
 				State:    model.StateUp,
 				Health:   model.StateUp,
@@ -31,10 +31,10 @@ func fillStore(b *testing.B, s *Store) {
 				Serves:   true,
 				Weight:   1,
 				Declared: 1,
-				Checks:   []model.KeptCheck{check},
+				Checks:   []model.SavedCheck{check},
 			})
 		}
-		s.Keep(vip(i), service)
+		s.Save(vip(i), service)
 	}
 	must(b, s.write())
 }
@@ -65,7 +65,7 @@ func BenchmarkWrite(b *testing.B) {
 	fillStore(b, s)
 
 	for b.Loop() {
-		s.Keep(vip(7), serviceOf("a.lua"))
+		s.Save(vip(7), serviceOf("a.lua"))
 		must(b, s.write())
 	}
 }

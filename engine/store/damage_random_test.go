@@ -72,7 +72,7 @@ func openAndUse(t *testing.T, data []byte) (wasRead bool) {
 	s, err := Open(dir, discardLog)
 	must(t, err)
 	wasRead = s.Recall() != nil
-	s.Keep(vip(1), serviceOf("b.lua"))
+	s.Save(vip(1), serviceOf("b.lua"))
 	must(t, s.write())
 	s.close()
 

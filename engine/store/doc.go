@@ -10,7 +10,7 @@
 //
 //	meta      format                 "luavs 1"
 //	meta      checksum               of all other entries; missing before 0.3.0
-//	services  tcp 10.0.0.1:80        model.Kept as JSON
+//	services  tcp 10.0.0.1:80        model.SavedService as JSON
 //	values    POLICY NUL NAME        {"value": ..., "expires": time} as JSON
 //	versions  POLICY                 Version as JSON, sealed with the key: it contains passwords
 //	records   OWNER NUL KEY          JSON: the journal, jobs, hashes of the keys of the dashboard and the API

@@ -25,7 +25,7 @@ var createMissing = flag.Bool("write", false, "create the missing state.db files
 // tests with -write to create its state.db.
 type fixture struct {
 	dir      string
-	services map[ipvs.ServiceKey]*model.Kept
+	services map[ipvs.ServiceKey]*model.SavedService
 	versions map[string]Version
 
 	// The key of a value is its policy and its name, joined by keySeparator.
@@ -112,14 +112,14 @@ func (f fixture) createStateFile(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	for key, service := range f.services {
-		s.Keep(key, service)
+		s.Save(key, service)
 	}
 	for key, v := range f.values {
 		policy, name, _ := strings.Cut(key, keySeparator)
 		must(t, s.Values(policy).Set(name, v.JSON, v.Expires))
 	}
 	for policy, v := range f.versions {
-		must(t, s.KeepVersion(policy, &v))
+		must(t, s.SaveVersion(policy, &v))
 	}
 	s.stop()
 

@@ -9,7 +9,7 @@ import (
 
 // redactSecrets redacts the passwords and tokens that release 0.1.0 saved in the identities of checks and the URLs of
 // server sources. It reports whether anything changed.
-func redactSecrets(service *model.Kept) (changed bool) {
+func redactSecrets(service *model.SavedService) (changed bool) {
 	redact := func(text *string, redacted string) {
 		if *text != redacted {
 			*text = redacted

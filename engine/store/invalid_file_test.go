@@ -60,7 +60,7 @@ func TestAnInvalidStateFileIsSetAsideAndReplaced(t *testing.T) {
 			s.expectLogged(tt.wantReason)
 
 			// The new file works.
-			s.Keep(vip(1), serviceOf("a.lua"))
+			s.Save(vip(1), serviceOf("a.lua"))
 			s.restart().expectServices(1)
 		})
 	}

@@ -16,15 +16,15 @@ func usedDirectory(t *testing.T) string {
 	dir := t.TempDir()
 	s := open(t, dir)
 	for i := range 3 {
-		s.Keep(vip(i), serviceOf("a.lua"))
+		s.Save(vip(i), serviceOf("a.lua"))
 	}
 	s.sync()
 
-	s.Keep(vip(0), nil)
-	s.Keep(vip(1), serviceOf("b.lua"))
-	s.Records("yield").Keep("front", "maria")
+	s.Save(vip(0), nil)
+	s.Save(vip(1), serviceOf("b.lua"))
+	s.Records("yield").Save("front", "maria")
 	must(t, s.Values("a.lua").Set("n", []byte("12345"), noExpiry))
-	must(t, s.KeepVersion("a.lua", &Version{Text: []byte("text")}))
+	must(t, s.SaveVersion("a.lua", &Version{Text: []byte("text")}))
 
 	s = s.restart()
 	s.stop()
@@ -112,7 +112,7 @@ func expectLossUntilAcknowledged(t *testing.T, dir, loss string) {
 	}
 
 	// The policy is loaded, which replaces a version that could not be decrypted.
-	must(t, s.KeepVersion("a.lua", &Version{}))
+	must(t, s.SaveVersion("a.lua", &Version{}))
 	_, noticePath, _ := strings.Cut(loss, ": rm ")
 	must(t, os.Remove(noticePath))
 	time.Sleep(time.Minute)

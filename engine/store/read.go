@@ -159,7 +159,7 @@ func (c content) readBucket(tx *bolt.Tx, name string) error {
 // loadServices parses the saved services for [Store.Recall]. It also cleans s.desired, the content that the file is to
 // have: unreadable entries are dropped, and entries that contain secrets are replaced with redacted ones.
 func (s *Store) loadServices() {
-	s.servicesAtOpen = map[ipvs.ServiceKey]*model.Kept{}
+	s.servicesAtOpen = map[ipvs.ServiceKey]*model.SavedService{}
 	for e, text := range s.desired {
 		if e.bucket != bucketServices {
 			continue
@@ -169,7 +169,7 @@ func (s *Store) loadServices() {
 			s.dropUnreadable(e)
 			continue
 		}
-		service := new(model.Kept)
+		service := new(model.SavedService)
 		if err := json.Unmarshal(text, service); err != nil {
 			s.dropUnreadable(e)
 			continue

@@ -14,9 +14,9 @@ type Records struct {
 // Records returns the records of an owner. The store does not limit their number or size, so the owner must.
 func (s *Store) Records(owner string) Records { return Records{store: s, prefix: owner + keySeparator} }
 
-// Keep saves a value as JSON, without waiting for the disk. The value is encoded later, so the caller must not change
+// Save saves a value as JSON, without waiting for the disk. The value is encoded later, so the caller must not change
 // it afterwards. A nil value deletes the record.
-func (r Records) Keep(key string, value any) {
+func (r Records) Save(key string, value any) {
 	r.store.put(entry{bucketRecords, r.prefix + key}, value)
 }
 

@@ -8,7 +8,7 @@ import (
 
 func TestRecordsCanBeRecalledWhileTheStoreWrites(t *testing.T) {
 	s := open(t, t.TempDir())
-	s.Records("reader").Keep("colour", "red")
+	s.Records("reader").Save("colour", "red")
 	s = s.restart()
 
 	var reader sync.WaitGroup
@@ -21,7 +21,7 @@ func TestRecordsCanBeRecalledWhileTheStoreWrites(t *testing.T) {
 		}
 	})
 	for i := range 1000 {
-		s.Records("writer").Keep(strconv.Itoa(i), i)
+		s.Records("writer").Save(strconv.Itoa(i), i)
 	}
 	reader.Wait()
 }

@@ -56,11 +56,11 @@ func TestTheNextWriteReplacesAFileThatWasDamagedWhileOpen(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			s := open(t, dir)
-			s.Keep(vip(1), serviceOf("a.lua"))
+			s.Save(vip(1), serviceOf("a.lua"))
 			s.sync()
 			must(t, damage(filepath.Join(dir, fileName)))
 
-			s.Keep(vip(2), serviceOf("a.lua"))
+			s.Save(vip(2), serviceOf("a.lua"))
 			s.sync()
 
 			s.restart().expectServices(2)
@@ -73,12 +73,12 @@ func TestAWriteFailsIfADirectoryHasReplacedTheFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, fileName)
 	s := open(t, dir)
-	s.Keep(vip(1), serviceOf("a.lua"))
+	s.Save(vip(1), serviceOf("a.lua"))
 	s.sync()
 	must(t, os.Remove(path))
 	must(t, os.Mkdir(path, 0o700))
 
-	s.Keep(vip(2), serviceOf("a.lua"))
+	s.Save(vip(2), serviceOf("a.lua"))
 	err := s.Sync(t.Context())
 
 	if err == nil {
@@ -89,7 +89,7 @@ func TestAWriteFailsIfADirectoryHasReplacedTheFile(t *testing.T) {
 func TestALockedFileIsAnErrorThatNamesTheProcessAndIsNotSetAside(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.Keep(vip(1), serviceOf("a.lua"))
+	s.Save(vip(1), serviceOf("a.lua"))
 	s.stop()
 	locked, err := os.Open(filepath.Join(dir, fileName))
 	must(t, err)
@@ -137,7 +137,7 @@ func TestOverlappingPagesDoNotCrashTheProcess(t *testing.T) {
 	makePagesOverlap(t, path)
 
 	for i := range services {
-		s.Keep(vip(i), serviceOf("b.lua"))
+		s.Save(vip(i), serviceOf("b.lua"))
 	}
 	s.sync()
 
@@ -171,14 +171,14 @@ func makePagesOverlap(t *testing.T, path string) {
 func TestTheKeyIsRewrittenWithTheStateFile(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.Keep(vip(1), serviceOf("a.lua"))
+	s.Save(vip(1), serviceOf("a.lua"))
 	s.sync()
 	want, err := os.ReadFile(s.keyPath())
 	must(t, err)
 	must(t, os.Remove(s.keyPath()))
 	must(t, os.Remove(filepath.Join(dir, fileName)))
 
-	s.Keep(vip(2), serviceOf("a.lua"))
+	s.Save(vip(2), serviceOf("a.lua"))
 	s.sync()
 
 	got, err := os.ReadFile(s.keyPath())

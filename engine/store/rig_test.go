@@ -128,10 +128,10 @@ func vip(n int) ipvs.ServiceKey {
 }
 
 // serviceOf returns the saved state of a service of a policy, with fields of many different types.
-func serviceOf(policy string) *model.Kept {
+func serviceOf(policy string) *model.SavedService {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)
 	addr := netip.MustParseAddrPort("192.168.0.1:80")
-	check := model.KeptCheck{
+	check := model.SavedCheck{
 		ID:     "tcp",
 		State:  model.StateDown,
 		Streak: 1,
@@ -142,7 +142,7 @@ func serviceOf(policy string) *model.Kept {
 		Memory: "m",
 		At:     at,
 	}
-	server := model.KeptServer{
+	server := model.SavedServer{
 		Addr:      addr,
 		State:     model.StateDown,
 		Since:     at,
@@ -155,13 +155,13 @@ func serviceOf(policy string) *model.Kept {
 		Held:      time.Minute,
 		HeldUntil: at.Add(time.Minute),
 		RampSince: at.Add(time.Second),
-		Checks:    []model.KeptCheck{check},
-		Combined:  &model.KeptCheck{State: model.StateDown, Reason: "two of three"},
+		Checks:    []model.SavedCheck{check},
+		Combined:  &model.SavedCheck{State: model.StateDown, Reason: "two of three"},
 	}
-	return &model.Kept{
+	return &model.SavedService{
 		Policy:  policy,
-		Step:    &model.KeptStep{Since: at, Began: []netip.AddrPort{addr}},
-		Servers: []model.KeptServer{server},
+		Step:    &model.SavedStep{Since: at, Began: []netip.AddrPort{addr}},
+		Servers: []model.SavedServer{server},
 	}
 }
 

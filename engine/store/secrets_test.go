@@ -15,17 +15,17 @@ import (
 // is given and only redacts when it opens a file, so the test can write such a file itself.
 func TestSecretsThatAnOldReleaseSavedAreRedactedAtTheNextStart(t *testing.T) {
 	const password = "hunter2"
-	server := model.KeptServer{
+	server := model.SavedServer{
 		Addr:   netip.MustParseAddrPort("192.168.0.1:80"),
-		Checks: []model.KeptCheck{{ID: `tcp port=6379 send="AUTH hunter2" expect=+OK`, Streak: 1}},
+		Checks: []model.SavedCheck{{ID: `tcp port=6379 send="AUTH hunter2" expect=+OK`, Streak: 1}},
 	}
 	discovered := model.Added{
-		Origin: "http http://10.0.0.1/?token=hunter2",
-		Member: model.Member{Addr: netip.MustParseAddrPort("192.168.0.2:80")},
+		Origin:        "http http://10.0.0.1/?token=hunter2",
+		DynamicServer: model.DynamicServer{Addr: netip.MustParseAddrPort("192.168.0.2:80")},
 	}
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.Keep(vip(1), &model.Kept{Policy: "a.lua", Servers: []model.KeptServer{server}, Added: []model.Added{discovered}})
+	s.Save(vip(1), &model.SavedService{Policy: "a.lua", Servers: []model.SavedServer{server}, Added: []model.Added{discovered}})
 	s.stop()
 	if !bytes.Contains(readStateFile(t, dir), []byte(password)) {
 		t.Fatal("the old file lacks the password, want it there for this test")
@@ -55,7 +55,7 @@ func TestSecretsThatAnOldReleaseSavedAreRedactedAtTheNextStart(t *testing.T) {
 func directoryWithPolicy(t *testing.T, source string) string {
 	dir := t.TempDir()
 	s := open(t, dir)
-	must(t, s.KeepVersion("a.lua", &Version{Text: []byte(source)}))
+	must(t, s.SaveVersion("a.lua", &Version{Text: []byte(source)}))
 	s.stop()
 	return dir
 }

@@ -30,17 +30,17 @@ func TestOpenCreatesAMissingDirectoryWithAnEmptyState(t *testing.T) {
 func TestTheLatestStateOfEachServiceSurvivesRestarts(t *testing.T) {
 	replaced, deleted, added := vip(1), vip(2), ipvs.MarkKey(7, ipvs.INET6)
 	s := open(t, t.TempDir())
-	s.Keep(replaced, serviceOf("a.lua"))
-	s.Keep(deleted, serviceOf("a.lua"))
+	s.Save(replaced, serviceOf("a.lua"))
+	s.Save(deleted, serviceOf("a.lua"))
 	s.sync()
 
 	// These changes are not synced, so the shutdown has to write them.
-	s.Keep(replaced, serviceOf("b.lua"))
-	s.Keep(deleted, nil)
-	s.Keep(added, serviceOf("b.lua"))
+	s.Save(replaced, serviceOf("b.lua"))
+	s.Save(deleted, nil)
+	s.Save(added, serviceOf("b.lua"))
 
 	// Each start writes a new file, so the second restart tests the file that the first has written.
-	want := map[ipvs.ServiceKey]*model.Kept{replaced: serviceOf("b.lua"), added: serviceOf("b.lua")}
+	want := map[ipvs.ServiceKey]*model.SavedService{replaced: serviceOf("b.lua"), added: serviceOf("b.lua")}
 	for range 2 {
 		s = s.restart()
 		if diff := cmp.Diff(want, s.Recall(), equalAddrs); diff != "" {
@@ -119,13 +119,13 @@ func TestAFailedWriteIsLoggedOnceAndRetried(t *testing.T) {
 	dir, elsewhere := filepath.Join(parent, "state"), filepath.Join(parent, "elsewhere")
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, dir)
-		s.Keep(vip(1), serviceOf("a.lua"))
+		s.Save(vip(1), serviceOf("a.lua"))
 		s.sync()
 
 		// Writes fail while the directory is missing.
 		must(t, os.Rename(dir, elsewhere))
 		time.Sleep(minPause)
-		s.Keep(vip(2), serviceOf("a.lua"))
+		s.Save(vip(2), serviceOf("a.lua"))
 		wantError(t, s.Sync(t.Context()), "no such file")
 		if got := s.Problem(); !strings.Contains(got, "no such file") {
 			t.Errorf("got the problem %q, want it to name the missing file", got)
@@ -153,7 +153,7 @@ func TestSyncWaitsNeitherForThePauseBetweenWritesNorForARetry(t *testing.T) {
 		start := time.Now()
 
 		for n := range 3 {
-			s.Keep(vip(n), serviceOf("a.lua"))
+			s.Save(vip(n), serviceOf("a.lua"))
 			s.sync()
 		}
 		if got := time.Since(start); got > 0 {
@@ -162,7 +162,7 @@ func TestSyncWaitsNeitherForThePauseBetweenWritesNorForARetry(t *testing.T) {
 
 		must(t, os.Rename(dir, filepath.Join(parent, "elsewhere")))
 		for n := range 3 {
-			s.Keep(vip(n), serviceOf("b.lua"))
+			s.Save(vip(n), serviceOf("b.lua"))
 			wantError(t, s.Sync(t.Context()), "no such file")
 		}
 		if got := time.Since(start); got > 0 {
@@ -174,7 +174,7 @@ func TestSyncWaitsNeitherForThePauseBetweenWritesNorForARetry(t *testing.T) {
 func TestAVolatileStoreSavesNothingAndHasNoProblem(t *testing.T) {
 	s := Volatile()
 
-	s.Keep(vip(1), serviceOf("a.lua"))
+	s.Save(vip(1), serviceOf("a.lua"))
 
 	if s.Lasts() {
 		t.Error("Lasts returned true, want false")

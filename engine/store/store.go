@@ -51,7 +51,7 @@ type Store struct {
 	mu sync.Mutex
 
 	// servicesAtOpen and versionsAtOpen have what Open found, until Recall and RecallVersions hand it out.
-	servicesAtOpen map[ipvs.ServiceKey]*model.Kept
+	servicesAtOpen map[ipvs.ServiceKey]*model.SavedService
 	versionsAtOpen map[string]Version
 
 	// pending has the values for the next write. A nil value deletes its entry.
@@ -116,9 +116,9 @@ func (s *Store) String() string {
 	return s.dir
 }
 
-// Keep saves the state of a service in place of the older one. Nil deletes it, which means that LuaVS no longer owns
-// the service. Keep implements [model.Keeper].
-func (s *Store) Keep(key ipvs.ServiceKey, k *model.Kept) {
+// Save saves the state of a service in place of the older one. Nil deletes it, which means that LuaVS no longer owns
+// the service. Keep implements [model.Saver].
+func (s *Store) Save(key ipvs.ServiceKey, k *model.SavedService) {
 	e := entry{bucketServices, key.String()}
 	if k == nil {
 		// A nil pointer inside an interface would not compare equal to nil.
@@ -129,8 +129,8 @@ func (s *Store) Keep(key ipvs.ServiceKey, k *model.Kept) {
 }
 
 // Recall returns the services that the state file had when the store was opened, or nil if it had none. A second call
-// returns nil. Recall implements [model.Keeper].
-func (s *Store) Recall() map[ipvs.ServiceKey]*model.Kept {
+// returns nil. Recall implements [model.Saver].
+func (s *Store) Recall() map[ipvs.ServiceKey]*model.SavedService {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := s.servicesAtOpen
@@ -175,7 +175,7 @@ func trySignal(c chan<- struct{}) {
 }
 
 // Sync writes all changes immediately, and waits until they are on the disk. If that fails, or the last write has
-// failed, it returns the error and does not wait for a retry. Sync implements [model.Keeper].
+// failed, it returns the error and does not wait for a retry. Sync implements [model.Saver].
 func (s *Store) Sync(ctx context.Context) error {
 	if !s.Lasts() {
 		return nil

@@ -31,9 +31,9 @@ type Version struct {
 	Followed json.RawMessage `json:"followed,omitempty"`
 }
 
-// KeepVersion saves the last good version of a policy in place of an older one. Nil deletes it. An error also deletes
+// SaveVersion saves the last good version of a policy in place of an older one. Nil deletes it. An error also deletes
 // the older version, because that is no longer the last good one.
-func (s *Store) KeepVersion(policy string, v *Version) error {
+func (s *Store) SaveVersion(policy string, v *Version) error {
 	if !s.Lasts() {
 		return nil
 	}
@@ -162,7 +162,7 @@ func (s *Store) keepVersionsOnly(policies []string) {
 	s.mu.Unlock()
 	for _, policy := range known {
 		if !slices.Contains(policies, policy) {
-			s.KeepVersion(policy, nil)
+			s.SaveVersion(policy, nil)
 		}
 	}
 }

@@ -17,17 +17,17 @@ func TestAVersionThatExceedsTheTotalLimitIsRefusedAndDeletesItsPredecessor(t *te
 	dir := t.TempDir()
 	s, err := Open(dir, discardLog)
 	must(t, err)
-	must(t, s.KeepVersion("growing.lua", new(versionOf("growing.lua"))))
-	must(t, s.KeepVersion("other.lua", new(versionOf("other.lua"))))
+	must(t, s.SaveVersion("growing.lua", new(versionOf("growing.lua"))))
+	must(t, s.SaveVersion("other.lua", new(versionOf("other.lua"))))
 	must(t, s.write())
 
 	// JSON makes this version a third larger, so only one of its size fits.
 	large := &Version{Text: make([]byte, MaxVersions/2)}
-	must(t, s.KeepVersion("large.lua", large))
-	err = s.KeepVersion("growing.lua", large)
+	must(t, s.SaveVersion("large.lua", large))
+	err = s.SaveVersion("growing.lua", large)
 	wantError(t, err, "over 67108864 bytes")
 
-	must(t, s.KeepVersion("large.lua", nil))
+	must(t, s.SaveVersion("large.lua", nil))
 	must(t, s.write())
 	s.close()
 	want := map[string]Version{"other.lua": versionOf("other.lua")}

@@ -25,7 +25,7 @@ func versionOf(policy string) Version {
 func (s *runningStore) keepVersions(policies ...string) {
 	s.t.Helper()
 	for _, policy := range policies {
-		must(s.t, s.KeepVersion(policy, new(versionOf(policy))))
+		must(s.t, s.SaveVersion(policy, new(versionOf(policy))))
 	}
 }
 
@@ -44,7 +44,7 @@ func (s *runningStore) expectVersions(policies ...string) {
 func TestVersionsSurviveRestartsUntilTheyAreDeleted(t *testing.T) {
 	s := open(t, t.TempDir())
 	s.keepVersions("a.lua", "b.lua", "c.lua", "d.lua")
-	must(t, s.KeepVersion("b.lua", nil))
+	must(t, s.SaveVersion("b.lua", nil))
 	s = s.restart()
 	s.expectVersions("a.lua", "c.lua", "d.lua")
 
@@ -87,7 +87,7 @@ func TestVersionsThatOthersCouldHaveWrittenAreDropped(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	s.keepVersions("a.lua")
-	s.Keep(vip(1), serviceOf("a.lua"))
+	s.Save(vip(1), serviceOf("a.lua"))
 	s.stop()
 	must(t, os.Chmod(filepath.Join(dir, fileName), 0o622))
 

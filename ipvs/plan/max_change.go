@@ -42,19 +42,19 @@ type ChangeStep struct {
 	Postponed []ipvs.Destination
 }
 
-// Wish is what a service should become, and what decides how much of that the limit allows.
-type Wish struct {
+// ChangeRequest is what a service should become, and what decides how much of that the limit allows.
+type ChangeRequest struct {
 	Applied *ipvs.Entry // the last one that we applied; nil: none
 	Actual  *ipvs.Entry
 	Desired *ipvs.Entry
 
-	IsMarked func(netip.AddrPort) bool // marked servers do not count towards the limit
-	IsDown   func(netip.AddrPort) bool // servers that are down are removed before others
+	IsTakenOut func(netip.AddrPort) bool // marked servers do not count towards the limit
+	IsDown     func(netip.AddrPort) bool // servers that are down are removed before others
 }
 
 // Next returns the step that a service is in from now on, and the entry that the kernel may
 // hold: the desired one, or that with the servers whose removal is postponed.
-func (c ChangeStep) Next(limit MaxChange, w Wish, now time.Time) (ChangeStep, *ipvs.Entry) {
+func (c ChangeStep) Next(limit MaxChange, w ChangeRequest, now time.Time) (ChangeStep, *ipvs.Entry) {
 	c.Postponed = nil
 	if w.Desired == nil || w.Applied == nil || w.Actual == nil {
 		return c, w.Desired
@@ -64,7 +64,7 @@ func (c ChangeStep) Next(limit MaxChange, w Wish, now time.Time) (ChangeStep, *i
 	if c.isOver(limit, now) {
 		c.Since, c.Before = time.Time{}, inRotation(slices.Clone(present))
 	}
-	before := Exclude(c.Before, w.IsMarked)
+	before := Exclude(c.Before, w.IsTakenOut)
 	if len(RemovedFrom(before, desired)) == 0 {
 		return c, w.Desired
 	}
@@ -84,11 +84,11 @@ func (c ChangeStep) isOver(limit MaxChange, now time.Time) bool {
 
 // Room returns how many more servers may leave the rotation in the present step, beyond those that the
 // members already lack.
-func (c ChangeStep) Room(limit MaxChange, members []ipvs.Destination, isMarked func(netip.AddrPort) bool, inRotation int, now time.Time) int {
+func (c ChangeStep) Room(limit MaxChange, members []ipvs.Destination, isTakenOut func(netip.AddrPort) bool, inRotation int, now time.Time) int {
 	if c.isOver(limit, now) {
 		return limit.Allowed(inRotation) - len(c.Postponed)
 	}
-	before := Exclude(c.Before, isMarked)
+	before := Exclude(c.Before, isTakenOut)
 	return limit.Allowed(len(before)) - len(RemovedFrom(before, members))
 }
 

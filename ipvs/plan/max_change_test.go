@@ -32,13 +32,13 @@ func TestAPercentageIsRoundedDownButAllowsOneServer(t *testing.T) {
 var twoPerMinute = plan.MaxChange{Servers: 2, Within: time.Minute}
 
 // wishOf returns the wish to change the destinations of a service, in which no server is down or marked.
-func wishOf(actual, desired string) plan.Wish {
-	return plan.Wish{
-		Applied:  entryOf("1 rr: " + actual),
-		Actual:   entryOf("1 rr: " + actual),
-		Desired:  entryOf("1 rr: " + desired),
-		IsDown:   isAmong(""),
-		IsMarked: isAmong(""),
+func wishOf(actual, desired string) plan.ChangeRequest {
+	return plan.ChangeRequest{
+		Applied:    entryOf("1 rr: " + actual),
+		Actual:     entryOf("1 rr: " + actual),
+		Desired:    entryOf("1 rr: " + desired),
+		IsDown:     isAmong(""),
+		IsTakenOut: isAmong(""),
 	}
 }
 
@@ -71,7 +71,7 @@ func TestMaxChangePostponesRemovalsBeyondTheLimit(t *testing.T) {
 		step := plan.ChangeStep{Since: now, Before: ipvstest.Members(tt.before)}
 		wish := wishOf(tt.actual, tt.desired)
 		wish.IsDown = isAmong(tt.down)
-		wish.IsMarked = isAmong(tt.marked)
+		wish.IsTakenOut = isAmong(tt.marked)
 
 		step, _ = step.Next(twoPerMinute, wish, now)
 
@@ -118,12 +118,12 @@ func TestAPercentageCountsOnlyServersInRotation(t *testing.T) {
 }
 
 func TestMaxChangeKeepsOnlyServersThatWeAppliedAndTheKernelStillHas(t *testing.T) {
-	for name, change := range map[string]func(*plan.Wish){
-		"the service is being deleted":     func(w *plan.Wish) { w.Desired = nil },
-		"we have not applied anything yet": func(w *plan.Wish) { w.Applied = nil },
-		"the kernel lacks the service":     func(w *plan.Wish) { w.Actual = nil },
-		"another program deleted a server": func(w *plan.Wish) { w.Actual = entryOf("1 rr: 1=1 2=1") },
-		"another program added a server":   func(w *plan.Wish) { w.Applied = entryOf("1 rr: 1=1 2=1") },
+	for name, change := range map[string]func(*plan.ChangeRequest){
+		"the service is being deleted":     func(w *plan.ChangeRequest) { w.Desired = nil },
+		"we have not applied anything yet": func(w *plan.ChangeRequest) { w.Applied = nil },
+		"the kernel lacks the service":     func(w *plan.ChangeRequest) { w.Actual = nil },
+		"another program deleted a server": func(w *plan.ChangeRequest) { w.Actual = entryOf("1 rr: 1=1 2=1") },
+		"another program added a server":   func(w *plan.ChangeRequest) { w.Applied = entryOf("1 rr: 1=1 2=1") },
 	} {
 		wish := wishOf("1=1 2=1 3=1", "")
 		change(&wish)

@@ -40,9 +40,9 @@ type checkObject struct {
 	// fingerprint becomes the Fingerprint of the [model.Check]. It is not complete until the policy has loaded.
 	fingerprint string
 
-	// trigger and sketch tell a check with a function of its own from the others of its server.
-	trigger string
-	sketch  identity.Sketch
+	// trigger and codeHash tell a check with a function of its own from the others of its server.
+	trigger  string
+	codeHash identity.CodeHash
 
 	// label becomes the Label of the [model.Check].
 	label string
@@ -191,7 +191,7 @@ func (cc *checkCollector) declare(L *lua.LState, what, usage string, read checkR
 	read(f, c)
 	if function := c.ownFunction(); function != nil {
 		c.trigger = fmt.Sprint(f.Value("every"), " ", f.Value("cron"))
-		c.sketch = callback.SketchOf(function)
+		c.codeHash = callback.CodeHashOf(function)
 	}
 	if c.group == nil {
 		c.gate = readGate(cc.rt, f)

@@ -121,7 +121,7 @@ func flattenChecks(list []*checkObject) []*checkObject {
 // combines their results. If it has neither, all checks must be up. It is immutable.
 type checkSet struct {
 	checks   []model.Check
-	rule     *model.Rule
+	rule     *model.CheckGroup
 	combiner model.Combiner
 
 	// objects[i] is the declaration from which checks[i] was built.
@@ -176,10 +176,10 @@ type checkSetBuilder struct {
 }
 
 // ruleOf adds the checks of a group to the set, and returns the rule that combines them.
-func (b *checkSetBuilder) ruleOf(group *checkGroup) *model.Rule {
-	rule := &model.Rule{Least: group.minUp}
+func (b *checkSetBuilder) ruleOf(group *checkGroup) *model.CheckGroup {
+	rule := &model.CheckGroup{Least: group.minUp}
 	for _, c := range group.parts {
-		var part model.Part
+		var part model.CheckGroupItem
 		if c.group != nil {
 			b.isNested = true
 			part.Rule = b.ruleOf(c.group)

@@ -58,7 +58,7 @@ func (cc *checkCollector) identifyOne(c *checkObject, owner string, place int, d
 	return cc.rt.Rosters.Declare(cc.undo(), identity.Check, identity.Declaration{
 		Family:     family,
 		Trigger:    c.trigger,
-		Sketch:     c.sketch,
+		CodeHash:   c.codeHash,
 		Place:      place,
 		DefaultKey: defaultKey,
 	})

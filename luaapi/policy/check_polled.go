@@ -15,7 +15,7 @@ import (
 // offerChecksToPoller lets the poller run the protocol checks that need only a bare connection. It must be called after
 // the whole file has run. A simulated policy keeps its checks, because only its own module tcp knows the mocks.
 func offerChecksToPoller(ctx context.Context, rt *runtime, created []*checkObject, files []*compile.Chunk) error {
-	if rt.World != nil || !slices.ContainsFunc(created, (*checkObject).isPlainProtocol) {
+	if rt.Mocks != nil || !slices.ContainsFunc(created, (*checkObject).isPlainProtocol) {
 		return nil
 	}
 	return rt.VM.Do(ctx, func(L *lua.LState) error {
@@ -35,7 +35,8 @@ func offerChecksToPoller(ctx context.Context, rt *runtime, created []*checkObjec
 	})
 }
 
-// isPlainProtocol reports whether a check is of one of [checklib.PolledKinds], and needs neither TLS, a PROXY header nor a file.
+// isPlainProtocol reports whether a check is of one of [checklib.PolledKinds], and needs neither TLS, a PROXY header
+// nor a file.
 func (c *checkObject) isPlainProtocol() bool {
 	d := c.defined
 	if d == nil || !d.builtIn || !slices.Contains(checklib.PolledKinds, d.kind) {

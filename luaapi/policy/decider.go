@@ -85,7 +85,7 @@ func (ld *loader) readPolicyTable(
 	d.service.DeciderTraits.KeepsLate = f.Bool("keeps_late", false)
 	d.decisionInterval = f.Duration("every", 0, settings.MinInterval)
 	if adds := f.Sub("adds"); adds != nil {
-		d.service.Adds = readDestinations(ld.rt, adds, view, base)
+		d.service.SorryServers = readDestinations(ld.rt, adds, view, base)
 	}
 
 	// An invalid address has already been reported, and would only cause more errors in check.

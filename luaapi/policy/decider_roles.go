@@ -96,7 +96,7 @@ func noticeStalls(service *model.Service) {
 		service.Servers[i] = withImpatientChecks(server)
 	}
 	join := service.Join
-	service.Join = func(m model.Member) (model.Server, error) {
+	service.Join = func(m model.DynamicServer) (model.Server, error) {
 		server, err := join(m)
 		return withImpatientChecks(server), err
 	}

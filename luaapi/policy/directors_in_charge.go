@@ -12,7 +12,8 @@ import (
 	"luavs/luaapi/modules/halib"
 )
 
-// servicesJob is the job of the director that is in charge of the virtual servers. Without a vrrp, it also decides on alerts.
+// servicesJob is the job of the director that is in charge of the virtual servers. Without a vrrp, it also decides on
+// alerts.
 const servicesJob = "virtual servers"
 
 // elections finds out which director is in charge of a job of the policy, such as "rolls", so that the job does not run

@@ -47,7 +47,7 @@
 // quick and has no side effects. The commands check and plan, and every reload, depend on that. The functions of an
 // active policy can do all of these things, each in a task of its own.
 //
-// Loading does not stop at the first error. [Mistakes] lists all of them, each with its file, its line and advice.
+// Loading does not stop at the first error. [LoadErrors] lists all of them, each with its file, its line and advice.
 //
 // The VM lock (package vm) guards all Lua values, and vm.Wait releases it. A Go function therefore reads its Lua
 // arguments before it waits, and creates Lua values only afterwards. The state of servers belongs to the engine, and

@@ -48,10 +48,10 @@ var (
 
 // A handler is a Lua function that the policy has registered for some kinds of event.
 type handler struct {
-	kinds  []model.EventKind
-	f      *lua.LFunction
-	sketch identity.Sketch
-	at     host.Position
+	kinds    []model.EventKind
+	f        *lua.LFunction
+	codeHash identity.CodeHash
+	at       host.Position
 
 	// suffix is from [lineCounts.nextSuffix].
 	suffix string
@@ -193,7 +193,7 @@ func readEvent(v lua.LValue) (model.EventKind, error) {
 
 // add registers a handler, and counts its function towards the memory limit of the policy.
 func (hc *handlerCollector) add(h *handler) {
-	h.sketch = callback.SketchOf(h.f)
+	h.codeHash = callback.CodeHashOf(h.f)
 	h.suffix = hc.lines.nextSuffix(hc.rt.VM.Undo(), h.String())
 	hc.rt.VM.Hold(h, h.f)
 	for _, kind := range h.kinds {
@@ -204,7 +204,7 @@ func (hc *handlerCollector) add(h *handler) {
 
 // addOther implements [callback.Env.DeclareHandler].
 func (hc *handlerCollector) addOther(h callback.Handler) {
-	h.Sketch = callback.SketchOf(h.Func)
+	h.CodeHash = callback.CodeHashOf(h.Func)
 	hc.others = append(hc.others, h)
 }
 

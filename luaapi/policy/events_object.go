@@ -127,8 +127,8 @@ func ifEventHas(name string, read eventField) eventField {
 	}
 }
 
-// explain adds [eventObject.missingFieldsNote] to the error of a handler. It modifies a copy, because the VM may return the same
-// error to other callers.
+// explain adds [eventObject.missingFieldsNote] to the error of a handler. It modifies a copy, because the VM may return
+// the same error to other callers.
 func (o *eventObject) explain(err error) error {
 	var e *vm.Error
 	if !errors.As(err, &e) {

@@ -29,9 +29,9 @@ func execScript(ctx context.Context, src string) error {
 }
 
 // requireMistakes returns the Mistakes in err, and ends the test if err is anything else.
-func requireMistakes(t *testing.T, err error) *policy.Mistakes {
+func requireMistakes(t *testing.T, err error) *policy.LoadErrors {
 	t.Helper()
-	mistakes, ok := errors.AsType[*policy.Mistakes](err)
+	mistakes, ok := errors.AsType[*policy.LoadErrors](err)
 	if !ok {
 		t.Fatalf("got the error %v of type %[1]T, want *Mistakes", err)
 	}
@@ -245,7 +245,7 @@ func TestACancelledLoadDoesNotBlameThePolicy(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got the error %v, want %v", err, context.Canceled)
 	}
-	if mistakes, ok := errors.AsType[*policy.Mistakes](err); ok {
+	if mistakes, ok := errors.AsType[*policy.LoadErrors](err); ok {
 		t.Errorf("got the mistakes %v, want another type of error", mistakes)
 	}
 }

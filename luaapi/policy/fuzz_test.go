@@ -131,7 +131,7 @@ func FuzzLoad(f *testing.F) {
 }
 
 // expectMessagesForTheUser expects at least one mistake, and none that is empty or comes from a recovered panic.
-func expectMessagesForTheUser(t *testing.T, mistakes *policy.Mistakes) {
+func expectMessagesForTheUser(t *testing.T, mistakes *policy.LoadErrors) {
 	t.Helper()
 	if len(mistakes.List) == 0 {
 		t.Error("got an empty list of mistakes, want at least one")

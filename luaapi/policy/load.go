@@ -91,8 +91,8 @@ type Options struct {
 	// Describe, Strict, Uses and Full.
 	VM vm.Options
 
-	// World replaces the network, programs and files with simulations, for policy tests. It is nil in production.
-	World *host.World
+	// Mocks replaces the network, programs and files with simulations, for policy tests. It is nil in production.
+	Mocks *host.Mocks
 
 	// Failed is called when a function of the policy fails with a different error than at its last run. The problem
 	// is the kind that the status lists for it. Failed may be called from any goroutine, and may be nil.
@@ -103,7 +103,7 @@ type Options struct {
 }
 
 // Load runs the policy file with the given path and source, and returns what it declares. Loading has no effect outside
-// the returned Policy. Unless ctx is cancelled, an error is a [*Mistakes] that lists everything that is wrong with the
+// the returned Policy. Unless ctx is cancelled, an error is a [*LoadErrors] that lists everything that is wrong with the
 // file.
 func Load(ctx context.Context, path string, src []byte, o Options) (*Policy, error) {
 	chunk, err := compile.Parse(path, src)
@@ -125,8 +125,8 @@ func Load(ctx context.Context, path string, src []byte, o Options) (*Policy, err
 	host.EndCSVIndex(rt.VM.State())
 	ld.undo().Commit()
 	p := ld.buildPolicy()
-	if o.World != nil && o.World.Simulate != nil {
-		p.config = o.World.Simulate(p.config)
+	if o.Mocks != nil && o.Mocks.Simulate != nil {
+		p.config = o.Mocks.Simulate(p.config)
 	}
 	return p, nil
 }
@@ -137,7 +137,7 @@ func (ld *loader) discard(ctx context.Context, loadErr error) error {
 	if err := ld.rt.VM.Close(ctx); err != nil {
 		return err
 	}
-	var mistakes *Mistakes
+	var mistakes *LoadErrors
 	if errors.As(loadErr, &mistakes) {
 		mistakes.Files = ld.rt.Folder.Files()
 	}
@@ -152,7 +152,7 @@ func explainSyntaxError(path string, src []byte, err error) error {
 		return asMistakes(err)
 	}
 	text := "this is a keepalived.conf, not a policy: convert it with luavs import " + path + " >web.lua"
-	return &Mistakes{List: []Mistake{{File: path, Line: line, Text: text}}}
+	return &LoadErrors{List: []LoadError{{File: path, Line: line, Text: text}}}
 }
 
 // keepalivedBlock matches the first line of a top-level block in a keepalived.conf, such as "vrrp_instance VI_1 {".
@@ -173,7 +173,7 @@ func keepalivedLine(src []byte) int {
 }
 
 // Exec runs a script once, and waits for the tasks that it starts. Unlike a policy, a script cannot declare anything,
-// and its changes to the kernel apply immediately. The error is a [*Mistakes] if the source has syntax errors, and
+// and its changes to the kernel apply immediately. The error is a [*LoadErrors] if the source has syntax errors, and
 // otherwise the error that the script has raised.
 func Exec(ctx context.Context, name string, src []byte, o Options) error {
 	chunk, err := compile.Parse(name, src)
@@ -216,8 +216,8 @@ func newRuntime(name string, chunk *compile.Chunk, o Options) (*runtime, *loader
 	misuse.Watch(L, rt.Log)
 	misuse.WatchSurplus(L, signatures(), rt.reportSurplus)
 	L.SetFuncs(L.G.Global, o.Globals)
-	if o.World != nil {
-		rt.enterWorld(L, o.World)
+	if o.Mocks != nil {
+		rt.useMocks(L, o.Mocks)
 	}
 	ld.defineGlobals(L, isUsed)
 	return rt, ld
@@ -239,7 +239,7 @@ func newEnv(name string, isUsed func(global string) bool, o Options) *callback.E
 	options.Uses = isUsed
 	options.Describe = stdlib.Describe
 	options.Raised = func(L *lua.LState) { host.CSVIndexOf(L).NoteError(L) }
-	if o.World != nil && o.World.Witness != nil {
+	if o.Mocks != nil && o.Mocks.Witness != nil {
 		options.Bug = host.ReportBug
 	}
 	options.Print = o.Print
@@ -266,7 +266,7 @@ func newHost(name string, log func() *slog.Logger, o Options) *host.Host {
 		Kernel:    o.Kernel,
 		Allow:     o.Allow,
 		Store:     o.Store,
-		World:     o.World,
+		Mocks:     o.Mocks,
 		Diagnosis: o.Diagnosis,
 		Metrics:   cmp.Or(o.Metrics, metrics.NewRegistry()),
 		Folder:    cmp.Or(o.Folder, regularfile.FolderOf(name)),
@@ -286,7 +286,7 @@ func newHost(name string, log func() *slog.Logger, o Options) *host.Host {
 }
 
 // run runs the policy file and validates what it has declared. If the file has errors, run returns all of them as a
-// [*Mistakes].
+// [*LoadErrors].
 func (ld *loader) run(ctx context.Context) error {
 	runErr := ld.rt.VM.RunMain(ctx, ld.files[0].Proto())
 	if runErr == nil {
@@ -332,19 +332,19 @@ func (ld *loader) run(ctx context.Context) error {
 	return ld.setScriptFingerprints(ctx)
 }
 
-// asMistakes converts syntax errors to a [*Mistakes]. It returns other errors unchanged.
+// asMistakes converts syntax errors to a [*LoadErrors]. It returns other errors unchanged.
 func asMistakes(err error) error {
 	var syntaxErrors compile.Errors
 	if !errors.As(err, &syntaxErrors) {
 		return err
 	}
-	mistakes := &Mistakes{}
+	mistakes := &LoadErrors{}
 	for _, e := range syntaxErrors {
 		text := e.Message
 		if e.Hint != "" {
 			text += " (" + e.Hint + ")"
 		}
-		mistakes.List = append(mistakes.List, Mistake{File: e.File, Line: e.Line, Text: text, excerpt: e.Excerpt})
+		mistakes.List = append(mistakes.List, LoadError{File: e.File, Line: e.Line, Text: text, excerpt: e.Excerpt})
 	}
 	return mistakes
 }

@@ -22,7 +22,7 @@ type errorReporter struct {
 
 	// files and mistakes point into the [draft], so that a rollback also removes the errors since its checkpoint.
 	files    *compiledFiles
-	mistakes *Mistakes
+	mistakes *LoadErrors
 }
 
 // errorf records an error in the call at a position.
@@ -39,7 +39,7 @@ func (r *errorReporter) fieldErrorf(at host.Position, field, format string, valu
 // field or the index of an item.
 func (r *errorReporter) pathErrorf(at host.Position, path []string, format string, values ...any) {
 	L := r.rt.VM.State().G.CurrentThread
-	m := Mistake{File: r.rt.Name, Text: fmt.Sprintf(format, values...), row: host.CSVIndexOf(L).InUse(L)}
+	m := LoadError{File: r.rt.Name, Text: fmt.Sprintf(format, values...), row: host.CSVIndexOf(L).InUse(L)}
 	column := unknownColumn
 	if chunk := r.files.find(at.File); chunk != nil {
 		m.File = at.File
@@ -95,7 +95,7 @@ func (r *errorReporter) finishCall(L *lua.LState, at host.Position, funcName str
 const unknownColumn = 0
 
 // add records an error with an excerpt of its line, in which a marker points to the column.
-func (r *errorReporter) add(m Mistake, column int) {
+func (r *errorReporter) add(m LoadError, column int) {
 	if chunk := r.files.find(m.File); chunk != nil {
 		m.excerpt = chunk.Excerpt(m.Line, column)
 		m.Text += chunk.CommentHint(m.Line)
@@ -104,7 +104,7 @@ func (r *errorReporter) add(m Mistake, column int) {
 }
 
 // addAll records errors that already have their positions and excerpts.
-func (r *errorReporter) addAll(mistakes *Mistakes) {
+func (r *errorReporter) addAll(mistakes *LoadErrors) {
 	r.mistakes.List = append(r.mistakes.List, mistakes.List...)
 }
 
@@ -113,10 +113,10 @@ func (r *errorReporter) reportRunError(err error) {
 	if errors.Is(err, errAlreadyReported) {
 		return
 	}
-	m := Mistake{File: r.rt.Name, Text: err.Error()}
+	m := LoadError{File: r.rt.Name, Text: err.Error()}
 	var luaErr *vm.Error
 	if errors.As(err, &luaErr) && luaErr.Line > 0 {
-		m = Mistake{File: luaErr.File, Line: luaErr.Line, Text: luaErr.Message}
+		m = LoadError{File: luaErr.File, Line: luaErr.Line, Text: luaErr.Message}
 	}
 	m.row = host.CSVIndexOf(r.rt.VM.State()).AtError()
 	r.add(m, unknownColumn)
@@ -130,14 +130,14 @@ func (r *errorReporter) reportRepeatedFields() {
 			if repeat.Name == "check" {
 				text += " (several checks are a list: check = { check.tcp {}, check.http {} })"
 			}
-			r.add(Mistake{File: chunk.Name(), Line: repeat.Line, Text: text}, repeat.Column)
+			r.add(LoadError{File: chunk.Name(), Line: repeat.Line, Text: text}, repeat.Column)
 		}
 	}
 }
 
 // hasErrorAt reports whether an error was already recorded for a line.
 func (r *errorReporter) hasErrorAt(at host.Position) bool {
-	return slices.ContainsFunc(r.mistakes.List, func(m Mistake) bool {
+	return slices.ContainsFunc(r.mistakes.List, func(m LoadError) bool {
 		return m.File == at.File && m.Line == at.Line
 	})
 }

@@ -217,7 +217,7 @@ func (m *moduleLoader) readFile(name string) (file string, text []byte, err erro
 // abortOnSyntaxError raises a Lua error because a required file could not be compiled. In a policy, it first records
 // each syntax error with its own position. It does not return.
 func (m *moduleLoader) abortOnSyntaxError(L *lua.LState, err error) {
-	mistakes, isSyntaxError := asMistakes(err).(*Mistakes)
+	mistakes, isSyntaxError := asMistakes(err).(*LoadErrors)
 	if !isSyntaxError || m.rt.Script {
 		raiseVerbatim(L, err.Error())
 	}

@@ -26,7 +26,7 @@ import (
 )
 
 // loadMistakes loads a policy that must be rejected, and returns its configuration errors.
-func loadMistakes(t *testing.T, path, src string, o policy.Options) *policy.Mistakes {
+func loadMistakes(t *testing.T, path, src string, o policy.Options) *policy.LoadErrors {
 	t.Helper()
 	o.Log = policytest.DiscardLog
 	source, err := policy.Load(t.Context(), path, []byte(src), o)
@@ -34,7 +34,7 @@ func loadMistakes(t *testing.T, path, src string, o policy.Options) *policy.Mist
 		source.Close(t.Context())
 		t.Fatal("the policy was accepted, want an error")
 	}
-	mistakes, ok := err.(*policy.Mistakes)
+	mistakes, ok := err.(*policy.LoadErrors)
 	if !ok {
 		t.Fatalf("got the error %v of type %T, want a *Mistakes", err, err)
 	}
@@ -173,7 +173,7 @@ func describeHealthCheck(b *strings.Builder, c model.Check) {
 }
 
 // describeRule returns how many of which checks must pass, with each check as its index: "2 of (0, 1 of (1, 2))".
-func describeRule(rule *model.Rule) string {
+func describeRule(rule *model.CheckGroup) string {
 	var parts []string
 	for _, part := range rule.Parts {
 		if part.Rule != nil {
@@ -192,7 +192,7 @@ type expectedError struct {
 	text string
 }
 
-func (e expectedError) matches(m policy.Mistake) bool {
+func (e expectedError) matches(m policy.LoadError) bool {
 	isInLine := e.line == 0 || e.line == m.Line
 	return isInLine && strings.Contains(m.Text, e.text)
 }

@@ -39,7 +39,7 @@ func (ld *loader) reportUnused() {
 	ld.checks.reportUnused(ld.modules)
 	ld.rt.sources.NoteUnused()
 	if len(ld.mistakes.List) == 0 && ld.declaresNothing() {
-		ld.reporter.add(Mistake{File: ld.rt.Name, Text: describeEmptyPolicy(ld.hints.lines)}, unknownColumn)
+		ld.reporter.add(LoadError{File: ld.rt.Name, Text: describeEmptyPolicy(ld.hints.lines)}, unknownColumn)
 	}
 }
 

@@ -93,7 +93,7 @@ func newLoader(rt *runtime, mainFile *compile.Chunk) *loader {
 // it with package undo.
 type draft struct {
 	files    compiledFiles
-	mistakes Mistakes
+	mistakes LoadErrors
 
 	// Each collector implements the Lua functions for one kind of declaration, and keeps their results.
 	checks   checkCollector

@@ -157,7 +157,7 @@ func (d *dispatcher) inheritableHandlers() []callback.Handler {
 			if runsAgain || kind == model.EventStop || h.canceled.Load() {
 				continue
 			}
-			inheritable = append(inheritable, callback.Handler{Name: h.title(), Trigger: h.trigger(kind), Func: h.f, Sketch: h.sketch})
+			inheritable = append(inheritable, callback.Handler{Name: h.title(), Trigger: h.trigger(kind), Func: h.f, CodeHash: h.codeHash})
 		}
 	}
 	return inheritable

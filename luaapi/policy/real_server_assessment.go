@@ -146,7 +146,7 @@ func isOutdatedFailure(c model.CheckView) bool {
 // isAwaited reports whether a rolling update is waiting for a server to come back, in which case a remedy must not
 // repair it. An update drains a server with a grace period, which begins when it resumes the server.
 func isAwaited(server *model.ServerView) bool {
-	isDrainedWithGrace := server.Mark.Grace > 0
+	isDrainedWithGrace := server.AdminState.Grace > 0
 	isWithinGrace := server.Startup != nil && time.Now().Before(server.Startup.Awaited)
 	return isDrainedWithGrace || isWithinGrace
 }

@@ -17,45 +17,46 @@ import (
 	"luavs/luaapi/bind/work"
 )
 
-// A drain or a maintenance takes a server out of rotation regardless of its health. The engine calls either one a mark
-// ([model.Mark]). Each mark has an owner, so that one party cannot resume a server that another still keeps out.
+// A drain or a maintenance takes a server out of rotation regardless of its health. The engine calls either one an
+// admin state ([model.AdminState]). Each admin state has an owner, so that one party cannot resume a server that
+// another still keeps out.
 
 // drainServer implements rs:drain(why [, options]) and rs:drain { why = ..., deadline = ... }. The Lua method returns
 // true, or nil and an error message. For the option wait, see real_server_wait.go.
 func drainServer(L *lua.LState, rs *realServer) int {
-	return rs.mark(L, "drain", model.MarkDrain)
+	return rs.adminState(L, "drain", model.AdminDrain)
 }
 
 // maintainServer implements rs:maintenance, which has the same arguments and results as rs:drain.
 func maintainServer(L *lua.LState, rs *realServer) int {
-	return rs.mark(L, "maintenance", model.MarkMaintenance)
+	return rs.adminState(L, "maintenance", model.AdminMaintenance)
 }
 
-// mark sets a drain or a maintenance on the server, as the arguments of the Lua method describe it.
-func (rs *realServer) mark(L *lua.LState, method string, kind model.MarkKind) int {
+// adminState sets a drain or a maintenance on the server, as the arguments of the Lua method describe it.
+func (rs *realServer) adminState(L *lua.LState, method string, kind model.AdminKind) int {
 	rs.rt.RequireActive(L, method)
-	request := readReasonAndOptions(L, method, readMarkFields)
-	request.mark.Kind = kind
+	request := readReasonAndOptions(L, method, readAdminStateFields)
+	request.adminState.Kind = kind
 	if request.waits {
 		return rs.markAndWait(L, method, request)
 	}
 
 	host.ReportDrain(L, rs.service, rs.dest.Addr)
-	setMark := func(ctx context.Context) error {
-		if err := rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, request.markFor(ctx), request.keep); err != nil {
+	setAdminState := func(ctx context.Context) error {
+		if err := rs.rt.Handle.TakeOutKeeping(ctx, rs.service, rs.dest.Addr, request.adminStateFor(ctx), request.keep); err != nil {
 			return err
 		}
-		rs.noteMark(ctx, request.mark)
+		rs.noteAdminState(ctx, request.adminState)
 		return nil
 	}
-	act := misuse.Action(func(L *lua.LState) int { return rs.change(L, method, setMark) })
+	act := misuse.Action(func(L *lua.LState) int { return rs.change(L, method, setAdminState) })
 	return act(L)
 }
 
-// noteMark records that the work of a context has taken the server out.
-func (rs *realServer) noteMark(ctx context.Context, mark model.Mark) {
-	// The marks of a remedy are released automatically if its run is cancelled.
-	needsResume := mark.Expires.IsZero() && !isRepair(ctx)
+// noteAdminState records that the work of a context has taken the server out.
+func (rs *realServer) noteAdminState(ctx context.Context, adminState model.AdminState) {
+	// The admin states of a remedy are released automatically if its run is cancelled.
+	needsResume := adminState.Expires.IsZero() && !isRepair(ctx)
 	work.NoteServer(ctx, rs.describeInService(), needsResume)
 }
 
@@ -71,9 +72,9 @@ func (rs *realServer) describeInService() string {
 	return fmt.Sprintf("%v in %v", rs.dest.Addr, rs.service)
 }
 
-// A markRequest holds the arguments of rs:drain or rs:maintenance.
-type markRequest struct {
-	mark model.Mark
+// A adminStateRequest holds the arguments of rs:drain or rs:maintenance.
+type adminStateRequest struct {
+	adminState model.AdminState
 
 	// keep is how many servers must stay in rotation. The request fails if it would leave fewer.
 	keep model.Reserve
@@ -82,13 +83,13 @@ type markRequest struct {
 	waits bool
 }
 
-// markFor returns the mark that the work of a context requests.
-func (r markRequest) markFor(ctx context.Context) model.Mark {
-	mark := r.mark
+// adminStateFor returns the admin state that the work of a context requests.
+func (r adminStateRequest) adminStateFor(ctx context.Context) model.AdminState {
+	adminState := r.adminState
 	if isRepair(ctx) {
-		mark.Owner = cmp.Or(mark.Owner, model.OwnerRemedy)
+		adminState.Owner = cmp.Or(adminState.Owner, model.OwnerRemedy)
 	}
-	return mark
+	return adminState
 }
 
 // readReasonAndOptions reads the arguments of a method such as rs:drain, which are a reason, a table, or both.
@@ -109,23 +110,23 @@ func readReasonAndOptions[T any](L *lua.LState, method string, readFields func(*
 }
 
 // readReasonAndTimes reads the fields why, deadline and duration.
-func readReasonAndTimes(f *args.Fields) model.Mark {
-	mark := model.Mark{Why: checks.OneLine(f.String("why", ""))}
+func readReasonAndTimes(f *args.Fields) model.AdminState {
+	adminState := model.AdminState{Why: checks.OneLine(f.String("why", ""))}
 	if f.Has("deadline") {
-		mark.Until = time.Now().Add(f.Duration("deadline", 0, 0))
+		adminState.Until = time.Now().Add(f.Duration("deadline", 0, 0))
 	}
 	if f.Has("duration") {
-		mark.Expires = time.Now().Add(f.Duration("duration", 0, time.Millisecond))
+		adminState.Expires = time.Now().Add(f.Duration("duration", 0, time.Millisecond))
 	}
-	return mark
+	return adminState
 }
 
-func readMarkFields(f *args.Fields) markRequest {
-	mark := readReasonAndTimes(f)
-	mark.Owner = readOwner(f)
-	mark.Grace = f.Duration("grace", 0, 0)
-	mark.Sessions = f.Bool("sessions", false)
-	request := markRequest{mark: mark, keep: readKeep(f), waits: f.Bool("wait", false)}
+func readAdminStateFields(f *args.Fields) adminStateRequest {
+	adminState := readReasonAndTimes(f)
+	adminState.Owner = readOwner(f)
+	adminState.Grace = f.Duration("grace", 0, 0)
+	adminState.Sessions = f.Bool("sessions", false)
+	request := adminStateRequest{adminState: adminState, keep: readKeep(f), waits: f.Bool("wait", false)}
 	if request.waits && !f.Has("keep") {
 		request.keep = defaultWaitKeep
 	}

@@ -265,7 +265,7 @@ func realServerFields() map[string]serverField {
 			return textOrNil(sv.Reason)
 		}),
 		"drained": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
-			return lua.LBool(!sv.Mark.Out.IsZero())
+			return lua.LBool(!sv.AdminState.Out.IsZero())
 		}),
 		"suspect": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LBool(!sv.Suspect.Since.IsZero())

@@ -24,12 +24,12 @@ func resumeServer(L *lua.LState, rs *realServer) int {
 	rs.rt.RequireActive(L, "resume")
 	request := readResumption(L, rs)
 
-	var remaining []model.Mark
+	var remaining []model.AdminState
 	resultCount := rs.change(L, "resume", func(ctx context.Context) (err error) {
 		// This takes the server off the list of those that the task would leave out of rotation if it were cancelled.
 		const needsResume = false
 		work.NoteServer(ctx, rs.describeInService(), needsResume)
-		remaining, err = rs.rt.Handle.ResumeMarks(ctx, rs.service, rs.dest.Addr, request)
+		remaining, err = rs.rt.Handle.ResumeAdminStates(ctx, rs.service, rs.dest.Addr, request)
 		return err
 	})
 
@@ -73,9 +73,9 @@ const maxNamedHolders = 3
 
 // describeHolders lists the owners of drains and maintenance with their reasons, as in "operator (bad disk)". It
 // returns "" if there are none.
-func describeHolders(marks []model.Mark) string {
+func describeHolders(adminStates []model.AdminState) string {
 	var holders []string
-	for _, m := range marks {
+	for _, m := range adminStates {
 		holders = append(holders, string(m.Owner)+" ("+m.WhyText()+")")
 	}
 	return textfmt.ShortList(holders, maxNamedHolders, ", ")
@@ -94,9 +94,9 @@ type serverInService struct {
 	addr    netip.AddrPort
 }
 
-// report warns that a server stays out of rotation after the rs:resume at the position where. It logs nothing if
-// no marks remain, or the same as in the last warning.
-func (w *resumeWarnings) report(rs *realServer, remaining []model.Mark, where string) {
+// report warns that a server stays out of rotation after the rs:resume at the position where. It logs nothing if no
+// admin states remain, or the same as in the last warning.
+func (w *resumeWarnings) report(rs *realServer, remaining []model.AdminState, where string) {
 	holders := describeHolders(remaining)
 	key := serverInService{service: rs.service, addr: rs.dest.Addr}
 	if holders == "" {
@@ -115,13 +115,13 @@ func (w *resumeWarnings) report(rs *realServer, remaining []model.Mark, where st
 		"service", rs.service, "server", rs.dest.Addr, "owners", holders, "at", where, "advice", resumeAdvice(remaining))
 }
 
-// resumeAdvice says how a policy can end the marks that a resume has left.
-func resumeAdvice(remaining []model.Mark) string {
-	isOfWindow := func(m model.Mark) bool { return m.Owner.Kind() == model.OwnerWindow }
+// resumeAdvice says how a policy can end the admin states that a resume has left.
+func resumeAdvice(remaining []model.AdminState) string {
+	isOfWindow := func(m model.AdminState) bool { return m.Owner.Kind() == model.OwnerWindow }
 	if slices.ContainsFunc(remaining, isOfWindow) {
 		return "no resume overrides a window; wait for its end, or edit it"
 	}
-	isOfClosure := func(m model.Mark) bool { return m.Owner.Kind() == model.OwnerClosure }
+	isOfClosure := func(m model.AdminState) bool { return m.Owner.Kind() == model.OwnerClosure }
 	if slices.ContainsFunc(remaining, isOfClosure) {
 		return "no resume overrides a closure; the server returns when its virtual server is reopened"
 	}

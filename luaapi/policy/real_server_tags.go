@@ -160,7 +160,8 @@ func isSelectable(tag any) bool {
 	return false
 }
 
-// tagText implements tag_text(VALUE), which returns [model.TagText] of a number or a boolean, and any other value unchanged.
+// tagText implements tag_text(VALUE), which returns [model.TagText] of a number or a boolean, and any other value
+// unchanged.
 func tagText(L *lua.LState) int {
 	value := L.Get(1)
 	if value.Type() == lua.LTNumber || value.Type() == lua.LTBool {

@@ -15,9 +15,9 @@ import (
 // defaultWaitKeep is the keep of a drain with wait = true, so that the work never hits the last server by accident.
 var defaultWaitKeep = model.Reserve{Amount: 1}
 
-// markAndWait implements rs:drain and rs:maintenance with wait = true; see [model.Handle.MarkAndWait]. It raises an error
-// instead of returning one, because a caller that ignored the result would go on to stop a server with clients.
-func (rs *realServer) markAndWait(L *lua.LState, method string, request markRequest) int {
+// markAndWait implements rs:drain and rs:maintenance with wait = true; see [model.Handle.TakeOutAndWait]. It raises an
+// error instead of returning one, because a caller that ignored the result would go on to stop a server with clients.
+func (rs *realServer) markAndWait(L *lua.LState, method string, request adminStateRequest) int {
 	if !work.IsListed(vm.Context(L)) {
 		L.RaiseError("%s: wait = true works in jobs, handlers and tasks, but not in a check, a source or a policy function", method)
 	}
@@ -29,9 +29,9 @@ func (rs *realServer) markAndWait(L *lua.LState, method string, request markRequ
 			IgnoresOperators: work.MandateOf(ctx).Covers(rs.service, rs.dest.Addr),
 			Permit:           func() error { return rs.permitWork(ctx) },
 		}
-		err = rs.rt.Handle.MarkAndWait(ctx, rs.service, rs.dest.Addr, request.markFor(ctx), conditions)
+		err = rs.rt.Handle.TakeOutAndWait(ctx, rs.service, rs.dest.Addr, request.adminStateFor(ctx), conditions)
 		if err == nil {
-			rs.noteMark(ctx, request.mark)
+			rs.noteAdminState(ctx, request.adminState)
 		}
 	})
 	if err != nil {

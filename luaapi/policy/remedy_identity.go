@@ -68,7 +68,7 @@ func (ld *loader) declareRemedy(L *lua.LState) int {
 	call.title = "remedy at " + call.at.String()
 	declared := identity.Declaration{
 		Name:       lua.LVAsString(facts.RawGetString("name")),
-		Sketch:     callback.SketchOf(options.RawGetInt(1), options),
+		CodeHash:   callback.CodeHashOf(options.RawGetInt(1), options),
 		Place:      number,
 		DefaultKey: strconv.Itoa(number),
 		NeedsName:  true,

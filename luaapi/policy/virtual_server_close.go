@@ -16,12 +16,12 @@ import (
 func closeService(L *lua.LState, vs *virtualServer) int {
 	const method = "close"
 	vs.rt.RequireActive(L, method)
-	mark := readReasonAndOptions(L, method, readReasonAndTimes)
+	adminState := readReasonAndOptions(L, method, readReasonAndTimes)
 	request := func(ctx context.Context) error {
-		if err := vs.rt.Handle.Close(ctx, vs.key, mark); err != nil {
+		if err := vs.rt.Handle.Close(ctx, vs.key, adminState); err != nil {
 			return err
 		}
-		needsReopening := mark.Expires.IsZero()
+		needsReopening := adminState.Expires.IsZero()
 		work.NoteServer(ctx, vs.describeAllServers(), needsReopening)
 		return nil
 	}

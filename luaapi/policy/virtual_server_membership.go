@@ -33,10 +33,10 @@ func (e invalidChange) Unwrap() error { return e.error }
 //
 // Even the proxy takes a server of the other address family only if the virtual server declares one. Code that adds both
 // addresses of a dual-stack machine relies on one being refused, and would otherwise put the machine in rotation twice.
-func memberDeclarer(rt *runtime, d *declaredService, defaults serverDefaults) func(model.Member) (model.Server, error) {
+func memberDeclarer(rt *runtime, d *declaredService, defaults serverDefaults) func(model.DynamicServer) (model.Server, error) {
 	spec := d.service.Spec
 	takesBothFamilies := slices.ContainsFunc(d.servers, (*realServer).mixesFamilies)
-	return func(m model.Member) (model.Server, error) {
+	return func(m model.DynamicServer) (model.Server, error) {
 		dest := defaults.dest
 		dest.Addr = m.Addr
 		dest.Weight = m.Weight
@@ -77,7 +77,7 @@ func addServer(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "add")
 	entry := readAddArguments(L, vs.rt)
 
-	var members []model.Member
+	var members []model.DynamicServer
 	add := func(ctx context.Context) (err error) {
 		members, err = vs.resolve(ctx, entry)
 		for _, m := range members {
@@ -105,14 +105,14 @@ func readAddArguments(L *lua.LState, rt *runtime) discovery.Entry {
 	isHostAndPort := err == nil && entry.Host != "" && entry.Addr.Port() != 0
 	if !isHostAndPort {
 		addr := serverArgument(L, rt, "add")
-		entry = discovery.Entry{Member: model.Member{Addr: addr}}
+		entry = discovery.Entry{DynamicServer: model.DynamicServer{Addr: addr}}
 	}
 
 	f := args.Optional(L, 3, "add")
 	entry.Name = f.String("name", "")
 	entry.Weight = f.Int("weight", 1, 0, math.MaxInt32)
 	entry.AtOnce = f.Bool("at_once", false)
-	entry.Mark, err = discovery.ParseState(f.String("state", ""))
+	entry.AdminState, err = discovery.ParseState(f.String("state", ""))
 	if err != nil {
 		f.Mistake("state", "%v", err)
 	}
@@ -123,11 +123,11 @@ func readAddArguments(L *lua.LState, rt *runtime) discovery.Entry {
 
 // resolve returns the servers that an entry stands for, looking up its host name if it has one. It returns at least one
 // server, or an error.
-func (vs *virtualServer) resolve(ctx context.Context, entry discovery.Entry) ([]model.Member, error) {
+func (vs *virtualServer) resolve(ctx context.Context, entry discovery.Entry) ([]model.DynamicServer, error) {
 	if entry.Host == "" {
-		return []model.Member{entry.Member}, nil
+		return []model.DynamicServer{entry.DynamicServer}, nil
 	}
-	if vs.rt.World != nil {
+	if vs.rt.Mocks != nil {
 		return nil, fmt.Errorf("%s: tests resolve no names; add an address", entry.Host)
 	}
 

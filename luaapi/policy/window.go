@@ -99,7 +99,7 @@ func (w *window) declaration(f *args.Fields, number int) identity.Declaration {
 	return identity.Declaration{
 		Name:       lua.LVAsString(f.Value("name")),
 		Trigger:    fmt.Sprintln(f.Value("cron"), f.Value("timezone"), w.Duration, w.Maintenance, w.Services),
-		Sketch:     callback.SketchOf(f.Value("enter"), f.Value("leave")),
+		CodeHash:   callback.CodeHashOf(f.Value("enter"), f.Value("leave")),
 		Place:      number,
 		DefaultKey: w.Name,
 		NeedsName:  f.Has("enter") || f.Has("leave"),

@@ -48,7 +48,7 @@ func (s *Set) refuseBlankModule(next *Policy) error {
 
 // refusalOf returns the error for a version that has loaded, but must not become active until one of its files changes.
 func refusalOf(p *Policy, text string) error {
-	return &policy.Mistakes{List: []policy.Mistake{{File: p.src.path, Text: text}}, Files: p.Files()}
+	return &policy.LoadErrors{List: []policy.LoadError{{File: p.src.path, Text: text}}, Files: p.Files()}
 }
 
 // isEmptyFile is false for a file that the version has not read or not found, whose text is nil.

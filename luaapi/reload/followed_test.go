@@ -62,8 +62,8 @@ func (inv *inventory) followedBy(policy string) setup {
 }
 
 func (inv *inventory) connect(s *Set) {
-	s.options.World.HTTP = inv
-	s.options.World.Simulate = func(c config.Config) config.Config { return c }
+	s.options.Mocks.HTTP = inv
+	s.options.Mocks.Simulate = func(c config.Config) config.Config { return c }
 }
 
 // policy follows documents such as {"a": [1, 5]}: the service 10.0.0.1:80, with a server of weight 5.

@@ -62,8 +62,8 @@ func withEditedPolicy(t *testing.T, option, code string, test func(*editedPolicy
 
 // pollWatchedFiles lets file.watch work in virtual time, which cannot use inotify.
 func pollWatchedFiles(s *Set) {
-	s.options.World.Root = "/"
-	s.options.World.Simulate = func(c config.Config) config.Config {
+	s.options.Mocks.Root = "/"
+	s.options.Mocks.Simulate = func(c config.Config) config.Config {
 		for i := range c.Jobs {
 			c.Jobs[i].Files = nil
 		}
@@ -365,7 +365,7 @@ func TestTheStatusSaysWhatAStopWaitsFor(t *testing.T) {
 		go p.engine.FinishWork(p.t.Context(), model.BeforeExit, func() {})
 		pass(time.Second)
 
-		verdict := new(summary.Tally).Outlook(p.status())
+		verdict := new(summary.Tally).Summary(p.status())
 		expect(p.t, "verdict", verdict.String(), "LuaVS is stopping. Waiting for job nightly")
 		expect(p.t, "condition", verdict.Condition, summary.Well)
 	})

@@ -26,7 +26,7 @@ func (p *editedPolicy) expectLeftOut(wantDrained bool, want string) {
 	for _, policy := range p.status().Policies {
 		for _, s := range policy.Services {
 			for _, srv := range s.Servers {
-				isDrained = isDrained || srv.Name == "b" && srv.Mark != nil
+				isDrained = isDrained || srv.Name == "b" && srv.AdminState != nil
 			}
 			got += strings.Join(problem.EvidenceOf(s.Open, problem.ServerLeftOut), "\n")
 		}

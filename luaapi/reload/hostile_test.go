@@ -77,9 +77,9 @@ func runBesideHostile(t testing.TB, path string, rounds int) status.PolicyStatus
 		unquoted := strings.ReplaceAll(b.logged.String(), `\"`, `"`)
 		return servertest.Want(want.MatchString(unquoted), "want %q in the log", want)
 	})
-	before := b.awaitCheckedNeighbor().Figures.Checks
+	before := b.awaitCheckedNeighbor().Stats.Checks
 	b.await(func() error {
-		begun := int(b.awaitCheckedNeighbor().Figures.Checks - before)
+		begun := int(b.awaitCheckedNeighbor().Stats.Checks - before)
 		return servertest.Want(begun >= rounds*neighborServers, "the neighbor has begun only %d more checks", begun)
 	})
 	return b.awaitCheckedNeighbor()
@@ -135,9 +135,9 @@ func BenchmarkHostile(b *testing.B) {
 		b.Run(strings.TrimSuffix(filepath.Base(path), ".lua"), func(b *testing.B) {
 			for b.Loop() {
 				p := runBesideHostile(b, path, rounds)
-				b.ReportMetric(p.Figures.LateP99, "late-p99-ms")
+				b.ReportMetric(p.Stats.LateP99, "late-p99-ms")
 				b.ReportMetric(slowest(p), "slowest-ms")
-				b.ReportMetric(float64(p.Figures.Checks), "checks")
+				b.ReportMetric(float64(p.Stats.Checks), "checks")
 			}
 		})
 	}

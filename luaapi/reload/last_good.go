@@ -147,7 +147,7 @@ func (s *Set) saveLastGood(p *Policy) {
 // saveTo replaces the saved version of a file. Even if that fails, the older version is deleted.
 func (s source) saveTo(saved *store.Store) error {
 	if s.files == nil {
-		saved.KeepVersion(s.path, nil)
+		saved.SaveVersion(s.path, nil)
 		return errors.New("the files that it reads are too large together")
 	}
 	version := &store.Version{Text: s.text, Files: s.files, Since: s.since}
@@ -155,7 +155,7 @@ func (s source) saveTo(saved *store.Store) error {
 		// Marshal cannot fail, because the values were validated as JSON when they arrived.
 		version.Followed, _ = json.Marshal(s.followed)
 	}
-	return saved.KeepVersion(s.path, version)
+	return saved.SaveVersion(s.path, version)
 }
 
 // forgetRemoved deletes what is saved for files that no longer exist. It does nothing while a path cannot be read,

@@ -145,7 +145,7 @@ func (l *lineage) keepOnly(existing []string) {
 			l.log.Info("keeping the stored values of a deleted policy file", "policy", file, "for", storeRetention)
 			known.Deleted = time.Now()
 			l.remember(file, known)
-			l.store.KeepVersion(file, nil)
+			l.store.SaveVersion(file, nil)
 		}
 	}
 	l.store.KeepOnly(slices.AppendSeq(slices.Clone(existing), maps.Keys(l.files)))
@@ -162,10 +162,10 @@ func (l *lineage) hasExpired() bool {
 
 func (l *lineage) remember(file string, known knownFile) {
 	l.files[file] = known
-	l.store.Records(lineageOwner).Keep(file, known)
+	l.store.Records(lineageOwner).Save(file, known)
 }
 
 func (l *lineage) forget(file string) {
 	delete(l.files, file)
-	l.store.Records(lineageOwner).Keep(file, nil)
+	l.store.Records(lineageOwner).Save(file, nil)
 }

@@ -75,7 +75,7 @@ func TestStoredValuesFollowARenameWhileTheDaemonIsStopped(t *testing.T) {
 
 // stopWithoutLineage leaves the saved state of a file as release 0.5.0 does.
 func (b *testbed) stopWithoutLineage(file string) {
-	b.store.Records(lineageOwner).Keep(b.path(file), nil)
+	b.store.Records(lineageOwner).Save(b.path(file), nil)
 	b.stop()
 }
 

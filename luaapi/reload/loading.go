@@ -159,11 +159,11 @@ func (l *loads) start(ctx context.Context, src source) *runningLoad {
 // explainTimeout turns the error of a load that ran out of time into an error in its file, which is then rejected like
 // any other. If the load has found errors itself, those are more precise.
 func explainTimeout(src source, err error) error {
-	if _, hasMistakes := errors.AsType[*policy.Mistakes](err); hasMistakes {
+	if _, hasMistakes := errors.AsType[*policy.LoadErrors](err); hasMistakes {
 		return err
 	}
 	text := fmt.Sprintf("has not loaded within %v: look for an endless loop", src.timeout())
-	return &policy.Mistakes{List: []policy.Mistake{{File: src.path, Text: text}}}
+	return &policy.LoadErrors{List: []policy.LoadError{{File: src.path, Text: text}}}
 }
 
 func (l *loads) isRunning(src source) bool { return l.running[src.key()] != nil }
@@ -187,8 +187,8 @@ func (l *loads) awaitAny(ctx context.Context) bool {
 	}
 }
 
-// abandonUnwanted abandons the loads whose result was not requested since its last call. After a reload, those are the loads
-// whose files have changed, and before one, all. It does not wait for them.
+// abandonUnwanted abandons the loads whose result was not requested since its last call. After a reload, those are the
+// loads whose files have changed, and before one, all. It does not wait for them.
 func (l *loads) abandonUnwanted(closePolicy func(*Policy)) {
 	for key, r := range l.running {
 		if !r.isWanted {
@@ -201,7 +201,7 @@ func (l *loads) abandonUnwanted(closePolicy func(*Policy)) {
 
 // isOutdated reports whether an input of a finished load has changed since it was read.
 func (r *runningLoad) isOutdated(current source) bool {
-	if mistakes, isRejected := errors.AsType[*policy.Mistakes](r.err); isRejected {
+	if mistakes, isRejected := errors.AsType[*policy.LoadErrors](r.err); isRejected {
 		return !current.followed.Current(r.src.followed) || slices.ContainsFunc(mistakes.Files, regularfile.FolderFile.Changed)
 	}
 	return r.err == nil && !r.policy.isCurrent(current)

@@ -95,7 +95,7 @@ func TestALoadThatNeverEndsIsAMistake(t *testing.T) {
 
 		expect(t, "time until the result", time.Since(began), loadTimeout)
 		expectError(t, err, "a.lua: has not loaded within 30s")
-		_, isMistake := errors.AsType[*policy.Mistakes](err)
+		_, isMistake := errors.AsType[*policy.LoadErrors](err)
 		expect(t, "counts as an error in the file", isMistake, true)
 	})
 }

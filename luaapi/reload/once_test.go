@@ -49,7 +49,7 @@ func TestALastGoodVersionWithoutOnceRunsUntilItIsEdited(t *testing.T) {
 		const wait = 10 * time.Second
 		b.awaitTable("9=1")
 		// No release but an earlier one would save this text.
-		must(t, b.store.KeepVersion(b.path("web.lua"), &store.Version{Text: []byte(policy), Since: time.Now()}))
+		must(t, b.store.SaveVersion(b.path("web.lua"), &store.Version{Text: []byte(policy), Since: time.Now()}))
 		b.stop()
 		b.write("web.lua", policy)
 

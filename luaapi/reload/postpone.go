@@ -46,7 +46,7 @@ func (s *Set) logPostponement(file string) {
 	s.log.Info("policy is unchanged and has unfinished work; reloading it afterwards",
 		"policy", file, "limit", maxPostponement)
 	reason := fmt.Sprintf("it is unchanged, and its running work may take up to %v to end", maxPostponement)
-	s.engine.Journal().Add(file, history.Subject{}, history.Postponed, reason, "")
+	s.engine.History().Add(file, history.Subject{}, history.Postponed, reason, "")
 }
 
 // isPostponed reports whether a reload of the policy was requested and has not been made.

@@ -27,7 +27,7 @@ type rejectedFile struct {
 
 // updateRejection records the result of a load. One that is slow or was cancelled is no rejection.
 func (s *Set) updateRejection(src source, err error) {
-	mistakes, isRejected := errors.AsType[*policy.Mistakes](err)
+	mistakes, isRejected := errors.AsType[*policy.LoadErrors](err)
 	if !isRejected {
 		delete(s.rejected, src.path)
 		return

@@ -105,7 +105,7 @@ func (s *Set) logFailure(path string, err error) {
 		return
 	}
 	firstLine, _, _ := strings.Cut(err.Error(), "\n")
-	s.engine.Journal().Add(path, history.Subject{}, history.Refused, firstLine, "")
+	s.engine.History().Add(path, history.Subject{}, history.Refused, firstLine, "")
 
 	active := s.active[path]
 	for line := range strings.Lines(err.Error()) {

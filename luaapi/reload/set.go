@@ -139,7 +139,7 @@ func (s *Set) Start(ctx context.Context) error {
 // Run reloads changed files until ctx is cancelled, and then closes the policies. Call it after Start.
 func (s *Set) Run(ctx context.Context) error {
 	defer close(s.done)
-	isSimulated := s.options.World != nil
+	isSimulated := s.options.Mocks != nil
 	s.watcher = newWatcher(s.log, isSimulated)
 	polls := time.NewTicker(s.pollInterval)
 	defer polls.Stop()

@@ -88,12 +88,12 @@ func (d *director) start() {
 	must(d, err)
 	e := control.New(d, log)
 	e.Rehearse()
-	e.UseKeeper(store)
+	e.UseSaver(store)
 	d.group = cluster.New(cluster.Options{
 		Name:    d.name,
 		Log:     log,
-		Journal: e.Journal(),
-		Keeper:  store.Records("share"),
+		History: e.History(),
+		Saver:   store.Records("share"),
 		Dial:    d.etcd.Dialer(d.name),
 		Host:    d.network.Host(d.ip),
 	})

@@ -97,7 +97,7 @@ func (d *director) expectReport(want string) {
 	current, err := d.set.engine.Status(d.Context())
 	must(d, err)
 	got := fmt.Sprintf("%+v %v", d.group.Status(), current)
-	for _, entry := range d.set.engine.Journal().Find(history.Query{}).Entries {
+	for _, entry := range d.set.engine.History().Find(history.Query{}).Entries {
 		got += "\n" + entry.Text()
 	}
 	if !strings.Contains(got, want) {

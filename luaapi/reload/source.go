@@ -24,8 +24,8 @@ type source struct {
 	text []byte
 	sum  regularfile.Sum
 
-	// files has the contents of the files that the policy has read, as in [regularfile.SavedFolder]. It is nil before the first
-	// load, and if they are too large to keep. A load then reads them from the disk.
+	// files has the contents of the files that the policy has read, as in [regularfile.SavedFolder]. It is nil before the
+	// first load, and if they are too large to keep. A load then reads them from the disk.
 	files map[string][]byte
 
 	// followed has the values that data.follow returns.

@@ -26,7 +26,7 @@ var threeSites = setup{
 // stopWithoutSavedVersion leaves the saved state of a file as release 0.1.0 does.
 func (b *testbed) stopWithoutSavedVersion(file string) {
 	b.t.Helper()
-	must(b.t, b.store.KeepVersion(b.path(file), nil))
+	must(b.t, b.store.SaveVersion(b.path(file), nil))
 	b.stop()
 }
 

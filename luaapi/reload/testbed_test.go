@@ -166,15 +166,15 @@ func (b *testbed) assemble() {
 		store, err := store.Open(b.stateDir, log)
 		must(b.t, err)
 		b.store = store
-		b.engine.UseKeeper(store)
-		b.engine.UseJobKeeper(store.Records("jobs"))
+		b.engine.UseSaver(store)
+		b.engine.UseJobSaver(store.Records("jobs"))
 	}
 
 	options := policy.Options{Kernel: b.kernel, Log: log, Print: b.print, Store: b.store, Allow: b.allow}
 	b.set = New(b.pathsOf(b.paths...), b.engine, options)
 	if b.isSimulated {
 		b.engine.Rehearse()
-		b.set.options.World = &host.World{}
+		b.set.options.Mocks = &host.Mocks{}
 	} else {
 		// On a busy machine, any file can be slow.
 		b.set.loads.patience = loadTimeout

@@ -64,7 +64,7 @@ func newDaemon(lifetime context.Context, root string) *daemon {
 		Allow: host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, AnyEnv: true, AnySocket: true, Routes: true, Networks: []netip.Prefix{
 			netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0"),
 		}},
-		World: &host.World{HTTP: &d.world, Dial: d.dial, Call: d.call, Env: d.lookupEnv, Root: root},
+		Mocks: &host.Mocks{HTTP: &d.world, Dial: d.dial, Call: d.call, Env: d.lookupEnv, Root: root},
 		Full:  func(why error) { d.fault(why.Error()) },
 		Failed: func(p problem.Name, what string, err error) {
 			// A failed delivery is retried, so it does not fail the test.
@@ -98,10 +98,10 @@ func (d *daemon) load(paths ...string) error {
 		d.ctx, d.end = context.WithCancel(context.Background())
 		d.metrics = metrics.NewRegistry()
 		d.engine.Rehearse()
-		d.engine.UseKeeper(&d.saved)
-		d.engine.UseJobKeeper(&d.jobs)
+		d.engine.UseSaver(&d.saved)
+		d.engine.UseJobSaver(&d.jobs)
 		d.options.VIPs = vrrp.NewSet(vrrp.Options{
-			Log: d.options.Log, Journal: d.engine.Journal(), Keeper: store.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health,
+			Log: d.options.Log, History: d.engine.History(), Saver: store.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health,
 		})
 		vips := d.options.VIPs
 		d.engine.UseDirector(func(s *status.Status) { s.VIPs = vips.Status() })
@@ -209,13 +209,13 @@ func (d *daemon) services() (all []status.ServiceStatus) {
 // savedState is the state directory.
 type savedState struct{ sync.Map }
 
-func (s *savedState) Keep(key ipvs.ServiceKey, k *model.Kept) { s.Store(key, k) }
-func (s *savedState) Sync(context.Context) error              { return nil }
+func (s *savedState) Save(key ipvs.ServiceKey, k *model.SavedService) { s.Store(key, k) }
+func (s *savedState) Sync(context.Context) error                      { return nil }
 
-func (s *savedState) Recall() map[ipvs.ServiceKey]*model.Kept {
-	all := map[ipvs.ServiceKey]*model.Kept{}
+func (s *savedState) Recall() map[ipvs.ServiceKey]*model.SavedService {
+	all := map[ipvs.ServiceKey]*model.SavedService{}
 	for key, value := range s.Range {
-		if k := value.(*model.Kept); k != nil {
+		if k := value.(*model.SavedService); k != nil {
 			onDisk := *k
 			onDisk.QuorumTold = false
 			all[key.(ipvs.ServiceKey)] = &onDisk

@@ -76,7 +76,7 @@ func (c conn) Close() error {
 // maxUnread is how many texts of a server wait for the policy; further ones are lost.
 const maxUnread = 64
 
-// dial implements [host.World.Dial]. Over TCP the server sends its text at once, and over UDP for each
+// dial implements [host.Mocks.Dial]. Over TCP the server sends its text at once, and over UDP for each
 // datagram. Rules for what the policy sends add more.
 func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	a, err := w.reply(ctx, call{name: network + ".connect", fields: map[string]string{"addr": addr}})

@@ -226,7 +226,7 @@ func (o *observer) noteServers(t *test) {
 	})
 }
 
-func isTakenOut(srv *model.ServerView) bool { return srv.Mark.Kind != "" || srv.Configured == 0 }
+func isTakenOut(srv *model.ServerView) bool { return srv.AdminState.Kind != "" || srv.Configured == 0 }
 
 // isFoundBroken reports whether the checks have noticed a failure that the story has caused. Such a server does not
 // count as failed once the policy has made it a standby.

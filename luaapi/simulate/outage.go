@@ -44,7 +44,7 @@ func (o Outage) simulate() (string, error) {
 		defer end()
 		d := newDaemon(lifetime, "")
 		d.redactor = &redactor{daemon: d}
-		d.lenient, d.options.Allow, d.options.World.Env = true, o.Allow, d.redactor.lookupEnv
+		d.lenient, d.options.Allow, d.options.Mocks.Env = true, o.Allow, d.redactor.lookupEnv
 		defer d.stop()
 		err := o.play(d)
 		if err != nil {
@@ -94,7 +94,7 @@ func (o Outage) print(to io.Writer, d *daemon) error {
 		return err
 	}
 	v, err := summary.Look(all, nil, summary.Query{})
-	fmt.Fprintf(to, "\nAfter %v: %v\n", o.For, v.Outlook)
+	fmt.Fprintf(to, "\nAfter %v: %v\n", o.For, v.Summary)
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	for _, s := range d.services() {
 		if (summary.Query{Trouble: true}).Selects(&s) {

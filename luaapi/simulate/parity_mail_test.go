@@ -68,8 +68,8 @@ func TestMockedMailAgreesWithTheRealOne(t *testing.T) {
 		d := newDaemon(t.Context(), t.TempDir())
 		d.rules = []*rule{{pattern: call{name: "notify.mail"}, answer: func(call) check.Reply { return check.Reply{Reach: c.mock} }}}
 		source := fmt.Appendf(nil, `notify.mail { to = { "Ops <a@example.org>", "b@example.org" }, server = %q }`, c.server)
-		for name, world := range map[string]*host.World{"real": nil, "mocked": d.options.World} {
-			policy, err := policy.Load(t.Context(), "p.lua", source, policy.Options{Log: d.options.Log, World: world})
+		for name, world := range map[string]*host.Mocks{"real": nil, "mocked": d.options.Mocks} {
+			policy, err := policy.Load(t.Context(), "p.lua", source, policy.Options{Log: d.options.Log, Mocks: world})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -27,11 +27,11 @@ const lookEvery = time.Second
 // simulateClaims lets a job with once make up its runs as it does with share. A test has no other director that could
 // have begun them, so this one counts as having always been in charge.
 func simulateClaims(once *model.JobOnce) {
-	actual := once.Charge
-	once.Charge = func() model.Charge {
-		charge := actual()
-		charge.Since = time.Time{}
-		return charge
+	actual := once.Leadership
+	once.Leadership = func() model.Leadership {
+		lead := actual()
+		lead.Since = time.Time{}
+		return lead
 	}
 }
 
@@ -58,7 +58,7 @@ func (d *daemon) simulate(c config.Config) config.Config {
 		s.Observe = d.simulateObserve(s.Observe)
 		s.PortProbe = d.simulateOptionalCheck(s.PortProbe)
 		join := s.Join
-		s.Join = func(m model.Member) (model.Server, error) {
+		s.Join = func(m model.DynamicServer) (model.Server, error) {
 			server, err := join(m)
 			return d.simulateServer(server, s), err
 		}
@@ -181,7 +181,7 @@ func (p fileProbe) Check(ctx context.Context, t checks.Target) checks.Result {
 // A list is what the story says a source returns.
 type list struct {
 	source  string // part of its name
-	members []model.Member
+	members []model.DynamicServer
 	err     error
 }
 

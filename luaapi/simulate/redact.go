@@ -29,7 +29,7 @@ type redactor struct {
 	variables sync.Map
 }
 
-// lookupEnv implements [host.World.Env].
+// lookupEnv implements [host.Mocks.Env].
 func (r *redactor) lookupEnv(name string) (value string, isSet bool) {
 	value, isSet = os.LookupEnv(name)
 	if len(value) >= minSecretLength {
@@ -38,7 +38,7 @@ func (r *redactor) lookupEnv(name string) (value string, isSet bool) {
 	return value, isSet
 }
 
-// describe returns a call with marks in place of its secrets. A notification has its message in addition.
+// describe returns a call with admin states in place of its secrets. A notification has its message in addition.
 func (r *redactor) describe(ctx context.Context, c call) string {
 	c.fields = maps.Clone(c.fields)
 	for name, text := range c.fields {

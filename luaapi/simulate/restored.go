@@ -121,21 +121,21 @@ func (t *test) absences() (all []absence) {
 
 const atWeightZero = "at weight 0"
 
-// isOfPolicy reports whether Lua sets the marks of an owner.
+// isOfPolicy reports whether Lua sets the admin states of an owner.
 func isOfPolicy(o model.Owner) bool {
 	return o.Kind() == model.OwnerPolicy || o.Kind() == model.OwnerRemedy || o == model.OwnerPolicyClosure
 }
 
 // whyAbsent returns how the policy keeps a server out, or "" if it does not.
 func (t *test) whyAbsent(view *model.ServiceView, srv *model.ServerView) (condition, reason string) {
-	for _, mark := range append([]model.Mark{srv.Mark}, srv.OtherMarks...) {
-		if !isOfPolicy(mark.Owner) || !mark.Expires.IsZero() {
+	for _, adminState := range append([]model.AdminState{srv.AdminState}, srv.OtherAdminStates...) {
+		if !isOfPolicy(adminState.Owner) || !adminState.Expires.IsZero() {
 			continue
 		}
-		if mark.Kind == model.MarkMaintenance {
-			return "in maintenance", mark.Why
+		if adminState.Kind == model.AdminMaintenance {
+			return "in maintenance", adminState.Why
 		}
-		return "drained", mark.Why
+		return "drained", adminState.Why
 	}
 	if srv.Configured == 0 && srv.Declared > 0 {
 		return atWeightZero, ""

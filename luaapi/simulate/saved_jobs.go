@@ -8,7 +8,7 @@ import (
 // savedJobs keeps the records of jobs across a simulated restart.
 type savedJobs struct{ records sync.Map }
 
-func (s *savedJobs) Keep(key string, value any) { s.records.Store(key, value) }
+func (s *savedJobs) Save(key string, value any) { s.records.Store(key, value) }
 
 func (s *savedJobs) Recall() map[string][]byte {
 	all := map[string][]byte{}

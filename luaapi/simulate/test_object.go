@@ -69,7 +69,7 @@ func (t *test) do(L *lua.LState, what string, step func() error) int {
 		t.start()
 		err = step()
 	})
-	if mistakes, ok := errors.AsType[*policy.Mistakes](err); ok {
+	if mistakes, ok := errors.AsType[*policy.LoadErrors](err); ok {
 		t.detail, err = mistakes.Excerpts(), errors.New("the policy has errors")
 	}
 	return raise(L, what, err)

@@ -172,7 +172,7 @@ func (w *world) behaviourForCheck(server, addr netip.AddrPort) behaviour {
 	return b
 }
 
-// lookupEnv implements [host.World.Env].
+// lookupEnv implements [host.Mocks.Env].
 func (w *world) lookupEnv(name string) (value string, isSet bool) {
 	w.locked(func() { value, isSet = w.env[name] })
 	if !isSet {
@@ -181,7 +181,7 @@ func (w *world) lookupEnv(name string) (value string, isSet bool) {
 	return value, isSet
 }
 
-// call implements [host.World.Call].
+// call implements [host.Mocks.Call].
 func (w *world) call(ctx context.Context, name string, fields map[string]string) (check.Reply, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -20,12 +20,12 @@ import (
 	"luavs/internal/metrics"
 )
 
-// savedKeys is a keeper in memory.
+// savedKeys is a saver in memory.
 type savedKeys map[string][]byte
 
 func (s savedKeys) Recall() map[string][]byte { return s }
 
-func (s savedKeys) Keep(key string, value any) {
+func (s savedKeys) Save(key string, value any) {
 	if value == nil {
 		delete(s, key)
 		return
@@ -66,7 +66,7 @@ func newAPIBed(t *testing.T) *apiBed {
 		return nil
 	}
 	s := &Server{
-		Keys: b.keys, Journal: events, ServiceMetrics: namesAsMetric,
+		Keys: b.keys, History: events, ServiceMetrics: namesAsMetric,
 		Status:  func(context.Context) (status.Status, error) { return all, nil },
 		Metrics: func(context.Context) ([]metrics.Family, error) { return namesAsMetric(status.StreamOf(all)) },
 		Reload:  func(context.Context) error { return change(nil) },

@@ -34,7 +34,7 @@ const rolePrefix = "role:"
 type Keys struct {
 	url         string
 	noDashboard bool
-	keeper      history.Keeper
+	saver       history.Saver
 
 	mu     sync.Mutex
 	byHash map[string]activeKey
@@ -48,10 +48,10 @@ type activeKey struct {
 
 func activate(key savedKey) activeKey { return activeKey{key, rate.NewLimiter(keyRate, keyBurst)} }
 
-// NewKeys returns the keys that a keeper has saved, for the dashboard at a URL.
-func NewKeys(url string, keeper history.Keeper) *Keys {
-	k := &Keys{url: url, keeper: keeper, byHash: map[string]activeKey{}}
-	for hash, text := range keeper.Recall() {
+// NewKeys returns the keys that a saver has saved, for the dashboard at a URL.
+func NewKeys(url string, saver history.Saver) *Keys {
+	k := &Keys{url: url, saver: saver, byHash: map[string]activeKey{}}
+	for hash, text := range saver.Recall() {
 		var key savedKey
 		if json.Unmarshal(text, &key) == nil {
 			k.byHash[hash] = activate(key)
@@ -60,9 +60,9 @@ func NewKeys(url string, keeper history.Keeper) *Keys {
 	return k
 }
 
-// NewKeysWithoutDashboard returns the keys that a keeper has saved, for a daemon that serves only the API.
-func NewKeysWithoutDashboard(keeper history.Keeper) *Keys {
-	k := NewKeys("", keeper)
+// NewKeysWithoutDashboard returns the keys that a saver has saved, for a daemon that serves only the API.
+func NewKeysWithoutDashboard(saver history.Saver) *Keys {
+	k := NewKeys("", saver)
 	k.noDashboard = true
 	return k
 }
@@ -140,26 +140,26 @@ func (k *Keys) withdraw(secret string) {
 	defer k.mu.Unlock()
 	hash := rolePrefix + hashOf(secret)
 	delete(k.byHash, hash)
-	k.keeper.Keep(hash, nil)
+	k.saver.Save(hash, nil)
 }
 
-// A syncer is a keeper that writes in the background, and can wait for the disk.
+// A syncer is a saver that writes in the background, and can wait for the disk.
 type syncer interface {
 	Sync(context.Context) error
 }
 
 // sync waits for the disk. The caller must not hold the lock, which every request with a key needs.
 func (k *Keys) sync(ctx context.Context) error {
-	keeper, canWait := k.keeper.(syncer)
+	saver, canWait := k.saver.(syncer)
 	if !canWait {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncKeysWithin)
 	defer cancel()
-	return keeper.Sync(ctx)
+	return saver.Sync(ctx)
 }
 
-// apply carries out a request in memory, and hands the change to the keeper.
+// apply carries out a request in memory, and hands the change to the saver.
 func (k *Keys) apply(r KeyRequest) (reply KeyReply, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -200,7 +200,7 @@ func (k *Keys) add(key Key) (reply KeyReply, err error) {
 	}
 	saved := savedKey{Key: key, Created: time.Now()}
 	k.byHash[hash] = activate(saved)
-	k.keeper.Keep(hash, saved)
+	k.saver.Save(hash, saved)
 	return reply, nil
 }
 
@@ -208,7 +208,7 @@ func (k *Keys) drop(ended func(Key) bool) (n int) {
 	for hash, key := range k.byHash {
 		if ended(key.Key) {
 			delete(k.byHash, hash)
-			k.keeper.Keep(hash, nil)
+			k.saver.Save(hash, nil)
 			n++
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 var _ syncer = store.Records{} // the keeper that the daemon uses
 
-// bufferedKeys is a keeper whose changes reach the disk only with Sync.
+// bufferedKeys is a saver whose changes reach the disk only with Sync.
 type bufferedKeys struct {
 	savedKeys
 	disk    savedKeys
@@ -31,28 +31,28 @@ func (b *bufferedKeys) Sync(context.Context) error {
 }
 
 func TestKeysAreOnTheDiskBeforeTheReply(t *testing.T) {
-	keeper := &bufferedKeys{savedKeys: savedKeys{}}
-	keys := NewKeys("", keeper)
+	saver := &bufferedKeys{savedKeys: savedKeys{}}
+	keys := NewKeys("", saver)
 	secret := secretOf(t, keys, Key{Name: "ci", Role: RoleRead})
-	if _, valid := NewKeys("", keeper.disk).Find(secret); !valid {
+	if _, valid := NewKeys("", saver.disk).Find(secret); !valid {
 		t.Error("a crash loses the new key")
 	}
 	if _, err := keys.Change(t.Context(), KeyRequest{Revoke: "ci"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, valid := NewKeys("", keeper.disk).Find(secret); valid {
+	if _, valid := NewKeys("", saver.disk).Find(secret); valid {
 		t.Error("a crash brings back the revoked key")
 	}
 }
 
 func TestOnAFullDiskOnlyALinkToTheDashboardIsCreated(t *testing.T) {
-	keeper := &bufferedKeys{savedKeys: savedKeys{}, failure: syscall.ENOSPC}
-	keys := NewKeys("", keeper)
+	saver := &bufferedKeys{savedKeys: savedKeys{}, failure: syscall.ENOSPC}
+	keys := NewKeys("", saver)
 	until := time.Now().Add(time.Hour)
 
 	reply, err := keys.Change(t.Context(), KeyRequest{New: &Key{Name: "ci", Role: RoleRead, Until: until}})
-	if !errors.Is(err, syscall.ENOSPC) || reply.Secret != "" || len(keeper.savedKeys) > 0 {
-		t.Errorf("a key for the API: got %+v and %v, with %d keys to save", reply, err, len(keeper.savedKeys))
+	if !errors.Is(err, syscall.ENOSPC) || reply.Secret != "" || len(saver.savedKeys) > 0 {
+		t.Errorf("a key for the API: got %+v and %v, with %d keys to save", reply, err, len(saver.savedKeys))
 	}
 
 	reply, err = keys.Change(t.Context(), KeyRequest{New: &Key{Name: "me", Until: until}})
@@ -62,10 +62,10 @@ func TestOnAFullDiskOnlyALinkToTheDashboardIsCreated(t *testing.T) {
 }
 
 func TestOnAFullDiskKeysWorkAndARevocationIsReportedAsUnsaved(t *testing.T) {
-	keeper := &bufferedKeys{savedKeys: savedKeys{}}
-	keys := NewKeys("", keeper)
+	saver := &bufferedKeys{savedKeys: savedKeys{}}
+	keys := NewKeys("", saver)
 	secret := secretOf(t, keys, Key{Name: "ci", Role: RoleRead})
-	keeper.failure = syscall.ENOSPC
+	saver.failure = syscall.ENOSPC
 	if _, valid := keys.Find(secret); !valid {
 		t.Error("the new key is not valid")
 	}

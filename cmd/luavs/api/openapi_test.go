@@ -77,7 +77,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 	}
 }
 
-// The client sends every parameter, even an empty one. The status and the outlook share theirs.
+// The client sends every parameter, even an empty one. The status and the summary share theirs.
 func TestOpenAPIHasEveryParameter(t *testing.T) {
 	documented := documentedRoutes(t)
 	compare := func(query string, patterns ...string) {
@@ -100,7 +100,7 @@ func TestOpenAPIHasEveryParameter(t *testing.T) {
 		}
 	}
 	compare(queryText(summary.Query{}), "GET /v1/status", "GET /v1/outlook")
-	compare(journalQueryText(history.Query{}), "GET /v1/journal")
+	compare(historyQueryText(history.Query{}), "GET /v1/journal")
 }
 
 func TestTheManualListsEveryRoute(t *testing.T) {

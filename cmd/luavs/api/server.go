@@ -75,7 +75,7 @@ type Server struct {
 	// Profiles serves the paths below /debug/pprof/. It may be nil.
 	Profiles http.Handler
 
-	Journal *history.Log
+	History *history.Log
 	Keys    *Keys // nil: there is no dashboard and no API
 }
 

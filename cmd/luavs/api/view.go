@@ -81,9 +81,9 @@ func (s *Server) View(ctx context.Context, q summary.Query) (summary.View, error
 	if err != nil {
 		return summary.View{}, err
 	}
-	events := s.Journal.Find(history.Query{Service: q.Service, Limit: cmp.Or(q.Events, 30), Within: visible.services})
+	events := s.History.Find(history.Query{Service: q.Service, Limit: cmp.Or(q.Events, 30), Within: visible.services})
 	v, err := summary.Look(visible.status, events.Entries, q)
-	v.AddOutages(s.Journal.Outages)
+	v.AddOutages(s.History.Outages)
 	return v, err
 }
 
@@ -151,18 +151,18 @@ func (s *Server) journal(w http.ResponseWriter, r *http.Request) {
 		}
 		q.Within = visible.services
 	}
-	writeJSON(w, s.Journal.Find(q))
+	writeJSON(w, s.History.Find(q))
 }
 
-func journalQueryText(q history.Query) string {
+func historyQueryText(q history.Query) string {
 	return url.Values{
 		"service": {q.Service}, "server": {q.Server}, "since": {fmt.Sprint(q.Since.Unix())},
 		"after": {fmt.Sprint(q.After)}, "limit": {fmt.Sprint(q.Limit)},
 	}.Encode()
 }
 
-// Journal returns entries of the journal.
-func (c *Client) Journal(ctx context.Context, q history.Query) (found history.Found, err error) {
-	err = c.exchange(ctx, http.MethodGet, "/v1/journal?"+journalQueryText(q), nil, &found)
+// History returns entries of the history.
+func (c *Client) History(ctx context.Context, q history.Query) (found history.Found, err error) {
+	err = c.exchange(ctx, http.MethodGet, "/v1/journal?"+historyQueryText(q), nil, &found)
 	return found, err
 }

@@ -33,11 +33,11 @@ func Closed(all Server) (pending string, err error) {
 	}
 	servers := all.Service.AllServers()
 	for i, srv := range servers {
-		if srv.Mark == nil {
-			// A server loses its marks when it is removed, but stays in the status until it has left the table.
+		if srv.AdminState == nil {
+			// A server loses its admin states when it is removed, but stays in the status until it has left the table.
 			return srv.Name + " is still being removed", nil
 		}
-		// Only a server without a mark is an error.
+		// Only a server without an admin state is an error.
 		pending, _ := Removed(Server{ServerStatus: &servers[i], Service: all.Service})
 		if pending != "" {
 			return srv.Name + ": " + pending, nil

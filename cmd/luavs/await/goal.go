@@ -20,13 +20,13 @@ var ErrDrainUnknown = errors.New("cannot know whether all directors have drained
 // Removed is the goal of a drain or maintenance: the server is out of the IPVS table.
 func Removed(s Server) (pending string, err error) {
 	switch {
-	case !s.IsListed() || s.Mark == nil:
+	case !s.IsListed() || s.AdminState == nil:
 		return "", errors.New("it was resumed, or removed from the policy")
-	case !s.Mark.Out.IsZero():
+	case !s.AdminState.Out.IsZero():
 		return "", nil
 	case s.Repairing:
 		return "a remedy is still repairing it", nil
-	case s.Mark.Sessions && s.Sessions > 0:
+	case s.AdminState.Sessions && s.Sessions > 0:
 		return fmt.Sprintf("the removal continues while it has sticky clients (%d)", s.Sessions), nil
 	}
 	return "the removal continues, with " + textfmt.Count(int(s.Active), "active connection"), nil
@@ -61,7 +61,7 @@ func InRotation(s Server) (pending string, err error) {
 		return "its source does not list it", nil
 	case !s.IsListed():
 		return "", errors.New("it is no longer a server of this virtual server")
-	case s.Mark != nil:
+	case s.AdminState != nil:
 		return "", errors.New("it is kept out by " + DescribeOwners(*s.ServerStatus))
 	case s.State == model.StateUnknown:
 		return unconfirmed(s), nil

@@ -12,7 +12,7 @@ import (
 
 const resumedError = "error: it was resumed, or removed from the policy"
 
-var finishedDrain = &model.Mark{Kind: model.MarkDrain, Out: time.Unix(1, 0)}
+var finishedDrain = &model.AdminState{Kind: model.AdminDrain, Out: time.Unix(1, 0)}
 
 // resultText returns both results of a goal as one string.
 func resultText(pending string, err error) string {
@@ -23,19 +23,19 @@ func resultText(pending string, err error) string {
 }
 
 func TestWhatADrainWaitsFor(t *testing.T) {
-	drain := &model.Mark{Kind: model.MarkDrain}
-	sticky := &model.Mark{Kind: model.MarkDrain, Sessions: true}
+	drain := &model.AdminState{Kind: model.AdminDrain}
+	sticky := &model.AdminState{Kind: model.AdminDrain, Sessions: true}
 	for _, tt := range []struct {
 		server *status.ServerStatus
 		want   string
 	}{
 		{nil, resumedError},
 		{&status.ServerStatus{}, resumedError},
-		{&status.ServerStatus{Mark: finishedDrain}, ""},
-		{&status.ServerStatus{Mark: drain, Repairing: true}, "a remedy is still repairing it"},
-		{&status.ServerStatus{Mark: sticky, Sessions: 3}, "the removal continues while it has sticky clients (3)"},
-		{&status.ServerStatus{Mark: sticky, Active: 1}, "the removal continues, with 1 active connection"},
-		{&status.ServerStatus{Mark: drain, Sessions: 3}, "the removal continues, with 0 active connections"},
+		{&status.ServerStatus{AdminState: finishedDrain}, ""},
+		{&status.ServerStatus{AdminState: drain, Repairing: true}, "a remedy is still repairing it"},
+		{&status.ServerStatus{AdminState: sticky, Sessions: 3}, "the removal continues while it has sticky clients (3)"},
+		{&status.ServerStatus{AdminState: sticky, Active: 1}, "the removal continues, with 1 active connection"},
+		{&status.ServerStatus{AdminState: drain, Sessions: 3}, "the removal continues, with 0 active connections"},
 	} {
 		// Without a cluster, both goals are the same.
 		for name, goal := range map[string]Goal{"Removed": Removed, "RemovedEverywhere": RemovedEverywhere} {
@@ -51,9 +51,9 @@ func TestWhatADrainWaitsFor(t *testing.T) {
 func TestWhatADrainWaitsForInACluster(t *testing.T) {
 	const unknown = "error: cannot know whether all directors have drained it: "
 	for _, tt := range []struct {
-		mark     *model.Mark
-		progress *cluster.DrainProgress
-		want     string
+		adminState *model.AdminState
+		progress   *cluster.DrainProgress
+		want       string
 	}{
 		{finishedDrain, &cluster.DrainProgress{}, ""},
 		{nil, nil, resumedError},
@@ -61,7 +61,7 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 		{finishedDrain, &cluster.DrainProgress{Pending: []string{"lb2", "lb3"}}, "the removal continues on lb2, lb3"},
 		{finishedDrain, &cluster.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
 	} {
-		server := Server{ServerStatus: &status.ServerStatus{Mark: tt.mark, ClusterDrain: tt.progress}, InCluster: true}
+		server := Server{ServerStatus: &status.ServerStatus{AdminState: tt.adminState, ClusterDrain: tt.progress}, InCluster: true}
 
 		got := resultText(RemovedEverywhere(server))
 
@@ -78,9 +78,9 @@ func TestAllMarksOfAServerAreListed(t *testing.T) {
 		want   int
 	}{
 		{"no mark", status.ServerStatus{}, 0},
-		{"two owners", status.ServerStatus{Mark: &model.Mark{Owner: "a"}, OtherMarks: []model.Mark{{Owner: "b"}}}, 2},
+		{"two owners", status.ServerStatus{AdminState: &model.AdminState{Owner: "a"}, OtherAdminStates: []model.AdminState{{Owner: "b"}}}, 2},
 	} {
-		if got := OwnedMarks(tt.server); len(got) != tt.want {
+		if got := OwnedAdminStates(tt.server); len(got) != tt.want {
 			t.Errorf("%s: got %v, want %d marks", tt.name, got, tt.want)
 		}
 	}

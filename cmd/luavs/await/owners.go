@@ -10,25 +10,25 @@ import (
 	"luavs/engine/status"
 )
 
-// OwnedMarks returns all marks of a server.
-func OwnedMarks(srv status.ServerStatus) []model.Mark {
-	if srv.Mark == nil {
+// OwnedAdminStates returns all admin states of a server.
+func OwnedAdminStates(srv status.ServerStatus) []model.AdminState {
+	if srv.AdminState == nil {
 		return nil
 	}
-	return append([]model.Mark{*srv.Mark}, srv.OtherMarks...)
+	return append([]model.AdminState{*srv.AdminState}, srv.OtherAdminStates...)
 }
 
 // DescribeOwners names the owners of a server, with their reasons.
 func DescribeOwners(srv status.ServerStatus) string {
 	var owners []string
-	for _, m := range OwnedMarks(srv) {
+	for _, m := range OwnedAdminStates(srv) {
 		owners = append(owners, fmt.Sprintf("%s (%s)%s", m.Owner, m.WhyText(), Expiry(m)))
 	}
 	return terminal.Line(strings.Join(owners, ", "))
 }
 
-// Expiry says when a mark ends by itself, if it does.
-func Expiry(m model.Mark) string {
+// Expiry says when an admin state ends by itself, if it does.
+func Expiry(m model.AdminState) string {
 	if m.Expires.IsZero() {
 		return ""
 	}

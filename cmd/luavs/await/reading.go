@@ -79,7 +79,7 @@ func (r Reading) AddRemoved(service *status.ServiceStatus, changed []control.Ord
 		hasDisappeared := o.Removed && o.Service == service.Service && !r[key].IsListed()
 		isItsDrain := func(d status.DrainStatus) bool { return d.Addr == o.Server }
 		if hasDisappeared && !slices.ContainsFunc(service.Draining, isItsDrain) {
-			left := status.ServerStatus{Name: o.Name, Addr: o.Server, Removed: true, Mark: &model.Mark{Out: time.Now()}}
+			left := status.ServerStatus{Name: o.Name, Addr: o.Server, Removed: true, AdminState: &model.AdminState{Out: time.Now()}}
 			r[key] = Server{ServerStatus: &left, Service: service, InCluster: inCluster}
 		}
 	}

@@ -28,7 +28,7 @@ func statusOf(s status.ServiceStatus, servers ...status.ServerStatus) status.Sta
 func drained(count int) (servers []status.ServerStatus, keys []Key) {
 	for n := range count {
 		addr := fmt.Sprintf("10.1.%d.%d:80", n/250, n%250+1)
-		servers = append(servers, status.ServerStatus{Addr: addr, Mark: &model.Mark{Kind: model.MarkDrain, Out: time.Now()}})
+		servers = append(servers, status.ServerStatus{Addr: addr, AdminState: &model.AdminState{Kind: model.AdminDrain, Out: time.Now()}})
 		keys = append(keys, Key{service, addr})
 	}
 	return servers, keys
@@ -37,7 +37,7 @@ func drained(count int) (servers []status.ServerStatus, keys []Key) {
 func TestEachLookReadsTheStatusOnceForAllServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		servers, keys := drained(50)
-		servers[0].Mark.Out, servers[1].Mark = time.Time{}, nil
+		servers[0].AdminState.Out, servers[1].AdminState = time.Time{}, nil
 		reads, reached := 0, 0
 		wait := Wait{Goal: Removed, Daemon: readyDaemon, Reached: func(Server) { reached++ }, Read: func(context.Context) (Reading, error) {
 			reads++
@@ -111,7 +111,7 @@ func TestTheDrainOfARemovedServerEndsWhenItDisappears(t *testing.T) {
 		service          status.ServiceStatus
 		isPending, fails bool
 	}{
-		"draining": {service: status.ServiceStatus{Removed: []status.ServerStatus{{Addr: addr, Mark: &model.Mark{}}}}, isPending: true},
+		"draining": {service: status.ServiceStatus{Removed: []status.ServerStatus{{Addr: addr, AdminState: &model.AdminState{}}}}, isPending: true},
 		"resumed":  {service: status.ServiceStatus{Draining: []status.DrainStatus{{Addr: addr}}}, fails: true},
 		"gone":     {},
 	} {

@@ -156,7 +156,7 @@ func hintsOf(s model.Service, sysctls hostcheck.Sysctls) []string {
 	for _, srv := range s.Servers {
 		servers = append(servers, srv.Destination)
 	}
-	return append(sysctls.Of(s.Spec), hostcheck.ServerHints(s.Spec, append(servers, s.Adds...))...)
+	return append(sysctls.Of(s.Spec), hostcheck.ServerHints(s.Spec, append(servers, s.SorryServers...))...)
 }
 
 // maxHints is how many hints are printed for a policy.

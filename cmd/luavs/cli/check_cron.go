@@ -44,7 +44,7 @@ func serversWithChecks(s model.Service) []model.Server {
 	}
 	for _, ip := range []string{"192.0.2.1", "2001:db8::1"} {
 		addr := netip.AddrPortFrom(netip.MustParseAddr(ip), max(1, s.Spec.Addr.Port()))
-		if srv, err := s.Join(model.Member{Addr: addr}); err == nil {
+		if srv, err := s.Join(model.DynamicServer{Addr: addr}); err == nil {
 			return append(slices.Clone(s.Servers), srv)
 		}
 	}

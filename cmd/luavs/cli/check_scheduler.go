@@ -43,6 +43,6 @@ func hasSlowStart(s model.Service) bool {
 	if s.Join == nil || !mayGainServers(s) {
 		return false
 	}
-	joined, _ := s.Join(model.Member{Addr: s.Spec.Addr}) // Even a server with an invalid address inherits the settings.
+	joined, _ := s.Join(model.DynamicServer{Addr: s.Spec.Addr}) // Even a server with an invalid address inherits the settings.
 	return joined.SlowStart > 0
 }

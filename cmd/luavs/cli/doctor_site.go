@@ -267,7 +267,7 @@ func (d *directorState) float(addresses []vrrp.Address, id uint8, master bool) {
 // its weights say who gets clients.
 func serversToExamine(s model.Service, installed *ipvs.Entry) []ipvs.Destination {
 	byAddr := map[netip.AddrPort]ipvs.Destination{}
-	for _, d := range s.Adds {
+	for _, d := range s.SorryServers {
 		d.Weight = 0
 		byAddr[d.Addr] = d
 	}

@@ -11,26 +11,26 @@ import (
 )
 
 func TestTheStatusShowsTheDrainsOfOtherDirectors(t *testing.T) {
-	out := &model.Mark{Kind: model.MarkDrain, Out: time.Unix(1, 0)}
+	out := &model.AdminState{Kind: model.AdminDrain, Out: time.Unix(1, 0)}
 	for _, tt := range []struct {
-		name     string
-		mark     *model.Mark
-		progress *cluster.DrainProgress
-		want     string
+		name       string
+		adminState *model.AdminState
+		progress   *cluster.DrainProgress
+		want       string
 	}{
-		{name: "finished", mark: out, progress: &cluster.DrainProgress{}},
+		{name: "finished", adminState: out, progress: &cluster.DrainProgress{}},
 		{name: "resumed"},
-		{name: "no cluster", mark: out},
+		{name: "no cluster", adminState: out},
 		{
-			name: "pending", mark: out, progress: &cluster.DrainProgress{Pending: []string{"lb2", "lb3"}},
+			name: "pending", adminState: out, progress: &cluster.DrainProgress{Pending: []string{"lb2", "lb3"}},
 			want: "  drain of 10.1.0.1:80 is still in progress on lb2, lb3\n",
 		},
 		{
-			name: "unknown", mark: out, progress: &cluster.DrainProgress{Unknown: []string{"lb2 has left"}},
+			name: "unknown", adminState: out, progress: &cluster.DrainProgress{Unknown: []string{"lb2 has left"}},
 			want: "  drain of 10.1.0.1:80 is unconfirmed: lb2 has left\n",
 		},
 	} {
-		srv := status.ServerStatus{Addr: "10.1.0.1:80", Mark: tt.mark, ClusterDrain: tt.progress}
+		srv := status.ServerStatus{Addr: "10.1.0.1:80", AdminState: tt.adminState, ClusterDrain: tt.progress}
 		var shown strings.Builder
 
 		printClusterDrains(&shown, status.ServiceStatus{Servers: []status.ServerStatus{srv}})

@@ -67,7 +67,7 @@ func (o *eventsOptions) run(client *api.Client, _ []string, env Env) error {
 	}
 	shown := 0
 	next := func(ctx context.Context) error {
-		found, err := client.Journal(ctx, q)
+		found, err := client.History(ctx, q)
 		shown += len(found.Entries)
 		if !o.asJSON {
 			found.Entries = summary.MergeEchoes(found.Entries)

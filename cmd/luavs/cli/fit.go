@@ -42,7 +42,7 @@ func runFit(client *api.Client, args []string, isStrict bool, env Env) error {
 	why, known := v.WhyUnfit(q.Find)
 	// Policies differ during every deployment, so only --strict may fail for that.
 	if isStrict && why == "" {
-		why = strings.Join(v.Outlook.Lacks, "; ")
+		why = strings.Join(v.Summary.Lacks, "; ")
 	}
 	switch {
 	case !known:
@@ -53,7 +53,7 @@ func runFit(client *api.Client, args []string, isStrict bool, env Env) error {
 	}
 	// The health checks of other programs give a name, and may take any further output for a failure.
 	if q.Find == "" {
-		warnOfLosses(v.Outlook.Lacks, env.Err)
+		warnOfLosses(v.Summary.Lacks, env.Err)
 	}
 	// This write is not checked, because exit code 1 would take the traffic away from a healthy director.
 	fmt.Fprintln(env.output.target, "fit")

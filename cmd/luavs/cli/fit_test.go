@@ -37,7 +37,7 @@ func TestOnlyStrictFitFailsForWhatThePeerAloneServes(t *testing.T) {
 			},
 		}
 		read := func(context.Context) (status.Status, error) { return backup, nil }
-		socket := serveAdmin(t, &api.Server{Journal: &history.Log{}, Status: read})
+		socket := serveAdmin(t, &api.Server{History: &history.Log{}, Status: read})
 		var out, errOut strings.Builder
 
 		code := Main(append([]string{"fit", "--listen", socket}, strings.Fields(test.args)...), Env{Out: &out, Err: &errOut})

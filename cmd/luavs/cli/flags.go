@@ -33,8 +33,8 @@ func dataplaneFlag(d *daemon.Dataplane) cli.Flag {
 		daemon.Kernel, daemon.Proxy, daemon.Memory)
 }
 
-func pathMarksFlag(marks *datapath.Marks) cli.Flag {
-	*marks = datapath.PathMarks
+func pathMarksFlag(marks *datapath.FWMarkRange) cli.Flag {
+	*marks = datapath.DefaultFWMarks
 	return textFlag("path-marks", marks, "`RANGE` of firewall marks for checks with via = \"service\"; LuaVS owns every service in it")
 }
 

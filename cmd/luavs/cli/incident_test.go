@@ -68,10 +68,10 @@ func serveIncident(t *testing.T) (socket string) {
 	t.Helper()
 	time.Sleep(time.Until(time.Date(2026, time.March, 14, 3, 0, 0, 0, time.Local)))
 	config := daemon.Config{
-		Policies: []string{"site.lua"}, Director: "lb1", Dataplane: daemon.Memory, PathMarks: datapath.PathMarks, Resync: time.Minute,
+		Policies: []string{"site.lua"}, Director: "lb1", Dataplane: daemon.Memory, PathMarks: datapath.DefaultFWMarks, Resync: time.Minute,
 	}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
-	server, run, err := daemon.Simulate(config, daemon.Surroundings{World: &host.World{}}, ipvs.NewMemory(), log)
+	server, run, err := daemon.Simulate(config, daemon.Surroundings{Mocks: &host.Mocks{}}, ipvs.NewMemory(), log)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func closePolicies(policies []*reload.Policy) {
 func printMistakes(err error, w io.Writer) error {
 	found := false
 	for _, one := range split(err) {
-		var m *policy.Mistakes
+		var m *policy.LoadErrors
 		if errors.As(one, &m) {
 			found = true
 			fmt.Fprintln(w, strings.TrimRight(m.Excerpts(), "\n"))
@@ -72,7 +72,7 @@ func printMistakes(err error, w io.Writer) error {
 		return err
 	}
 	for _, one := range split(err) {
-		var m *policy.Mistakes
+		var m *policy.LoadErrors
 		if !errors.As(one, &m) {
 			fmt.Fprintln(w, "luavs:", one)
 		}

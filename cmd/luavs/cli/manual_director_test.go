@@ -85,11 +85,11 @@ func newSampleSite(t *testing.T, policy string) *sampleSite {
 
 func (s *sampleSite) start(kernel *ipvs.Memory) {
 	config := daemon.Config{
-		Policies: []string{"web.lua"}, Director: "lb1", Dataplane: daemon.Memory, PathMarks: datapath.PathMarks, Resync: 5 * time.Second,
+		Policies: []string{"web.lua"}, Director: "lb1", Dataplane: daemon.Memory, PathMarks: datapath.DefaultFWMarks, Resync: 5 * time.Second,
 		Allow: host.Permissions{Programs: host.Programs{Allowed: true}},
 	}
-	world := &host.World{HTTP: s, Call: s.restartServer, Simulate: s.simulateChecks}
-	server, run, err := daemon.Simulate(config, daemon.Surroundings{World: world}, kernel, slog.New(slog.DiscardHandler))
+	world := &host.Mocks{HTTP: s, Call: s.restartServer, Simulate: s.simulateChecks}
+	server, run, err := daemon.Simulate(config, daemon.Surroundings{Mocks: world}, kernel, slog.New(slog.DiscardHandler))
 	s.must(err)
 	s.admin = server
 

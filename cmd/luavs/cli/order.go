@@ -131,7 +131,7 @@ func ordered(o control.Ordered, now time.Time) string {
 	if o.State == model.StateUnknown && o.Reason == "" {
 		return text + ", its checks have to pass first"
 	}
-	if !o.State.IsMarked() {
+	if !o.State.IsTakenOut() {
 		if o.Reason == "" {
 			return text
 		}

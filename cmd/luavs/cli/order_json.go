@@ -62,7 +62,7 @@ type serverSettings struct {
 	weightWhy     string
 	weightExpires time.Time
 	forceExpires  time.Time
-	marks         []model.Mark
+	adminStates   []model.AdminState
 }
 
 // readSettings returns the settings of all servers, including those that a source has dropped while they had a mark.
@@ -87,19 +87,19 @@ func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
 		if srv.Force != nil {
 			settings.forceExpires = srv.Force.Expires
 		}
-		if srv.Mark != nil {
-			settings.marks = append(srv.OtherMarks, *srv.Mark)
+		if srv.AdminState != nil {
+			settings.adminStates = append(srv.OtherAdminStates, *srv.AdminState)
 		}
 		all[await.Key{Service: s.Service, Addr: srv.Addr}] = settings
 	}
 	if c := s.Closure; c != nil {
-		closure := model.Mark{Owner: c.Owner, Why: c.Why, Expires: c.Expires}
-		all[await.Key{Service: s.Service, Addr: await.AllServers}] = serverSettings{marks: []model.Mark{closure}}
+		closure := model.AdminState{Owner: c.Owner, Why: c.Why, Expires: c.Expires}
+		all[await.Key{Service: s.Service, Addr: await.AllServers}] = serverSettings{adminStates: []model.AdminState{closure}}
 	}
 	for _, absent := range s.Absent {
 		key := await.Key{Service: s.Service, Addr: absent.Addr.String()}
 		settings := all[key]
-		settings.marks = append(settings.marks, absent.Mark)
+		settings.adminStates = append(settings.adminStates, absent.AdminState)
 		all[key] = settings
 	}
 }
@@ -107,13 +107,13 @@ func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
 func (s serverSettings) equal(other serverSettings) bool {
 	hasSameWeight := s.weight == other.weight && s.weightWhy == other.weightWhy && s.weightExpires.Equal(other.weightExpires)
 	return s.name == other.name && s.origin == other.origin && hasSameWeight && s.forceExpires.Equal(other.forceExpires) &&
-		slices.Equal(requested(s.marks), requested(other.marks))
+		slices.Equal(requested(s.adminStates), requested(other.adminStates))
 }
 
 // requested returns what was asked for in some marks, sorted by owner. It leaves out who asked and when, and how far a
 // drain has progressed.
-func requested(marks []model.Mark) (all []model.Mark) {
-	for _, m := range marks {
+func requested(adminStates []model.AdminState) (all []model.AdminState) {
+	for _, m := range adminStates {
 		m.By = ""
 		m.Since = time.Time{}
 		m.Out = time.Time{}
@@ -121,6 +121,6 @@ func requested(marks []model.Mark) (all []model.Mark) {
 		m.Expires = m.Expires.UTC()
 		all = append(all, m)
 	}
-	slices.SortFunc(all, func(a, b model.Mark) int { return cmp.Compare(a.Owner, b.Owner) })
+	slices.SortFunc(all, func(a, b model.AdminState) int { return cmp.Compare(a.Owner, b.Owner) })
 	return all
 }

@@ -12,10 +12,10 @@ import (
 func TestStatusAndWhyShowEveryOwner(t *testing.T) {
 	now := time.Now()
 	srv := status.ServerStatus{
-		Mark:       &model.Mark{Kind: model.MarkDrain, Owner: model.OwnerPolicy, Since: now},
-		OtherMarks: []model.Mark{{Kind: model.MarkMaintenance, Owner: model.OwnerOperator, By: "root", Why: "bad disk", Since: now}},
+		AdminState:       &model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerPolicy, Since: now},
+		OtherAdminStates: []model.AdminState{{Kind: model.AdminMaintenance, Owner: model.OwnerOperator, By: "root", Why: "bad disk", Since: now}},
 	}
-	srv.OtherMarks = append(srv.OtherMarks, model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator + " deploy", By: "ci", Since: now})
+	srv.OtherAdminStates = append(srv.OtherAdminStates, model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator + " deploy", By: "ci", Since: now})
 	var out strings.Builder
 	printOwners(&out, status.ServiceStatus{Servers: []status.ServerStatus{srv}})
 	explainOwners(&out, srv, now)

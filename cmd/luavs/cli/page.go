@@ -72,14 +72,14 @@ func (p *page) endParagraph() {
 	}
 }
 
-// askForNames is learnNames for the outlook of a daemon. After an error, the page shows addresses and full names.
+// askForNames is learnNames for the summary of a daemon. After an error, the page shows addresses and full names.
 func (p *page) askForNames(ctx context.Context, client *api.Client) {
 	v, _ := client.View(ctx, summary.Query{Limit: 1})
-	p.learnNames(v.Outlook)
+	p.learnNames(v.Summary)
 }
 
 // learnNames gives a terminal the domain of the servers and the names of the peers.
-func (p *page) learnNames(o summary.Outlook) {
+func (p *page) learnNames(o summary.Summary) {
 	if p.isTerminal() {
 		p.domain, p.peers = o.Domain, o.PeerNames
 	}

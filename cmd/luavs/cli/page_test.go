@@ -17,7 +17,7 @@ func TestATerminalNamesAPeerAndAPipeKeepsItsAddress(t *testing.T) {
 
 	for columns, peer := range map[int]string{200: "lb2", 0: "10.0.0.3"} {
 		w := &page{columns: columns, showsDetails: true}
-		w.learnNames(viewOf(s).Outlook)
+		w.learnNames(viewOf(s).Summary)
 		var events strings.Builder
 
 		got := statusOn(w, s)

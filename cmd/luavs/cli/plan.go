@@ -34,7 +34,7 @@ const statusTimeout = 10 * time.Second
 type planOptions struct {
 	dataplane daemon.Dataplane
 	socket    string
-	marks     datapath.Marks
+	marks     datapath.FWMarkRange
 	probe     bool
 	outage    simulate.Outage
 	allowed   host.Permissions
@@ -131,7 +131,7 @@ func (p *preview) askDaemon(ctx context.Context, socket string) error {
 type preview struct {
 	have    ipvs.Table // the current IPVS table
 	sysctls hostcheck.Sysctls
-	marks   datapath.Marks
+	marks   datapath.FWMarkRange
 	probe   bool
 	paths   []string
 	running control.Running

@@ -114,9 +114,9 @@ func (o *statusOptions) print(ctx context.Context, out io.Writer, client *api.Cl
 	default:
 		// After an error the whole status is asked for, which a daemon of any version has.
 		v, err := client.View(ctx, summary.Query{Trouble: true, Limit: allRows, NamesPeers: true})
-		w.learnNames(v.Outlook)
+		w.learnNames(v.Summary)
 		_, height := terminal.Size()
-		if err == nil && estimateLines(v.Outlook) > max(minSummarizedLines, height) {
+		if err == nil && estimateLines(v.Summary) > max(minSummarizedLines, height) {
 			printSummary(w, v)
 			return nil
 		}
@@ -189,7 +189,7 @@ func (o *statusOptions) printSelected(ctx context.Context, w *page, client *api.
 }
 
 // printReminder ends a status whose verdict has scrolled away.
-func printReminder(w *page, health summary.Outlook, shown summary.View) {
+func printReminder(w *page, health summary.Summary, shown summary.View) {
 	if !shown.Small {
 		printAffected(w, shown.Rows)
 		return
@@ -209,7 +209,7 @@ func servicesOf(s status.Status) (all []status.ServiceStatus) {
 	return all
 }
 
-func countUnhealthy(o summary.Outlook) int { return o.Services[summary.Bad] + o.Services[summary.Warn] }
+func countUnhealthy(o summary.Summary) int { return o.Services[summary.Bad] + o.Services[summary.Warn] }
 
 // withoutOtherFindings drops the diagnosed problems that are only about virtual servers which a status omits.
 func withoutOtherFindings(s status.Status) status.Status {
@@ -235,10 +235,10 @@ func (o *statusOptions) rotationStyle() rotationStyle {
 }
 
 // selectedStatus returns the virtual servers that a query selects, and their health. A name must match at least one.
-func selectedStatus(ctx context.Context, client *api.Client, q summary.Query) (status.Status, summary.Outlook, error) {
+func selectedStatus(ctx context.Context, client *api.Client, q summary.Query) (status.Status, summary.Summary, error) {
 	found, err := client.StatusOf(ctx, summary.Query{Find: q.Find, Trouble: q.Trouble, Brief: true})
 	if err != nil {
-		return status.Status{}, summary.Outlook{}, err
+		return status.Status{}, summary.Summary{}, err
 	}
 	found.Now = time.Now()
 	health := healthOf(found)
@@ -249,7 +249,7 @@ func selectedStatus(ctx context.Context, client *api.Client, q summary.Query) (s
 }
 
 // healthOf returns the health of a director that has only the virtual servers of a status.
-func healthOf(s status.Status) summary.Outlook { return viewOf(s).Outlook }
+func healthOf(s status.Status) summary.Summary { return viewOf(s).Summary }
 
 // viewOf returns that health with the rows of the virtual servers that are not well.
 func viewOf(s status.Status) summary.View {
@@ -257,7 +257,7 @@ func viewOf(s status.Status) summary.View {
 	return v
 }
 
-func countServices(o summary.Outlook) (services int) {
+func countServices(o summary.Summary) (services int) {
 	for _, n := range o.Services {
 		services += n
 	}
@@ -265,27 +265,27 @@ func countServices(o summary.Outlook) (services int) {
 }
 
 // estimateLines returns about how many lines the full status takes.
-func estimateLines(o summary.Outlook) int {
+func estimateLines(o summary.Summary) int {
 	const linesAboveTable = 6
 	return linesAboveTable + countServices(o) + o.Totals.Servers
 }
 
 // overallHealth returns the health of all virtual servers, given that of those which a query selects.
-func overallHealth(ctx context.Context, client *api.Client, q summary.Query, ofSelected summary.Outlook) (summary.Outlook, error) {
+func overallHealth(ctx context.Context, client *api.Client, q summary.Query, ofSelected summary.Summary) (summary.Summary, error) {
 	if q == (summary.Query{}) {
 		return ofSelected, nil
 	}
 	v, err := client.View(ctx, summary.Query{Limit: 1})
-	return v.Outlook, err
+	return v.Summary, err
 }
 
 // printSummary prints the worst virtual servers in short, for a terminal that has no room for all.
 func printSummary(w *page, v summary.View) {
-	o := v.Outlook
+	o := v.Summary
 	if o.Condition != summary.Well {
 		o.Text, o.Headline.Text = "", "" // Each cause follows with its reason.
 	}
-	w.glance = glanceAt(w, summary.View{Outlook: o}, nil)
+	w.glance = glanceAt(w, summary.View{Summary: o}, nil)
 	printVerdict(w, o)
 	fmt.Fprintln(w)
 	printLines(w, o.Hints)
@@ -318,7 +318,7 @@ func printSummary(w *page, v summary.View) {
 }
 
 // printAffected names the virtual servers that are not healthy. It ends a long status, whose beginning scrolls away.
-func printAffected(w *page, rows []summary.Row) {
+func printAffected(w *page, rows []summary.ServiceSummary) {
 	names := map[summary.Condition][]string{}
 	var failingOpen []string
 	for _, r := range rows {

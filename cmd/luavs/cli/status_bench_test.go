@@ -19,7 +19,7 @@ import (
 // BenchmarkStatus measures the command together with the daemon's admin API, for 10,000 servers of which 1% are down.
 func BenchmarkStatus(b *testing.B) {
 	large := largeSite(1000, 10)
-	server := &api.Server{Journal: &history.Log{}, Status: func(context.Context) (status.Status, error) { return large, nil }}
+	server := &api.Server{History: &history.Log{}, Status: func(context.Context) (status.Status, error) { return large, nil }}
 	socket := filepath.Join(b.TempDir(), "s")
 	listener, err := api.Listen(socket)
 	if err != nil {

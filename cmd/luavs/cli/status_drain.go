@@ -20,8 +20,8 @@ func printPolicy(w io.Writer, p status.PolicyStatus, now time.Time) {
 		return
 	}
 	terminal.Fprintf(w, "policy %s, active for %s", p.Name, since(p.Since, now))
-	if p.Figures.LateP99 >= notableLateness {
-		terminal.Fprintf(w, ", checks start up to %.0f ms late (99th percentile)", p.Figures.LateP99)
+	if p.Stats.LateP99 >= notableLateness {
+		terminal.Fprintf(w, ", checks start up to %.0f ms late (99th percentile)", p.Stats.LateP99)
 	}
 	fmt.Fprintln(w)
 }

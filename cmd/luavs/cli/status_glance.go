@@ -32,8 +32,8 @@ func glanceAt(w *page, v summary.View, services []status.ServiceStatus) glance {
 	if w.showsDetails {
 		return g
 	}
-	g.pair, g.inLines = v.Outlook.DirectorLines(), map[problemPlace]bool{}
-	g.addProblems(v.Outlook.Open)
+	g.pair, g.inLines = v.Summary.DirectorLines(), map[problemPlace]bool{}
+	g.addProblems(v.Summary.Open)
 	for _, r := range v.Rows {
 		g.addProblems(r.Problems)
 	}
@@ -52,7 +52,7 @@ func (g glance) addProblems(all []summary.ProblemGroup) {
 func (g glance) shows(p problem.Problem) bool { return g.inLines[problemPlace{p.Name, p.Service}] }
 
 // printVerdict prints the first line of the status.
-func printVerdict(w *page, o summary.Outlook) {
+func printVerdict(w *page, o summary.Summary) {
 	if !w.isTerminal() {
 		terminal.Fprintln(w, o.String())
 		return

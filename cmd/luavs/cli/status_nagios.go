@@ -113,7 +113,7 @@ func (o *statusOptions) runAsPlugin(name string, w io.Writer) error {
 		}
 	}
 	view := viewOf(found)
-	health := view.Outlook
+	health := view.Summary
 	state := pluginStateOf(health.Condition)
 	fmt.Fprintln(w, pluginLine(state, view.Line(maxPluginText)), "|", performanceData(health))
 	return exitStatus(state)
@@ -213,7 +213,7 @@ func pluginLine(state pluginState, text string) string {
 }
 
 // performanceData returns figures in the form label=value;warn;crit;min;max.
-func performanceData(health summary.Outlook) string {
+func performanceData(health summary.Summary) string {
 	problems := map[problem.Severity]int{}
 	for _, group := range health.Open {
 		problems[group.Severity] += group.Count

@@ -43,8 +43,8 @@ func printRotation(w io.Writer, s status.ServiceStatus, style rotationStyle) {
 // printKept names the removed servers that must keep running. A terminal shows that too, because its table does not say
 // for how long.
 func printKept(w io.Writer, s status.ServiceStatus) {
-	if len(s.Kept) > 0 {
-		terminal.Fprintln(w, "  kept until a new server is up:", textfmt.ShortList(s.Kept, membersPerLine, ", "))
+	if len(s.AwaitingReplacement) > 0 {
+		terminal.Fprintln(w, "  kept until a new server is up:", textfmt.ShortList(s.AwaitingReplacement, membersPerLine, ", "))
 	}
 }
 

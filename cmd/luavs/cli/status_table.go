@@ -106,7 +106,7 @@ func (t *serverTable) serverLabel(s *status.ServiceStatus, l summary.ServerLine)
 }
 
 // print prints a virtual server and its servers.
-func (t *serverTable) print(s status.ServiceStatus, r summary.Row) {
+func (t *serverTable) print(s status.ServiceStatus, r summary.ServiceSummary) {
 	if !t.hasHeadings || t.w.showsDetails {
 		t.printHeadings()
 	}
@@ -159,7 +159,7 @@ func (t *serverTable) printHeadings() {
 	t.hasHeadings = true
 }
 
-func (t *serverTable) serviceRow(s *status.ServiceStatus, r summary.Row) rowCells {
+func (t *serverTable) serviceRow(s *status.ServiceStatus, r summary.ServiceSummary) rowCells {
 	name, address := serviceLabel(s)
 	row := rowCells{
 		name: terminal.Bold.Of(name), address: terminal.Faint.Of(address), state: terminal.Bold.Of(upText(r.Up, r.Servers)),
@@ -180,7 +180,7 @@ func (t *serverTable) serviceRow(s *status.ServiceStatus, r summary.Row) rowCell
 func isOutage(p problem.Problem) bool { return p.Name == problem.ServiceAffected }
 
 // serviceNote says what its clients get if that is not the usual, and otherwise how many arrive.
-func serviceNote(s *status.ServiceStatus, r summary.Row) terminal.Span {
+func serviceNote(s *status.ServiceStatus, r summary.ServiceSummary) terminal.Span {
 	style := conditionStyles[r.Condition]
 	switch {
 	case s.Leaving:

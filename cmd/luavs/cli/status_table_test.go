@@ -63,7 +63,7 @@ func statusOn(w *page, s status.Status) string {
 	w.out = terminal.Writer{Writer: &out}
 	v := viewOf(s)
 	w.glance = glanceAt(w, v, servicesOf(s))
-	printVerdict(w, v.Outlook)
+	printVerdict(w, v.Summary)
 	printStatus(w, s, s.Now, countManyMembers)
 	return out.String()
 }

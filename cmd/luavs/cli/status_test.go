@@ -33,7 +33,7 @@ func TestStatusForAPerson(t *testing.T) {
 		problemOfPolicy("web.lua", problem.PolicyRestarted, "2 times in a row, most recently because of a memory limit"),
 	}
 	printStatus(&page{out: &b}, status.Status{Open: open, Policies: []status.PolicyStatus{{
-		Name: "web.lua", Since: now.Add(-3*time.Hour - 12*time.Minute), Figures: model.PolicyStats{LateP99: 175},
+		Name: "web.lua", Since: now.Add(-3*time.Hour - 12*time.Minute), Stats: model.PolicyStats{LateP99: 175},
 		Usage: &model.Usage{
 			MemoryBytes: 25<<20 + 1, MemoryLimitBytes: 32 << 20, MemoryHint: "nearly full", CPUSeconds: 75.3,
 			Tasks: 3, TasksLimit: 50, Sockets: 2, SocketsLimit: 60,

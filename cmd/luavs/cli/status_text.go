@@ -39,7 +39,7 @@ func printStatus(w *page, current status.Status, now time.Time, style rotationSt
 		printProblems(w, "  ", problems, now, func(of problem.Problem) bool { return of.Policy == p.Name })
 		byCondition := map[summary.Condition][]int{}
 		for i := range p.Services {
-			c := summary.RowOf(p.Name, &p.Services[i]).Condition
+			c := summary.OfService(p.Name, &p.Services[i]).Condition
 			byCondition[c] = append(byCondition[c], i)
 		}
 		for _, c := range summary.Conditions {
@@ -57,7 +57,7 @@ func printStatus(w *page, current status.Status, now time.Time, style rotationSt
 func hasNews(p status.PolicyStatus, problems []problem.Problem) bool {
 	isOwn := func(of problem.Problem) bool { return of.Policy == p.Name && !of.Silenced }
 	hasNotes := len(p.Pauses)+len(p.Hints)+len(p.Usage.Hints()) > 0
-	return p.Removed || p.Figures.LateP99 >= notableLateness || hasNotes || slices.ContainsFunc(problems, isOwn)
+	return p.Removed || p.Stats.LateP99 >= notableLateness || hasNotes || slices.ContainsFunc(problems, isOwn)
 }
 
 // printPolicyUsage prints what the code of a policy uses. The memory is rounded up, in the unit of limits {}.
@@ -103,7 +103,7 @@ func printServiceHeading(w io.Writer, s status.ServiceStatus) {
 
 // printService prints a virtual server. Its servers come first in a terminal, and last in a pipe.
 func printService(w *page, s status.ServiceStatus, now time.Time, style rotationStyle) {
-	row := summary.RowOf("", &s)
+	row := summary.OfService("", &s)
 	printServiceHeading(w.details(), s)
 	if w.isTerminal() {
 		w.glance.table.print(s, row)

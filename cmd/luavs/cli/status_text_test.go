@@ -65,7 +65,7 @@ func TestTheSummaryHasAProblemBelowItsVirtualServer(t *testing.T) {
 func TestMaintenanceKeepsItsAgeAcrossARestart(t *testing.T) {
 	now := time.Now()
 	srv := status.ServerStatus{State: model.StateMaintenance, Since: now.Add(-5 * time.Second)}
-	srv.Mark = &model.Mark{Since: now.Add(-5 * time.Minute)}
+	srv.AdminState = &model.AdminState{Since: now.Add(-5 * time.Minute)}
 	var out strings.Builder
 
 	serverStory{Server: srv}.print(&page{out: &out}, now)

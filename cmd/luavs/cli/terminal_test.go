@@ -28,7 +28,7 @@ func TestTextOfOthersMakesNoRowInTheStatus(t *testing.T) {
 	printStatus(&page{out: &b}, status.Status{Open: open, Policies: []status.PolicyStatus{{
 		Name: hostile(),
 		Services: []status.ServiceStatus{{
-			Name: hostile(), Service: hostile(), Scheduler: hostile(), Problem: hostile(), Hint: hostile(), Kept: []string{hostile()},
+			Name: hostile(), Service: hostile(), Scheduler: hostile(), Problem: hostile(), Hint: hostile(), AwaitingReplacement: []string{hostile()},
 			Open:     problem.If(problem.DecisionProblem, hostile()),
 			Members:  []status.MemberStatus{{Addr: hostile(), Forward: hostile()}},
 			Draining: []status.DrainStatus{{Addr: hostile(), Why: hostile()}},

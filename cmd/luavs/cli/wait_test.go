@@ -51,7 +51,7 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 	t.Cleanup(running.Wait)
 	running.Go(func() { e.Run(t.Context()) })
 	running.Go(func() {
-		(&api.Server{Status: e.Status, Order: e.Order, Journal: e.Journal()}).Serve(t.Context(), listener)
+		(&api.Server{Status: e.Status, Order: e.Order, History: e.History()}).Serve(t.Context(), listener)
 	})
 	if err := e.Load(t.Context(), config.Config{Name: "web", Services: []model.Service{web}}); err != nil {
 		t.Fatal(err)
@@ -134,12 +134,12 @@ func TestAWaitOutlastsARestart(t *testing.T) {
 }
 
 func TestYieldWarnsOfDrainsThatThePeerMayNotKnow(t *testing.T) {
-	drained := &model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator}
+	drained := &model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator}
 	service := status.ServiceStatus{Name: "www", Servers: []status.ServerStatus{
-		{Name: "local", Mark: drained},
-		{Name: "replicated", Mark: drained, ClusterDrain: &cluster.DrainProgress{}},
-		{Name: "unsent", Mark: drained, ClusterDrain: &cluster.DrainProgress{Unknown: []string{"etcd cannot be used"}}},
-		{Name: "derived", Mark: &model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerWindow}},
+		{Name: "local", AdminState: drained},
+		{Name: "replicated", AdminState: drained, ClusterDrain: &cluster.DrainProgress{}},
+		{Name: "unsent", AdminState: drained, ClusterDrain: &cluster.DrainProgress{Unknown: []string{"etcd cannot be used"}}},
+		{Name: "derived", AdminState: &model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerWindow}},
 		{Name: "serving"},
 	}}
 	socket := serveAdmin(t, &api.Server{Status: func(context.Context) (status.Status, error) {

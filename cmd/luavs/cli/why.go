@@ -104,7 +104,7 @@ func (o *whyOptions) run(client *api.Client, args []string, env Env) error {
 // explainServers prints the stories with their latest events.
 func (o *whyOptions) explainServers(w *page, client *api.Client, stories []serverStory, now time.Time) (err error) {
 	for i, story := range stories {
-		stories[i].Found, err = client.Journal(context.Background(), history.Query{Service: story.Service, Server: story.Server.Addr, Limit: maxWhyEvents})
+		stories[i].Found, err = client.History(context.Background(), history.Query{Service: story.Service, Server: story.Server.Addr, Limit: maxWhyEvents})
 		if err != nil {
 			return err
 		}

@@ -316,9 +316,9 @@ func (s situation) stage(t *testing.T, prelude string) (socket string) {
 	d := &stagedDirector{Memory: ipvs.NewMemory(), ctx: t.Context(), path: filepath.Join(dir, "site.lua")}
 	must(os.WriteFile(d.path, []byte(prelude+s.policy), 0o600))
 
-	config := daemon.Config{Policies: []string{d.path}, Director: "lb1", Dataplane: daemon.Memory, PathMarks: datapath.PathMarks, Resync: 10 * time.Second}
-	world := &host.World{Simulate: stagedPorts{time.Now().Add(20 * time.Second), s.losesNetwork}.replaceProbes}
-	server, run, err := daemon.Simulate(config, daemon.Surroundings{World: world}, d, slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})))
+	config := daemon.Config{Policies: []string{d.path}, Director: "lb1", Dataplane: daemon.Memory, PathMarks: datapath.DefaultFWMarks, Resync: 10 * time.Second}
+	world := &host.Mocks{Simulate: stagedPorts{time.Now().Add(20 * time.Second), s.losesNetwork}.replaceProbes}
+	server, run, err := daemon.Simulate(config, daemon.Surroundings{Mocks: world}, d, slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})))
 	must(err)
 	d.server = server
 	var running sync.WaitGroup

@@ -71,7 +71,7 @@ func findServices(all status.Status, name string) (found []serviceStory) {
 func storyOf(all status.Status, policy string, s *status.ServiceStatus) serviceStory {
 	story := serviceStory{
 		Service: s.Service, Name: s.Name, Policy: policy, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs,
-		Decision: s.Decision, Open: summary.RowOf(policy, s).Open, servers: map[string]status.ServerStatus{},
+		Decision: s.Decision, Open: summary.OfService(policy, s).Open, servers: map[string]status.ServerStatus{},
 		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed, storyContext: contextOf(summary.DirectorProblems(all), policy, s),
 		Closure: summary.ClosureText(s),
 	}

@@ -55,7 +55,7 @@ func isVIPCalled(vip vrrp.Status, name string) bool {
 // explainVIPs prints the stories with their latest events.
 func (o *whyOptions) explainVIPs(w *page, client *api.Client, stories []vipStory, now time.Time) (err error) {
 	for i, story := range stories {
-		stories[i].Found, err = client.Journal(context.Background(), history.Query{Service: story.VIP.String(), Limit: maxWhyEvents})
+		stories[i].Found, err = client.History(context.Background(), history.Query{Service: story.VIP.String(), Limit: maxWhyEvents})
 		if err != nil {
 			return err
 		}

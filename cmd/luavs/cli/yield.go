@@ -65,7 +65,7 @@ func (o *yieldOptions) run(client *api.Client, args []string, env Env) error {
 		vip, _ := vrrp.Find(v.VIPs, args[0])
 		if vip.State == vrrp.Backup && !vip.Uncertain {
 			w := pageWithoutDomain(env.Out)
-			w.learnNames(v.Outlook)
+			w.learnNames(v.Summary)
 			fmt.Fprintln(w.unwrapped(), terminal.Line(w.peers.In(summary.VIPText(vip, v.Now))))
 			return true, nil
 		}
@@ -115,7 +115,7 @@ func warnOfLocalDrains(current status.Status, w io.Writer) {
 	var servers []string
 	for _, s := range servicesOf(current) {
 		for _, srv := range s.Servers {
-			isCommanded := slices.ContainsFunc(await.OwnedMarks(srv), func(m model.Mark) bool { return !m.Owner.IsDerived() })
+			isCommanded := slices.ContainsFunc(await.OwnedAdminStates(srv), func(m model.AdminState) bool { return !m.Owner.IsDerived() })
 			if isShared := srv.ClusterDrain != nil && len(srv.ClusterDrain.Unknown) == 0; isCommanded && !isShared {
 				servers = append(servers, srv.Name+" in "+s.Name)
 			}

@@ -94,10 +94,10 @@ func TestABlockedLogDropsAndCountsWhatDoesNotFitItsBuffer(t *testing.T) {
 		writeLines(w, total+1, total+1)
 		w.close()
 
-		const lastKept = 2 + buffered
+		const lastSaved = 2 + buffered
 		var want strings.Builder
-		writeLines(&want, 1, lastKept)
-		fmt.Fprintf(&want, "lost %d\n", total-lastKept)
+		writeLines(&want, 1, lastSaved)
+		fmt.Fprintf(&want, "lost %d\n", total-lastSaved)
 		writeLines(&want, total+1, total+1)
 		if diff := cmp.Diff(want.String(), output.written.String()); diff != "" {
 			t.Errorf("the log differs (-want +got):\n%s", diff)

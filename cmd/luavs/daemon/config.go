@@ -33,7 +33,7 @@ type Config struct {
 	OpenKernel KernelOpener
 
 	// PathMarks is the range of firewall marks (fwmarks) that is reserved for data-path health checks.
-	PathMarks datapath.Marks
+	PathMarks datapath.FWMarkRange
 
 	// Resync is the interval at which the daemon reads the IPVS table, and reverts changes made outside LuaVS.
 	Resync time.Duration

@@ -81,7 +81,7 @@ func bootOn(t *testing.T, kernel *hosttest.LANKernel, policy string) *eventRig {
 func (r *eventRig) start() {
 	config := Config{
 		Policies: []string{r.policyDir}, StateDir: r.stateDir, NoWatch: !r.watches,
-		Dataplane: Memory, PathMarks: datapath.PathMarks, Resync: 5 * time.Second,
+		Dataplane: Memory, PathMarks: datapath.DefaultFWMarks, Resync: 5 * time.Second,
 	}
 	config.Allow.Networks = []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}
 	if r.flushes {
@@ -92,7 +92,7 @@ func (r *eventRig) start() {
 	if r.lan != nil {
 		kernel = r.lan
 	}
-	server, run, err := Simulate(config, Surroundings{World: &host.World{Simulate: withOpenPorts}}, kernel, log)
+	server, run, err := Simulate(config, Surroundings{Mocks: &host.Mocks{Simulate: withOpenPorts}}, kernel, log)
 	must(r.T, err)
 
 	r.admin = server

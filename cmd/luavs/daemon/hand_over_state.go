@@ -29,10 +29,10 @@ const (
 // successor requests it with one byte on a socket, and gets it as JSON. It does so before it loads the policies, and
 // again just before it accepts clients.
 type handOverState struct {
-	Version  int                             `json:"version"`
-	Table    proxy.Snapshot                  `json:"table"`
-	Services map[ipvs.ServiceKey]*model.Kept `json:"services"`
-	VIPs     []vrrp.Status                   `json:"vips"`
+	Version  int                                     `json:"version"`
+	Table    proxy.Snapshot                          `json:"table"`
+	Services map[ipvs.ServiceKey]*model.SavedService `json:"services"`
+	VIPs     []vrrp.Status                           `json:"vips"`
 }
 
 func (p *process) handOverState() handOverState {
@@ -85,38 +85,38 @@ func decodeState(r io.Reader) (handOverState, error) {
 	return s, nil
 }
 
-// A serviceKeeper remembers what the engine saves, so that a successor gets it even if nothing reaches a disk. Without
+// A serviceSaver remembers what the engine saves, so that a successor gets it even if nothing reaches a disk. Without
 // it, the successor would not know that it owns the table, nor why a server is out of rotation.
-type serviceKeeper struct {
-	model.Keeper
+type serviceSaver struct {
+	model.Saver
 
-	mu   sync.Mutex
-	kept map[ipvs.ServiceKey]*model.Kept
+	mu    sync.Mutex
+	saved map[ipvs.ServiceKey]*model.SavedService
 }
 
-// newServiceKeeper starts from the store, and from the inherited state where that has a service.
-func newServiceKeeper(store model.Keeper, inherited map[ipvs.ServiceKey]*model.Kept) *serviceKeeper {
-	kept := map[ipvs.ServiceKey]*model.Kept{}
-	maps.Copy(kept, store.Recall())
-	maps.Copy(kept, inherited)
-	return &serviceKeeper{Keeper: store, kept: kept}
+// newServiceSaver starts from the store, and from the inherited state where that has a service.
+func newServiceSaver(store model.Saver, inherited map[ipvs.ServiceKey]*model.SavedService) *serviceSaver {
+	saved := map[ipvs.ServiceKey]*model.SavedService{}
+	maps.Copy(saved, store.Recall())
+	maps.Copy(saved, inherited)
+	return &serviceSaver{Saver: store, saved: saved}
 }
 
 // Recall returns the latest state of each service.
-func (k *serviceKeeper) Recall() map[ipvs.ServiceKey]*model.Kept {
+func (k *serviceSaver) Recall() map[ipvs.ServiceKey]*model.SavedService {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return maps.Clone(k.kept)
+	return maps.Clone(k.saved)
 }
 
-// Keep implements [model.Keeper].
-func (k *serviceKeeper) Keep(key ipvs.ServiceKey, service *model.Kept) {
-	k.Keeper.Keep(key, service)
+// Save implements [model.Saver].
+func (k *serviceSaver) Save(key ipvs.ServiceKey, service *model.SavedService) {
+	k.Saver.Save(key, service)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if service == nil {
-		delete(k.kept, key)
+		delete(k.saved, key)
 	} else {
-		k.kept[key] = service
+		k.saved[key] = service
 	}
 }

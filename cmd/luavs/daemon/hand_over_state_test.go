@@ -42,7 +42,7 @@ func newSuccessor(t *testing.T, states ...string) *process {
 	return &process{
 		log:         discardLog,
 		proxy:       dataplane,
-		vips:        vrrp.NewSet(vrrp.Options{Keeper: store.Volatile().Records("yield")}),
+		vips:        vrrp.NewSet(vrrp.Options{Saver: store.Volatile().Records("yield")}),
 		predecessor: predecessor{readyPipe: ready, stateSocket: socket, isRelieved: make(chan struct{})},
 	}
 }

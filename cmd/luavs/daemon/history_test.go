@@ -39,7 +39,7 @@ func TestTheOutageOfAStandbyBeginsWithItsFailure(t *testing.T) {
 		setBroken(false)
 		advance(time.Minute)
 
-		outages := r.engine.Journal().Outages(history.Subject{Service: shopKey.String(), Addr: web1Addr})
+		outages := r.engine.History().Outages(history.Subject{Service: shopKey.String(), Addr: web1Addr})
 		if len(outages) != 1 {
 			r.Fatalf("got the outages %+v, want one", outages)
 		}
@@ -74,13 +74,13 @@ func TestAFormerPrimaryBecomesAStandbyOnlyWhenItSaysSo(t *testing.T) {
 					  return "standby"
 					end } }`)
 				advance(time.Minute)
-				before := r.engine.Journal().Find(history.Query{}).Revision
+				before := r.engine.History().Find(history.Query{}).Revision
 
 				setBroken(true)
 				advance(time.Minute)
 
 				var got []history.Kind
-				for _, e := range r.engine.Journal().Find(history.Query{After: before, Server: "web1"}).Entries {
+				for _, e := range r.engine.History().Find(history.Query{After: before, Server: "web1"}).Entries {
 					if slices.Contains([]history.Kind{history.Replaced, history.Standby, history.Down}, e.Kind) {
 						got = append(got, e.Kind)
 					}
@@ -105,7 +105,7 @@ func TestAChangeOfTheTableIsRecordedOnlyWithTheCommandThatCausedIt(t *testing.T)
 				r.load(`shop { policy = ` + policyFunction + `, check = web1(function() return false end) }`)
 				r.command(control.Order{Do: control.DoDrain, Server: "web1"})
 				advance(time.Minute)
-				before := r.engine.Journal().Find(history.Query{}).Revision
+				before := r.engine.History().Find(history.Query{}).Revision
 
 				// The first command does not change the table, because web1 is drained.
 				r.command(control.Order{Do: control.DoWeight, Server: "web1", Weight: new(3)})
@@ -114,7 +114,7 @@ func TestAChangeOfTheTableIsRecordedOnlyWithTheCommandThatCausedIt(t *testing.T)
 				advance(2 * time.Second)
 
 				var got []string
-				for _, e := range r.engine.Journal().Find(history.Query{After: before}).Entries {
+				for _, e := range r.engine.History().Find(history.Query{After: before}).Entries {
 					got = append(got, e.Subjects[0].Server+": "+e.DidText())
 				}
 				want := []string{"web1: ", "web2: set web2 to weight 5 (shop has 1 in rotation)"}
@@ -141,7 +141,7 @@ func TestTheHistorySaysThatAQuorumRestsOnFailOpen(t *testing.T) {
 		advance(time.Minute)
 
 		r.expectNews("0 of 1 up: web1 tested")
-		entries := r.admin.Journal.Find(history.Query{}).Entries
+		entries := r.admin.History.Find(history.Query{}).Entries
 		explains := func(e history.Entry) bool {
 			return e.Kind == history.QuorumGained && strings.Contains(e.Reason, "fail_open uses servers")
 		}

@@ -54,7 +54,7 @@ func lock(c Config, log *slog.Logger) (release func(), err error) {
 }
 
 // lockMarks takes the socket for exactly this range of marks.
-func lockMarks(marks datapath.Marks, log *slog.Logger) (release func(), err error) {
+func lockMarks(marks datapath.FWMarkRange, log *slog.Logger) (release func(), err error) {
 	name := lockPrefix + marks.String()
 	for range maxLockAttempts {
 		l, err := net.Listen("unix", name)
@@ -84,7 +84,7 @@ func lockMarks(marks datapath.Marks, log *slog.Logger) (release func(), err erro
 }
 
 // checkOverlap returns an error if another luavs has locked a range that overlaps this one.
-func checkOverlap(marks datapath.Marks, log *slog.Logger) error {
+func checkOverlap(marks datapath.FWMarkRange, log *slog.Logger) error {
 	others, err := overlapping(marks)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func checkOverlap(marks datapath.Marks, log *slog.Logger) error {
 }
 
 // overlapping returns the other locked ranges in this network namespace that overlap marks.
-func overlapping(marks datapath.Marks) (others []datapath.Marks, err error) {
+func overlapping(marks datapath.FWMarkRange) (others []datapath.FWMarkRange, err error) {
 	// /proc/self describes the main thread, which may be in another network namespace.
 	f, err := os.Open("/proc/thread-self/net/unix")
 	if err != nil {
@@ -122,7 +122,7 @@ func overlapping(marks datapath.Marks) (others []datapath.Marks, err error) {
 		if !isLock {
 			continue
 		}
-		var other datapath.Marks
+		var other datapath.FWMarkRange
 		if err := other.UnmarshalText([]byte(text)); err != nil {
 			continue
 		}

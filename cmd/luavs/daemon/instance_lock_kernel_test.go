@@ -22,7 +22,7 @@ import (
 // starting.
 func TestKernelOnlyAProcessThatMayChangeIPVSCanBlockTheInstanceLock(t *testing.T) {
 	const nobody = 65534
-	marks := datapath.Marks{First: 1, Last: 2}
+	marks := datapath.FWMarkRange{First: 1, Last: 2}
 
 	for name, capabilities := range map[string][]uintptr{
 		"a holder without capabilities":    nil,
@@ -51,7 +51,7 @@ func TestKernelOnlyAProcessThatMayChangeIPVSCanBlockTheInstanceLock(t *testing.T
 
 // startLockHolder starts a process of a user that holds a lock until the test ends, and returns its process ID. The
 // process is the test binary; see TestMain.
-func startLockHolder(t *testing.T, marks datapath.Marks, uid uint32, capabilities []uintptr) int {
+func startLockHolder(t *testing.T, marks datapath.FWMarkRange, uid uint32, capabilities []uintptr) int {
 	t.Helper()
 	cmd := exec.Command("/proc/self/exe")
 	cmd.Env = append(os.Environ(), lockVariable+"="+marks.String())

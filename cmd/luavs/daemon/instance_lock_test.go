@@ -12,7 +12,7 @@ import (
 // A daemon locks IPVS together with a range of firewall marks, so that two daemons cannot undo each other's changes.
 
 // expectLockRefused checks that a lock fails with an error that contains some text.
-func expectLockRefused(t *testing.T, marks datapath.Marks, want string) {
+func expectLockRefused(t *testing.T, marks datapath.FWMarkRange, want string) {
 	t.Helper()
 	release, err := lock(Config{Dataplane: Kernel, PathMarks: marks}, discardLog)
 	if err == nil {
@@ -24,7 +24,7 @@ func expectLockRefused(t *testing.T, marks datapath.Marks, want string) {
 }
 
 // expectLockGranted checks that a lock succeeds, and releases it.
-func expectLockGranted(t *testing.T, marks datapath.Marks) {
+func expectLockGranted(t *testing.T, marks datapath.FWMarkRange) {
 	t.Helper()
 	release, err := lock(Config{Dataplane: Kernel, PathMarks: marks}, discardLog)
 	if err != nil {
@@ -36,10 +36,10 @@ func expectLockGranted(t *testing.T, marks datapath.Marks) {
 func TestTheInstanceLockExcludesOthersWithOverlappingMarksUntilItIsReleased(t *testing.T) {
 	// The marks are derived from the process ID, because other test processes may run at the same time.
 	base := uint32(os.Getpid()) * 8
-	held := datapath.Marks{First: base, Last: base + 3}
-	overlapping := datapath.Marks{First: base + 3, Last: base + 5}
-	enclosing := datapath.Marks{First: base - 1, Last: base + 9}
-	adjacent := datapath.Marks{First: base + 4, Last: base + 5}
+	held := datapath.FWMarkRange{First: base, Last: base + 3}
+	overlapping := datapath.FWMarkRange{First: base + 3, Last: base + 5}
+	enclosing := datapath.FWMarkRange{First: base - 1, Last: base + 9}
+	adjacent := datapath.FWMarkRange{First: base + 4, Last: base + 5}
 	holder := fmt.Sprintf("another luavs (pid %d)", os.Getpid())
 	release, err := lock(Config{Dataplane: Kernel, PathMarks: held}, discardLog)
 	must(t, err)

@@ -55,7 +55,7 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 	problems.add(summary.DirectorProblems(all.Status))
 	servicesByPolicy := map[string]int{}
 	err = all.Each(func(p *status.PolicyStatus, s status.ServiceStatus) {
-		row := summary.RowOf(p.Name, &s)
+		row := summary.OfService(p.Name, &s)
 		tally.Add(row)
 		problems.add(row.Open)
 		figures = append(figures, figuresOf(&s, row, m.perServer, all.Now))
@@ -65,7 +65,7 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 	custom := m.custom.Families()
 	return slices.Concat(
 		m.daemonMetrics(all.Status),
-		verdictMetrics(tally.Outlook(all.Status)),
+		verdictMetrics(tally.Summary(all.Status)),
 		policyMetrics(all.Status, servicesByPolicy),
 		usageMetrics(all.Policies),
 		jobMetrics(all.Jobs()),
@@ -84,7 +84,7 @@ func (m metricsSource) ofServices(all status.Stream) ([]metrics.Family, error) {
 	var figures allFigures
 	var problems problemCounts
 	err := all.Each(func(p *status.PolicyStatus, s status.ServiceStatus) {
-		row := summary.RowOf(p.Name, &s)
+		row := summary.OfService(p.Name, &s)
 		problems.add(row.Open)
 		figures = append(figures, figuresOf(&s, row, m.perServer, all.Now))
 	})
@@ -171,7 +171,7 @@ func policyMetrics(s status.Status, servicesByPolicy map[string]int) []metrics.F
 	rejections.Add(float64(s.Paths.Refusals), "policy", "")
 
 	for _, p := range s.Policies {
-		f := p.Figures
+		f := p.Stats
 		services.Add(float64(servicesByPolicy[p.Name]), "policy", p.Name)
 		failures.Add(float64(len(p.Failures)), "policy", p.Name)
 		checks.Add(float64(f.Checks), "policy", p.Name)
@@ -196,10 +196,10 @@ func durationMetric(policies []status.PolicyStatus) metrics.Family {
 			out.Under("policy", p.Name)
 			runs := 0.0
 			for i, bound := range bounds {
-				runs += float64(p.Figures.Durations.Counts[i])
+				runs += float64(p.Stats.Durations.Counts[i])
 				out.AddPart("_bucket", runs, "le", fmt.Sprint(bound))
 			}
-			out.AddPart("_sum", p.Figures.Durations.Seconds)
+			out.AddPart("_sum", p.Stats.Durations.Seconds)
 			out.AddPart("_count", runs)
 		}
 	}
@@ -212,7 +212,7 @@ func durationMetric(policies []status.PolicyStatus) metrics.Family {
 }
 
 // verdictMetrics returns the overall health of the director, with one series for each possible condition.
-func verdictMetrics(o summary.Outlook) []metrics.Family {
+func verdictMetrics(o summary.Summary) []metrics.Family {
 	verdict := newGauge("luavs_verdict", "1 for the condition of the director, as in the first line of luavs status.")
 	for _, c := range summary.Conditions {
 		verdict.Add(boolValue(c == o.Condition), "condition", string(c))

@@ -55,7 +55,7 @@ type serverFigures struct {
 	stats *status.Stats
 }
 
-func figuresOf(s *status.ServiceStatus, row summary.Row, perServer bool, now time.Time) *serviceFigures {
+func figuresOf(s *status.ServiceStatus, row summary.ServiceSummary, perServer bool, now time.Time) *serviceFigures {
 	figures := &serviceFigures{
 		policy:      row.Policy,
 		service:     s.Service,

@@ -45,10 +45,10 @@ func awkwardStatus() status.Status {
 	broken.Downtime.Set(true, now.Add(-time.Minute))
 
 	web := status.PolicyStatus{
-		Name:    "web.lua",
-		Usage:   sampleUsage,
-		Since:   time.Unix(1e9, 5e8),
-		Figures: model.PolicyStats{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
+		Name:  "web.lua",
+		Usage: sampleUsage,
+		Since: time.Unix(1e9, 5e8),
+		Stats: model.PolicyStats{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
 		Services: []status.ServiceStatus{
 			{
 				Name:    `odd "name"\`,
@@ -66,7 +66,7 @@ func awkwardStatus() status.Status {
 	finding := status.Finding{Name: "vip-missing", Severity: status.SeverityHint}
 	return status.Status{
 		Policies: []status.PolicyStatus{web, {Name: "api.lua", Jobs: []status.JobStatus{job}}},
-		Paths:    datapath.PathFigures{Changes: 5, Refusals: 1},
+		Paths:    datapath.PathStats{Changes: 5, Refusals: 1},
 		Problems: []string{"a", "b"},
 		State:    "disk full",
 		Now:      now,

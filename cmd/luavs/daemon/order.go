@@ -147,7 +147,7 @@ func (p *process) resumeVIP(vip vrrp.Status, o control.Order) error {
 // history has the command ahead of the failover that it causes.
 func (p *process) recordVIPCommand(vip vrrp.Status, kind history.Kind, o control.Order) {
 	subject := history.Subject{Service: vip.Name, Name: vip.String()}
-	p.engine.Journal().Add(vip.Policy, subject, kind, checks.OneLine(o.Why), o.By)
+	p.engine.History().Add(vip.Policy, subject, kind, checks.OneLine(o.Why), o.By)
 }
 
 // awaitedPeers returns the VRRP peers of a VIP that have crashed or stopped.
@@ -175,7 +175,7 @@ func (p *process) forgetDirector(o control.Order) bool {
 	const noPolicy = ""
 	director := history.Subject{Service: o.Server, Name: "director " + o.Server}
 	reason := cmp.Or(checks.OneLine(o.Why), goneForGood)
-	p.engine.Journal().Add(noPolicy, director, history.Resume, reason, o.By)
+	p.engine.History().Add(noPolicy, director, history.Resume, reason, o.By)
 	return true
 }
 

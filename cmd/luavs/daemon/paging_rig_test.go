@@ -207,12 +207,12 @@ func (d *pagingDirector) start() {
 	s := d.site
 	config := Config{
 		Director: d.name, Policies: []string{d.path("web.lua")}, NoWatch: true, StateDir: d.path("state"),
-		Dataplane: Memory, PathMarks: datapath.PathMarks, Resync: 5 * time.Second,
+		Dataplane: Memory, PathMarks: datapath.DefaultFWMarks, Resync: 5 * time.Second,
 	}
 	config.Policies = append(config.Policies, d.otherPolicies...)
 	config.Allow.Networks = []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32"), netip.MustParsePrefix("10.0.0.9/32")}
 	surroundings := Surroundings{
-		World:   &host.World{HTTP: d},
+		Mocks:   &host.Mocks{HTTP: d},
 		Network: cluster.Options{Dial: s.etcd.Dialer(d.name), Host: s.peers.Host(d.ip)},
 
 		ComparesPeers: true,

@@ -48,12 +48,12 @@ type inboxes struct {
 	got map[string][]string
 }
 
-func (in *inboxes) world() *host.World {
+func (in *inboxes) world() *host.Mocks {
 	mail := func(_ context.Context, _ string, fields map[string]string) (check.Reply, error) {
 		in.add("mail", fields["subject"])
 		return check.Reply{}, nil
 	}
-	return &host.World{HTTP: in, Call: mail}
+	return &host.Mocks{HTTP: in, Call: mail}
 }
 
 func (in *inboxes) RoundTrip(r *http.Request) (*http.Response, error) {

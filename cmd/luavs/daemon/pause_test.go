@@ -32,7 +32,7 @@ type pausingDirector struct {
 	*testing.T
 	config  Config
 	network cluster.Options
-	world   *host.World
+	world   *host.Mocks
 	kernel  *hosttest.LANKernel
 	admin   *api.Server
 	stop    func()
@@ -41,11 +41,11 @@ type pausingDirector struct {
 // A pausingSite describes the directors lb1 and lb2. Only lb2 saves its state.
 type pausingSite struct {
 	policy string
-	world  *host.World
+	world  *host.Mocks
 }
 
 func withPausingDirectors(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
-	site := pausingSite{policy: pausablePolicy, world: &host.World{}}
+	site := pausingSite{policy: pausablePolicy, world: &host.Mocks{}}
 	site.run(t, test)
 }
 
@@ -68,7 +68,7 @@ func (s pausingSite) run(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
 					d.network = cluster.Options{Dial: etcd.Dialer(name), Host: peers.Host(netip.MustParseAddr(ip))}
 					d.config = Config{
 						Director: name, Policies: []string{policy}, NoWatch: true, StateDir: stateDir,
-						Dataplane: Memory, PathMarks: datapath.PathMarks, Resync: 5 * time.Second,
+						Dataplane: Memory, PathMarks: datapath.DefaultFWMarks, Resync: 5 * time.Second,
 						Allow: host.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}},
 					}
 					d.start()
@@ -90,7 +90,7 @@ func (s pausingSite) run(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
 }
 
 func (d *pausingDirector) start() {
-	server, run, err := Simulate(d.config, Surroundings{World: d.world, Network: d.network}, d.kernel, discardLog)
+	server, run, err := Simulate(d.config, Surroundings{Mocks: d.world, Network: d.network}, d.kernel, discardLog)
 	must(d.T, err)
 	d.admin = server
 	d.stop = hosttest.StartDaemon(d.T, run)
@@ -120,7 +120,7 @@ func (d *pausingDirector) expect(when string, runs uint64, servers int) {
 
 func (d *pausingDirector) expectEvent(text string) {
 	d.Helper()
-	entries := d.admin.Journal.Find(history.Query{}).Entries
+	entries := d.admin.History.Find(history.Query{}).Entries
 	if !slices.ContainsFunc(entries, func(e history.Entry) bool { return strings.Contains(e.Text(), text) }) {
 		d.Errorf("the event history of %s lacks %q: %v", d.config.Director, text, entries)
 	}

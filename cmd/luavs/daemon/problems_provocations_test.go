@@ -306,7 +306,7 @@ var provocations = map[problem.Name]provocation{
 		policy:        shopWithVRRP,
 		needsStateDir: true,
 		begin: func(r *rig) {
-			r.store.Records("peer").Keep("web", "10.0.0.3")
+			r.store.Records("peer").Save("web", "10.0.0.3")
 			r.restart(shopWithVRRP)
 		},
 		end: func(r *rig) {
@@ -319,7 +319,7 @@ var provocations = map[problem.Name]provocation{
 		policy:        shopWithVRRP,
 		needsStateDir: true,
 		begin: func(r *rig) {
-			r.store.Records("peer").Keep("stopped/web", map[string]time.Time{"10.0.0.3": time.Now().Add(-15 * time.Minute)})
+			r.store.Records("peer").Save("stopped/web", map[string]time.Time{"10.0.0.3": time.Now().Add(-15 * time.Minute)})
 			r.restart(shopWithVRRP)
 		},
 		end:        func(r *rig) { r.command(control.Order{Do: control.DoResume, Server: "web"}) },
@@ -331,7 +331,7 @@ var provocations = map[problem.Name]provocation{
 	problem.CutOff: injectCluster(clusterSourceTest, cluster.Status{CutOff: true}),
 	problem.PeerUnreachable: injectCluster("luaapi/reload/share_peers_test.go TestPeersReportWhoCannotBeReached",
 		cluster.Status{Peers: []cluster.Peer{{Problem: "lb2 cannot be reached"}}}),
-	problem.PeerDiffers: injectCluster("cmd/luavs/daemon/duty_reporter_test.go TestAPairWarnsOnceOfAForgottenPolicy",
+	problem.PeerDiffers: injectCluster("cmd/luavs/daemon/offer_reporter_test.go TestAPairWarnsOnceOfAForgottenPolicy",
 		cluster.Status{Differences: []cluster.Difference{{Kind: cluster.DiffersInService, Services: []string{"shop"}, IsOverdue: true}}}),
 	problem.DirectorGone: injectCluster("luaapi/reload/share_crash_test.go TestShareReportsACrashButNoCleanStop",
 		cluster.Status{Missing: []string{"lb2"}}),

@@ -121,7 +121,7 @@ type rig struct {
 func (r *rig) start() {
 	store := r.openStore()
 	p := &process{
-		config: Config{Dataplane: Memory, PathMarks: datapath.PathMarks, Resync: 5 * time.Second},
+		config: Config{Dataplane: Memory, PathMarks: datapath.DefaultFWMarks, Resync: 5 * time.Second},
 		log:    discardLog,
 		store:  store,
 		keys:   api.NewKeysWithoutDashboard(store.Records("dashboard")),
@@ -225,7 +225,7 @@ func advance(d time.Duration) {
 }
 
 // openProblems returns the problems of the director and of all its services, and the overall health.
-func (r *rig) openProblems() ([]problem.Problem, summary.Outlook) {
+func (r *rig) openProblems() ([]problem.Problem, summary.Summary) {
 	stream, err := r.status(r.Context())
 	r.must(err)
 	whole, err := stream.Collect()
@@ -239,7 +239,7 @@ func (r *rig) openProblems() ([]problem.Problem, summary.Outlook) {
 	}
 	view, err := summary.Look(status.StreamOf(whole), nil, summary.Query{})
 	r.must(err)
-	return problems, view.Outlook
+	return problems, view.Summary
 }
 
 // expectWell checks that the overall health says that all is well.
@@ -297,7 +297,7 @@ var ownEntryKinds = map[problem.Name]struct{ begin, end history.Kind }{
 
 func (r *rig) reportsInHistory(name problem.Name) (count reports) {
 	own := ownEntryKinds[name]
-	for _, e := range r.engine.Journal().Find(history.Query{}).Entries {
+	for _, e := range r.engine.History().Find(history.Query{}).Entries {
 		opensProblem := e.Kind == history.Problem && strings.HasPrefix(e.Reason, string(name)+": ")
 		if opensProblem || e.Kind == own.begin {
 			count.Began++

@@ -36,8 +36,8 @@ type process struct {
 	vips     *vrrp.Set
 
 	// vipFollower tells the engine and the other directors which VIPs this director holds.
-	vipFollower  *vipFollower
-	dutyReporter *dutyReporter
+	vipFollower   *vipFollower
+	offerReporter *offerReporter
 
 	// group shares state with the other directors of a cluster or a pair.
 	group *cluster.Group
@@ -74,7 +74,7 @@ type process struct {
 	proxy *proxy.Proxy
 
 	// services has the engine's saved state for a successor. It is nil without the proxy.
-	services *serviceKeeper
+	services *serviceSaver
 
 	predecessor predecessor
 

@@ -100,8 +100,8 @@ func (p *process) assemble(kernel host.Kernel) {
 
 	p.vips = vrrp.NewSet(vrrp.Options{
 		Log:           p.log,
-		Journal:       p.engine.Journal(),
-		Keeper:        p.store.Records("yield"),
+		History:       p.engine.History(),
+		Saver:         p.store.Records("yield"),
 		Claims:        p.store.Records("claim"),
 		Peers:         p.store.Records("peer"),
 		Kernel:        kernel,
@@ -117,8 +117,8 @@ func (p *process) assemble(kernel host.Kernel) {
 
 	p.group = cluster.New(cluster.Options{
 		Log:     p.log,
-		Journal: p.engine.Journal(),
-		Keeper:  p.store.Records("share"),
+		History: p.engine.History(),
+		Saver:   p.store.Records("share"),
 		Name:    c.Director,
 		Version: c.Version,
 		Dial:    p.surroundings.dialEtcd(),
@@ -131,7 +131,7 @@ func (p *process) assemble(kernel host.Kernel) {
 
 	p.diagnoser = watch.New(watch.Options{
 		Log:      p.log,
-		Keeper:   p.store.Records("diagnosis"),
+		Saver:    p.store.Records("diagnosis"),
 		Director: c.Director,
 		Silenced: c.Silenced,
 		Services: p.engine.Forwarding,
@@ -141,10 +141,10 @@ func (p *process) assemble(kernel host.Kernel) {
 	})
 	obstacles := obstacleFinder{proxyListen: c.ProxyListen, diagnosis: p.diagnoser.Diagnosis}
 	p.engine.UseObstacles(obstacles.unforwarded)
-	p.dutyReporter = newDutyReporter(p.engine, p.group, p.vipsForPeers, obstacles)
+	p.offerReporter = newOfferReporter(p.engine, p.group, p.vipsForPeers, obstacles)
 	p.vips.Changed = func() {
 		p.vipFollower.notify()
-		p.dutyReporter.notify()
+		p.offerReporter.notify()
 	}
 
 	options := c.Dataplane.PolicyOptions(kernel, c.Allow)
@@ -154,7 +154,7 @@ func (p *process) assemble(kernel host.Kernel) {
 	options.VIPs = p.vips
 	options.Group = p.group
 	options.Share = c.Share
-	options.World = p.surroundings.World
+	options.Mocks = p.surroundings.Mocks
 	p.policies = reload.New(c.Policies, p.engine, options)
 	if c.NoWatch {
 		p.policies.IgnoreChanges()
@@ -165,22 +165,22 @@ func (p *process) assemble(kernel host.Kernel) {
 // always keeps the state of the virtual servers for a successor.
 func (p *process) newEngine(kernel host.Kernel, inherited handOverState) *control.Engine {
 	e := control.New(kernel, p.log)
-	e.UsePathMarks(p.config.PathMarks)
+	e.UseFWMarkRange(p.config.PathMarks)
 	e.UseResync(p.config.Resync)
 	e.UseDirector(p.describeDirector)
 	if p.proxy != nil {
-		p.services = newServiceKeeper(p.store, inherited.Services)
-		e.UseKeeper(p.services)
+		p.services = newServiceSaver(p.store, inherited.Services)
+		e.UseSaver(p.services)
 	} else if p.store.Lasts() {
-		e.UseKeeper(p.store)
+		e.UseSaver(p.store)
 	}
 	if p.store.Lasts() {
-		e.Journal().UseKeeper(p.store.Records("journal"))
-		e.UseCommandKeeper(p.store.Records("commands"))
-		e.UseJobKeeper(p.store.Records("jobs"))
-		e.UseProblemKeeper(p.store.Records("problems"))
-		e.UseDepartedKeeper(p.store.Records("departed"))
-		recordLosses(p.store, e.Journal())
+		e.History().UseSaver(p.store.Records("journal"))
+		e.UseCommandSaver(p.store.Records("commands"))
+		e.UseJobSaver(p.store.Records("jobs"))
+		e.UseProblemSaver(p.store.Records("problems"))
+		e.UseDepartedSaver(p.store.Records("departed"))
+		recordLosses(p.store, e.History())
 	}
 	// The proxy needs no flush, because it closes its services itself.
 	if p.config.OnExit == Flush && p.config.Dataplane != Proxy {

@@ -101,7 +101,7 @@ func TestSilencingAnOpenProblemIsNotCalledAFix(t *testing.T) {
 				r.expectPrinted("told Resolved: forwarding-off silenced", tt.wantSilenced)
 				r.expectPrinted("reason silenced: ", tt.wantSilenced)
 				silenced := 0
-				for _, e := range r.engine.Journal().Find(history.Query{}).Entries {
+				for _, e := range r.engine.History().Find(history.Query{}).Entries {
 					if e.Kind == history.Cleared && e.Reason == "forwarding-off was silenced" {
 						silenced++
 					}

@@ -12,8 +12,8 @@ import (
 
 // Surroundings take the place of everything outside a simulated daemon, except for its files.
 type Surroundings struct {
-	// World responds to the checks, sources and calls of the policies.
-	World *host.World
+	// Mocks responds to the checks, sources and calls of the policies.
+	Mocks *host.Mocks
 
 	// Network leads to etcd and to the peers. Only its fields Dial and Host are used.
 	Network cluster.Options
@@ -22,7 +22,7 @@ type Surroundings struct {
 	ComparesPeers bool
 }
 
-func (s Surroundings) areSimulated() bool { return s.World != nil }
+func (s Surroundings) areSimulated() bool { return s.Mocks != nil }
 
 func (s Surroundings) dialEtcd() func(context.Context, cluster.Connection) (cluster.Store, error) {
 	if s.areSimulated() {

@@ -42,7 +42,7 @@ func newSite(t *testing.T) *site {
 		os.RemoveAll(dir)
 	})
 	h.config = Config{
-		Policies: []string{h.path("policies")}, Dataplane: Memory, PathMarks: datapath.PathMarks, Resync: time.Minute,
+		Policies: []string{h.path("policies")}, Dataplane: Memory, PathMarks: datapath.DefaultFWMarks, Resync: time.Minute,
 		StateDir: h.path("state"), Socket: h.path("run/s"), Director: "lb1", Log: LogConfig{Output: &h.logged},
 	}
 	h.config.Allow.Folders = []string{dir}

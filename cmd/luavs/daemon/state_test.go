@@ -36,7 +36,7 @@ func TestAStopWaitsForABusyDiskButNotForever(t *testing.T) {
 			store, err := store.Open(t.TempDir(), log)
 			must(t, err)
 			stop := startSaving(store, log)
-			store.Records("test").Keep("last", slowValue(tt.writeTime))
+			store.Records("test").Save("last", slowValue(tt.writeTime))
 			start := time.Now()
 
 			stop()
@@ -62,7 +62,7 @@ func TestABusyDiskNeverEndsASuccessor(t *testing.T) {
 			store, err := store.Open(config.StateDir, discardLog)
 			must(t, err)
 			stop := startSaving(store, discardLog)
-			store.Records("test").Keep("last", slowValue(writeTime))
+			store.Records("test").Save("last", slowValue(writeTime))
 			stop()
 			// No goroutine may outlive the bubble.
 			defer time.Sleep(2 * writeTime)

@@ -14,7 +14,7 @@ import (
 
 // omittedVIPs finds the virtual servers whose address was forgotten in the addresses of a vrrp.
 type omittedVIPs struct {
-	carriers summary.Carriers
+	holders summary.VIPHolders
 
 	// isAbsent reports whether the address of a virtual server is missing on this director, and that is not silenced.
 	isAbsent func(*status.ServiceStatus, netip.Addr) bool
@@ -38,7 +38,7 @@ func omittedVIPsOfIPVS(director status.Status) omittedVIPs {
 		}
 	}
 	isAbsent := func(s *status.ServiceStatus, _ netip.Addr) bool { return missing[s.Name] || missing[s.Service] }
-	return omittedVIPs{summary.CarriersOf(director.VIPs), isAbsent}
+	return omittedVIPs{summary.VIPHoldersOf(director.VIPs), isAbsent}
 }
 
 // omittedVIPsOfProxy goes by the addresses of the machine, because no diagnosis runs under the proxy.
@@ -48,7 +48,7 @@ func omittedVIPsOfProxy(director status.Status, own func() map[netip.Addr]bool) 
 			slices.Contains(s.Silence, problem.Name(doctor.VIPMissing))
 		return !isSilenced && !addr.IsLoopback() && !own()[addr.WithZone("")]
 	}
-	return omittedVIPs{summary.CarriersOf(director.VIPs), isAbsent}
+	return omittedVIPs{summary.VIPHoldersOf(director.VIPs), isAbsent}
 }
 
 // hint returns the advice for a virtual server, or "".
@@ -57,7 +57,7 @@ func (o omittedVIPs) hint(s *status.ServiceStatus) string {
 		return ""
 	}
 	addr := s.View.Spec.Addr.Addr()
-	if !o.carriers.Omits(addr) || !o.isAbsent(s, addr) {
+	if !o.holders.Omits(addr) || !o.isAbsent(s, addr) {
 		return ""
 	}
 	const format = "%v is in no vrrp and is not a local address; add it to the addresses of a vrrp, " +

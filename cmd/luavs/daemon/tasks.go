@@ -173,14 +173,14 @@ func (p *process) runPolicies(ctx context.Context, group *errgroup.Group) error 
 	if err := p.policies.Start(ctx); err != nil {
 		return err
 	}
-	startTasks(ctx, group, withoutError(p.vipFollower.run), withoutError(p.dutyReporter.run))
+	startTasks(ctx, group, withoutError(p.vipFollower.run), withoutError(p.offerReporter.run))
 
 	p.log.Info("running")
 	p.notifyStatus(ctx, "READY=1")
 
 	p.policies.OnChange(func() {
 		p.vipFollower.notify()
-		p.dutyReporter.notify()
+		p.offerReporter.notify()
 		p.diagnoser.PoliciesChanged()
 		p.notifyStatus(ctx)
 	})
@@ -201,7 +201,7 @@ func (p *process) newAdminServer(collector metricsSource) *api.Server {
 		ReloadNow:        p.policies.ReloadNow,
 		Postponed:        p.policies.Postponed,
 		NoteNotifierTest: p.policies.NoteNotifierTest,
-		Journal:          p.engine.Journal(),
+		History:          p.engine.History(),
 		Report:           p.engine.Report,
 		Pause:            p.pause,
 		RunJob:           p.engine.RunJob,

@@ -20,8 +20,8 @@ import (
 	"luavs/luaapi/bind/host"
 )
 
-// backupPolicy has a job that drains web1 at two minutes past the hour, and then works on it for a minute. The tests add web1
-// with a command, so that they can remove it.
+// backupPolicy has a job that drains web1 at two minutes past the hour, and then works on it for a minute. The tests
+// add web1 with a command, so that they can remove it.
 const backupPolicy = `
 local web = virtual_server "10.0.0.1:80" {
   name = "web", check = check.lua { every = "2s", function(rs) return try(http.get("http://health/" .. rs.name)).ok end },
@@ -212,7 +212,7 @@ func TestAWaitingDrainUnderEachIntervention(t *testing.T) {
 // playBackup plays the procedure in a pair and in a cluster, with an intervention at one of its moments.
 func playBackup(t *testing.T, at backupMoment, intervene func(*backupSite), want backupResult) {
 	s := &backupSite{}
-	site := pausingSite{policy: backupPolicy, world: &host.World{HTTP: s}}
+	site := pausingSite{policy: backupPolicy, world: &host.Mocks{HTTP: s}}
 	site.run(t, func(lb1, lb2 *pausingDirector) {
 		t := lb1.T
 		s.reset(lb2, lb1)

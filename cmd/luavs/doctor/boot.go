@@ -86,7 +86,7 @@ func (b *bootSettings) sets(s sysctl, value int) bool {
 }
 
 // reliedOn returns the sysctls that are off by default, and that matter to the site if they are on.
-func (e *exam) reliedOn() map[sysctl]bool {
+func (e *ruleContext) reliedOn() map[sysctl]bool {
 	all := map[sysctl]bool{vsConntrack: true, vsExpireNodest: true, vsExpireDrained: true, vsBackupOnly: true}
 	if e.sysctls[vsConntrack] != 0 {
 		all[conntrackLiberal] = true
@@ -110,7 +110,7 @@ func (e *exam) reliedOn() map[sysctl]bool {
 	return all
 }
 
-func (e *exam) nextBoot() {
+func (e *ruleContext) nextBoot() {
 	if e.boot == nil {
 		return
 	}

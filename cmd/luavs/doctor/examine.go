@@ -9,10 +9,10 @@ import (
 
 // Examine returns the findings about a site, worst first.
 func Examine(site Site, facts *Facts) []Finding {
-	host := &exam{Facts: facts, site: site}
+	host := &ruleContext{Facts: facts, site: site}
 	host.examineHost()
 	all := slices.Concat(facts.gaps, host.findings)
-	var exams []*exam
+	var exams []*ruleContext
 	var untracked []Finding
 	for _, s := range site.Services {
 		e := examineService(site, facts, s)
@@ -24,7 +24,7 @@ func Examine(site Site, facts *Facts) []Finding {
 		gap := Gap("the path of clients", "the daemon runs with --dataplane proxy, which does not use IPVS")
 		gap.Services = []string{s.Name}
 		all = append(all, gap)
-		e := &exam{Facts: facts, site: site, service: s}
+		e := &ruleContext{Facts: facts, site: site, service: s}
 		e.proxiedVIPAssigned(s.Addr.Addr())
 		e.proxiedFTP()
 		all = append(all, s.shown(e.findings)...)
@@ -44,16 +44,16 @@ func (s Service) shown(findings []Finding) (all []Finding) {
 	return all
 }
 
-func examineService(site Site, facts *Facts, s Service) *exam {
-	e := &exam{Facts: facts, site: site, service: s}
+func examineService(site Site, facts *Facts, s Service) *ruleContext {
+	e := &ruleContext{Facts: facts, site: site, service: s}
 	if !s.IsMonitor() {
 		e.applyServiceRules()
 	}
 	return e
 }
 
-// An exam applies the rules to the host, or to one service.
-type exam struct {
+// An ruleContext applies the rules to the host, or to one service.
+type ruleContext struct {
 	*Facts
 	site      Site
 	service   Service
@@ -61,7 +61,7 @@ type exam struct {
 	untracked []Finding // further ones, which connection tracking would fix; see guardTracking
 }
 
-func (e *exam) examineHost() {
+func (e *ruleContext) examineHost() {
 	if e.inspection != nil {
 		e.examineDirectors()
 	}
@@ -82,7 +82,7 @@ func (e *exam) examineHost() {
 	}
 }
 
-func (e *exam) applyServiceRules() {
+func (e *ruleContext) applyServiceRules() {
 	if e.service.FWMark == 0 {
 		e.vipAssigned(e.service.Addr.Addr())
 	} else {
@@ -134,7 +134,7 @@ func (e *exam) applyServiceRules() {
 
 // report adds a finding. It guarantees that one of an inferred kind is no problem unless something confirms it, and that
 // whatever would stop a client that is said to fail is one.
-func (e *exam) report(f Finding) {
+func (e *ruleContext) report(f Finding) {
 	isInferred := kinds[f.Name].basis == inferred
 	if isInferred {
 		f.Confidence = cmp.Or(f.Confidence, Unconfirmed)
@@ -156,7 +156,7 @@ func (e *exam) report(f Finding) {
 }
 
 // possibleIf returns the severity of a fault that is never certain, given whether it is on the path of clients.
-func (e *exam) possibleIf(isOnPath bool) Severity {
+func (e *ruleContext) possibleIf(isOnPath bool) Severity {
 	if isOnPath && e.getsClients() {
 		return possible
 	}
@@ -165,19 +165,19 @@ func (e *exam) possibleIf(isOnPath bool) Severity {
 
 // problemIf returns the severity of a fault, given whether it is certain to affect the clients that come.
 // None come to a director that does not have the VIP.
-func (e *exam) problemIf(certain bool) Severity {
+func (e *ruleContext) problemIf(certain bool) Severity {
 	if certain && e.getsClients() {
 		return Problem
 	}
 	return Hint
 }
 
-func (e *exam) getsClients() bool {
+func (e *ruleContext) getsClients() bool {
 	vip := e.service.Addr.Addr()
 	return !vip.IsValid() || e.delivers(e.service, vip) || e.site.Past[needOfVIP(vip)].Needless
 }
 
 // inRotation reports whether clients depend on a server: it gets some, or no other server does.
-func (e *exam) inRotation(d ipvs.Destination) bool {
+func (e *ruleContext) inRotation(d ipvs.Destination) bool {
 	return d.Weight > 0 || !slices.ContainsFunc(e.service.Servers, func(other ipvs.Destination) bool { return other.Weight > 0 })
 }

@@ -149,7 +149,8 @@ func (x *Examiner) findRules(questions []markQuestion, steps costlySteps) (unmar
 	return unmarked
 }
 
-// absentVIPs returns the questions for each VIP that this host lacks and LuaVS does not manage, if its network can be asked.
+// absentVIPs returns the questions for each VIP that this host lacks and LuaVS does not manage, if its network can be
+// asked.
 func (f *Facts) absentVIPs(site Site) (all []packet.Question) {
 	seen := map[packet.Question]bool{}
 	for _, s := range site.Services {

@@ -52,7 +52,8 @@ func (s *scene) examineAsDaemon() []Finding {
 	return x.examine(s.site, s.cheapFacts())
 }
 
-// compareWithDaemon checks that the daemon has no problem that the doctor lacks, and lacks only those that the manual lists.
+// compareWithDaemon checks that the daemon has no problem that the doctor lacks, and lacks only those that the manual
+// lists.
 func (s *scene) compareWithDaemon(t *testing.T, about string) {
 	t.Helper()
 	unnamed := *s

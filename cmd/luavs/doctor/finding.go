@@ -18,7 +18,7 @@ const (
 	Unexamined Severity = "unexamined"           // a fact could not be read
 
 	// possible is for a fault that would stop a client, unless the network makes up for it in a way that LuaVS cannot see.
-	// [exam.report] turns it into a problem or a hint.
+	// [ruleContext.report] turns it into a problem or a hint.
 	possible Severity = "possible"
 )
 

@@ -66,7 +66,7 @@ func (f *Facts) whyNotLoadable(module string, run firewall.Runner) string {
 	return ""
 }
 
-func (e *exam) ipvsModule() {
+func (e *ruleContext) ipvsModule() {
 	if e.noIPVS {
 		e.report(Finding{
 			Name: ModuleMissing, Severity: Problem,
@@ -76,7 +76,7 @@ func (e *exam) ipvsModule() {
 	}
 }
 
-func (e *exam) serviceModules() {
+func (e *ruleContext) serviceModules() {
 	for _, module := range modulesOf(e.service.Service) {
 		if why := e.missingModules[module]; why != "" {
 			e.report(Finding{

@@ -13,14 +13,14 @@ const (
 	full       = 0.99
 )
 
-func (e *exam) usage(entries int, limit sysctl) float64 {
+func (e *ruleContext) usage(entries int, limit sysctl) float64 {
 	if e.sysctls[limit] <= 0 {
 		return 0
 	}
 	return float64(entries) / float64(e.sysctls[limit])
 }
 
-func (e *exam) conntrackTable() {
+func (e *ruleContext) conntrackTable() {
 	const usualSize = 1 << 16
 	if used := e.usage(e.sysctls[conntrackCount], conntrackMax); used >= nearlyFull {
 		e.report(Finding{
@@ -32,7 +32,7 @@ func (e *exam) conntrackTable() {
 	}
 }
 
-func (e *exam) connectionBuckets() {
+func (e *ruleContext) connectionBuckets() {
 	const (
 		maxPerBucket = 8  // shorter lists cost little
 		packageBits  = 18 // as in cmd/luavs/packaging/modprobe.conf
@@ -58,7 +58,7 @@ func (e *exam) connectionBuckets() {
 	})
 }
 
-func (e *exam) neighbourTables() {
+func (e *ruleContext) neighbourTables() {
 	for family, limit := range map[ipvs.Family]sysctl{ipvs.INET: ipv4Neighbours, ipvs.INET6: ipv6Neighbours} {
 		if e.usage(e.learned[family], limit) >= nearlyFull {
 			e.report(Finding{

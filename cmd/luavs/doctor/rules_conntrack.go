@@ -14,12 +14,12 @@ import (
 // also sees the response.
 
 // isTracked reports whether the connection of a request stays in connection tracking.
-func (e *exam) isTracked(request firewall.Packet) bool {
+func (e *ruleContext) isTracked(request firewall.Packet) bool {
 	return e.sysctls[vsConntrack] != 0 && !e.firewall.Untracks(request)
 }
 
 // laterPackets follows the packets of a TCP client after its SYN, which a stateful firewall may treat differently.
-func (e *exam) laterPackets(first firewall.Packet, hooks []firewall.Hook, paths []path) {
+func (e *ruleContext) laterPackets(first firewall.Packet, hooks []firewall.Hook, paths []path) {
 	mayBeTCP := first.Protocol == ipvs.TCP || first.Protocol == 0
 	if !mayBeTCP || len(paths) == 0 {
 		return
@@ -64,7 +64,7 @@ func (e *exam) laterPackets(first firewall.Packet, hooks []firewall.Hook, paths 
 }
 
 // dropsOnly returns the rules that drop a later packet of clients whose first packet they let pass.
-func (e *exam) dropsOnly(later, first firewall.Packet, hooks []firewall.Hook) []obstacle {
+func (e *ruleContext) dropsOnly(later, first firewall.Packet, hooks []firewall.Hook) []obstacle {
 	ofFirst := e.obstacles(first, hooks)
 	return slices.DeleteFunc(e.obstacles(later, hooks), func(o obstacle) bool {
 		stopsFirst := func(f obstacle) bool { return f.Rule == o.Rule && f.Reach >= o.Reach }
@@ -72,7 +72,7 @@ func (e *exam) dropsOnly(later, first firewall.Packet, hooks []firewall.Hook) []
 	})
 }
 
-func (e *exam) reportDroppedLater(o obstacle, name Name, severity Severity, effect string) {
+func (e *ruleContext) reportDroppedLater(o obstacle, name Name, severity Severity, effect string) {
 	f := Finding{
 		Name: name, Severity: severity, Effect: effect,
 		Evidence: fmt.Sprintf("%s, so their state is %s, and they meet %s", e.show(vsConntrack), o.packet.State, o.Text),
@@ -89,7 +89,7 @@ func (e *exam) reportDroppedLater(o obstacle, name Name, severity Severity, effe
 }
 
 // exemption returns the commands that take the requests of all clients past a chain's rules about tracked connections.
-func (e *exam) exemption(c *firewall.Chain, request firewall.Packet) []string {
+func (e *ruleContext) exemption(c *firewall.Chain, request firewall.Packet) []string {
 	request.From = netip.AddrPort{}
 	if c.IsFirewalld() && !e.usesNAT() { // NAT through firewalld depends on tracking
 		return shellLines(firewall.UntrackInFirewalld(request))
@@ -98,7 +98,7 @@ func (e *exam) exemption(c *firewall.Chain, request firewall.Packet) []string {
 }
 
 // sourceRules returns the SNAT rules that would apply to a forwarded request if it were tracked.
-func (e *exam) sourceRules(p path, request firewall.Packet) []firewall.Obstacle {
+func (e *ruleContext) sourceRules(p path, request firewall.Packet) []firewall.Obstacle {
 	return slices.DeleteFunc(e.firewall.Trace(p.forwarded(request), firewall.Postrouting), func(o firewall.Obstacle) bool {
 		if o.Action != firewall.SNAT {
 			return true
@@ -108,13 +108,13 @@ func (e *exam) sourceRules(p path, request firewall.Packet) []firewall.Obstacle 
 }
 
 // translatesSource reports whether SNAT may be meant to bring back the responses to all clients.
-func (e *exam) translatesSource(p path) bool {
+func (e *ruleContext) translatesSource(p path) bool {
 	return slices.ContainsFunc(e.sourceRules(p, e.requests(p.at)[0]), func(o firewall.Obstacle) bool {
 		return o.Reach != firewall.Some || !o.SelectsSource()
 	})
 }
 
-func (e *exam) sourceNAT(p path, request firewall.Packet) {
+func (e *ruleContext) sourceNAT(p path, request firewall.Packet) {
 	if !e.isOff(vsConntrack) {
 		return
 	}
@@ -130,7 +130,7 @@ func (e *exam) sourceNAT(p path, request firewall.Packet) {
 	}
 }
 
-func (e *exam) sourceNATUnderDR(p path, request firewall.Packet) {
+func (e *ruleContext) sourceNATUnderDR(p path, request firewall.Packet) {
 	for _, o := range e.sourceRules(p, request) {
 		if o.Reach == firewall.Some {
 			continue
@@ -145,7 +145,7 @@ func (e *exam) sourceNATUnderDR(p path, request firewall.Packet) {
 	}
 }
 
-func (e *exam) destinationNAT(at ipvs.ServiceKey) {
+func (e *ruleContext) destinationNAT(at ipvs.ServiceKey) {
 	isNAT := func(d ipvs.Destination) bool { return d.Forward == ipvs.NAT }
 	if !e.isOff(vsConntrack) || !e.mayRespond() || !slices.ContainsFunc(e.remoteServers(e.service), isNAT) {
 		return

@@ -46,7 +46,7 @@ var (
 	}
 )
 
-func (e *exam) examineDirectors() {
+func (e *ruleContext) examineDirectors() {
 	for _, spec := range e.site.Routers {
 		e.vrrpPasses(spec)
 		if spec.Sync != "" {
@@ -61,7 +61,7 @@ func (e *exam) examineDirectors() {
 	e.sharePasses()
 }
 
-func (e *exam) vrrpPasses(spec vrrp.Spec) {
+func (e *ruleContext) vrrpPasses(spec vrrp.Spec) {
 	advertised := spec.Advertised()
 	if spec.ID == 0 || len(advertised) == 0 {
 		return
@@ -86,7 +86,7 @@ func (e *exam) vrrpPasses(spec vrrp.Spec) {
 }
 
 // syncPasses knows the sender only if a vrrp on the same interface lists its peers.
-func (e *exam) syncPasses(d ipvs.Daemon) {
+func (e *ruleContext) syncPasses(d ipvs.Daemon) {
 	group := netip.AddrPortFrom(cmp.Or(d.Group, syncGroup.Addr()), cmp.Or(d.Port, syncGroup.Port()))
 	update := firewall.Packet{Family: ipvs.FamilyOf(group.Addr()), Protocol: ipvs.UDP, To: group, State: firewall.New}
 	if d.Role == ipvs.Master {
@@ -110,7 +110,7 @@ func (e *exam) syncPasses(d ipvs.Daemon) {
 
 // syncRefreshes looks for a kernel that synchronises a connection by its count of packets, which a quiet one does not
 // reach. A period in sync_threshold applies even with sync_refresh_period; see ip_vs_sync_conn_needed.
-func (e *exam) syncRefreshes() {
+func (e *ruleContext) syncRefreshes() {
 	const everyPacket, refreshSeconds = 1, 10
 	var evidence string
 	switch period := e.sysctls[vsSyncThreshold]; {
@@ -131,7 +131,7 @@ func (e *exam) syncRefreshes() {
 }
 
 // sharePasses traces UDP, and the first packets of a TCP connection in each direction.
-func (e *exam) sharePasses() {
+func (e *ruleContext) sharePasses() {
 	peers := e.site.SharePeers
 	at := slices.IndexFunc(peers, func(p netip.AddrPort) bool { return e.holds(p.Addr()) })
 	if at < 0 { // the daemon reports that
@@ -173,12 +173,12 @@ func reversed(p firewall.Packet) firewall.Packet {
 }
 
 // otherDirectors returns the peers without this director.
-func (e *exam) otherDirectors(peers []netip.Addr) []netip.Addr {
+func (e *ruleContext) otherDirectors(peers []netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(peers), e.holds)
 }
 
 // ownAddressOn returns the address at which peers reach this director on an interface; the zero address if it has none.
-func (e *exam) ownAddressOn(name string, peers []netip.Addr) netip.Addr {
+func (e *ruleContext) ownAddressOn(name string, peers []netip.Addr) netip.Addr {
 	if at := slices.IndexFunc(peers, e.holds); at >= 0 {
 		return peers[at]
 	}
@@ -190,17 +190,17 @@ func (e *exam) ownAddressOn(name string, peers []netip.Addr) netip.Addr {
 	return netip.Addr{}
 }
 
-func (e *exam) arrives(c channel, p firewall.Packet, link string) {
+func (e *ruleContext) arrives(c channel, p firewall.Packet, link string) {
 	p.In, p.ToLocal = link, !p.To.Addr().IsMulticast()
 	e.traceChannel(c, p, beforeIPVS, "incoming")
 }
 
-func (e *exam) leaves(c channel, p firewall.Packet, link string) {
+func (e *ruleContext) leaves(c channel, p firewall.Packet, link string) {
 	p.Out = link
 	e.traceChannel(c, p, afterIPVS, "outgoing")
 }
 
-func (e *exam) traceChannel(c channel, p firewall.Packet, hooks []firewall.Hook, direction string) {
+func (e *ruleContext) traceChannel(c channel, p firewall.Packet, hooks []firewall.Hook, direction string) {
 	example := p
 	if p.Protocol != firewall.VRRP {
 		example.From = netip.AddrPortFrom(p.From.Addr(), cmp.Or(p.From.Port(), somePort))

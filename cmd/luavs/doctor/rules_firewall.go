@@ -22,7 +22,7 @@ var (
 )
 
 // requests returns the first packets of the named clients, or that of an unknown one.
-func (e *exam) requests(at ipvs.ServiceKey) (all []firewall.Packet) {
+func (e *ruleContext) requests(at ipvs.ServiceKey) (all []firewall.Packet) {
 	vip := at.Addr.Addr()
 	p := firewall.Packet{
 		Family: at.Family, Protocol: at.Protocol, To: at.Addr, ToLocal: e.service.FWMark == 0 || e.holds(vip),
@@ -47,7 +47,7 @@ func (e *exam) requests(at ipvs.ServiceKey) (all []firewall.Packet) {
 	return all
 }
 
-func (e *exam) firewallBefore(at ipvs.ServiceKey) {
+func (e *ruleContext) firewallBefore(at ipvs.ServiceKey) {
 	paths := slices.DeleteFunc(e.pathsOf(e.service), func(p path) bool { return p.at != at })
 	for _, request := range e.requests(at) {
 		for _, o := range e.obstacles(request, beforeIPVS) {
@@ -82,7 +82,7 @@ func (p path) forwarded(request firewall.Packet) firewall.Packet {
 	return out
 }
 
-func (e *exam) firewallAfter(p path) {
+func (e *ruleContext) firewallAfter(p path) {
 	for _, request := range e.requests(p.at) {
 		out, tracked := p.forwarded(request), e.isTracked(request)
 		if !tracked && p.server.Forward != ipvs.Tunnel {
@@ -119,7 +119,7 @@ func (p path) response(request firewall.Packet, tracked bool) firewall.Packet {
 	return back
 }
 
-func (e *exam) firewallBack(p path, request firewall.Packet) {
+func (e *ruleContext) firewallBack(p path, request firewall.Packet) {
 	tracked := e.isTracked(request)
 	response := p.response(request, tracked)
 	e.responsePasses(p, response, backToIPVS)
@@ -131,7 +131,7 @@ func (e *exam) firewallBack(p path, request firewall.Packet) {
 }
 
 // responsePasses prints a fix only if it lets nobody open a connection, and does not undo the ban of a client.
-func (e *exam) responsePasses(p path, response firewall.Packet, hooks []firewall.Hook) {
+func (e *ruleContext) responsePasses(p path, response firewall.Packet, hooks []firewall.Hook) {
 	tracked, ofAnyClient := response, response
 	tracked.State, ofAnyClient.To = firewall.Established, netip.AddrPort{}
 	for _, o := range e.obstacles(response, hooks) {
@@ -158,7 +158,7 @@ type obstacle struct {
 	certain bool // it stops all such packets, on any interface
 }
 
-func (e *exam) obstacles(p firewall.Packet, hooks []firewall.Hook) (all []obstacle) {
+func (e *ruleContext) obstacles(p firewall.Packet, hooks []firewall.Hook) (all []obstacle) {
 	anywhere := e.firewall.Trace(p, hooks...)
 	if len(anywhere) == 0 {
 		return nil
@@ -174,7 +174,7 @@ func (e *exam) obstacles(p firewall.Packet, hooks []firewall.Hook) (all []obstac
 }
 
 // reachIn returns which packets like p a chain stops; zero if it stops none.
-func (e *exam) reachIn(c *firewall.Chain, p firewall.Packet, hooks []firewall.Hook) firewall.Reach {
+func (e *ruleContext) reachIn(c *firewall.Chain, p firewall.Packet, hooks []firewall.Hook) firewall.Reach {
 	for _, o := range e.obstacles(p, hooks) {
 		if o.Chain == c {
 			return o.Reach
@@ -185,7 +185,7 @@ func (e *exam) reachIn(c *firewall.Chain, p firewall.Packet, hooks []firewall.Ho
 
 // blocked returns the finding about an obstacle. The command that removes it is only advice, because it admits
 // packets that the operator may have excluded.
-func (e *exam) blocked(o obstacle, what string, certain bool) Finding {
+func (e *ruleContext) blocked(o obstacle, what string, certain bool) Finding {
 	hasLetSomePass := o.Reach == firewall.Rest && e.hasServed()
 	if o.Reach == firewall.Some || hasLetSomePass {
 		return Gap("a firewall rule that depends on the client (try --client), or on an unsupported match", o.Text)
@@ -217,7 +217,7 @@ func adviceToAdmit(c *firewall.Chain, p firewall.Packet) string {
 
 // hasServed reports whether the kernel has counted a packet that the firewall let through to a client or, where the
 // director sees no responses, from one.
-func (e *exam) hasServed() bool {
+func (e *ruleContext) hasServed() bool {
 	stats := e.table[e.service.ServiceKey].Stats
 	if stats.OutPackets > 0 {
 		return true

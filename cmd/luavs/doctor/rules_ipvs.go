@@ -8,7 +8,7 @@ import (
 	"luavs/ipvs/hostcheck"
 )
 
-func (e *exam) installed() {
+func (e *ruleContext) installed() {
 	entry, exists := e.table[e.service.ServiceKey]
 	hasWeight := func(d ipvs.DestinationEntry) bool { return d.Weight > 0 }
 	switch {
@@ -30,7 +30,7 @@ func (e *exam) installed() {
 	}
 }
 
-func (e *exam) connectionLimits() {
+func (e *ruleContext) connectionLimits() {
 	if e.service.Load.Full {
 		e.report(Finding{
 			Name: NoServer, Severity: e.problemIf(true),
@@ -42,7 +42,7 @@ func (e *exam) connectionLimits() {
 }
 
 // backupOnly follows the kernel, which ignores the sysctl unless a backup sync daemon runs.
-func (e *exam) backupOnly() {
+func (e *ruleContext) backupOnly() {
 	if !e.runsSyncBackup() || e.sysctls[vsBackupOnly] == 0 {
 		return
 	}
@@ -66,7 +66,7 @@ func (e *exam) backupOnly() {
 }
 
 // stuckClients reports the sysctl that keeps clients on a server that has left the rotation.
-func (e *exam) stuckClients() {
+func (e *ruleContext) stuckClients() {
 	sysctls := hostcheck.Sysctls{ExpireFlows: !e.isOff(vsExpireNodest)}
 	if sysctls.OfRemoval(e.service.Service) != "" {
 		e.report(Finding{
@@ -78,7 +78,7 @@ func (e *exam) stuckClients() {
 	}
 }
 
-func (e *exam) defense() {
+func (e *ruleContext) defense() {
 	const dropping = 2 // and above; 1 only waits for a memory shortage
 	if e.sysctls[vsDropPacket] >= dropping {
 		e.report(Finding{
@@ -90,7 +90,7 @@ func (e *exam) defense() {
 	}
 }
 
-func (e *exam) hashWeights() {
+func (e *ruleContext) hashWeights() {
 	const slots = 256 // with the default CONFIG_IP_VS_SH_TAB_BITS
 	var sum int64
 	weighted := 0
@@ -108,7 +108,7 @@ func (e *exam) hashWeights() {
 	}
 }
 
-func (e *exam) serverAddresses() {
+func (e *ruleContext) serverAddresses() {
 	texts := hostcheck.ServerHints(e.service.Service, e.service.Servers)
 	for _, d := range e.service.Servers {
 		if text := e.sockets.Of(e.service.ServiceKey, d.Addr, d.Forward); text != "" {

@@ -9,7 +9,7 @@ import (
 )
 
 // markSet is certain only if a rule has been lost, because sockets, tc and BPF programs can set marks too.
-func (e *exam) markSet() {
+func (e *ruleContext) markSet() {
 	s := e.service
 	if !e.unmarked[s.ServiceKey] {
 		return
@@ -44,7 +44,7 @@ func (f *Facts) expectsMark(site Site, s Service) bool {
 }
 
 // markedVIPsLost concerns a mark that has no VIP left. One of several may have been retired.
-func (e *exam) markedVIPsLost() {
+func (e *ruleContext) markedVIPsLost() {
 	if !e.lacksAllVIPs(e.site, e.service) || e.clientsArrive(e.service) {
 		return
 	}
@@ -55,7 +55,7 @@ func (e *exam) markedVIPsLost() {
 	}
 }
 
-func (e *exam) firewallMark() {
+func (e *ruleContext) firewallMark() {
 	s := e.service
 	if s.FWMark == 0 {
 		return
@@ -73,7 +73,7 @@ func (e *exam) firewallMark() {
 }
 
 // markLoops concerns tracked NAT packets, which a nat table routes again while they still have the mark.
-func (e *exam) markLoops(d ipvs.Destination) {
+func (e *ruleContext) markLoops(d ipvs.Destination) {
 	host, mark := d.Addr.Addr(), e.service.FWMark
 	if d.Forward == ipvs.NAT && e.sysctls[vsConntrack] != 0 && e.routes[lookup{to: host, mark: mark}].kind == local {
 		e.report(Finding{
@@ -85,7 +85,7 @@ func (e *exam) markLoops(d ipvs.Destination) {
 	}
 }
 
-func (e *exam) markDelivered(network netip.Prefix, vip netip.Addr) {
+func (e *ruleContext) markDelivered(network netip.Prefix, vip netip.Addr) {
 	mark := e.service.FWMark
 	_, floating := e.site.Floating[vip]
 	if floating || e.holds(vip) {

@@ -10,7 +10,7 @@ import (
 
 // ownServer returns the address of the director if it is one of several servers that get packets for the VIP,
 // which suggests that the others are directors too. Otherwise it returns the zero address.
-func (e *exam) ownServer() netip.Addr {
+func (e *ruleContext) ownServer() netip.Addr {
 	keepsVIP := func(d ipvs.Destination) bool { return d.Weight > 0 && d.Forward != ipvs.NAT }
 	for _, d := range e.service.Servers {
 		host := d.Addr.Addr()
@@ -24,7 +24,7 @@ func (e *exam) ownServer() netip.Addr {
 
 // isServingBackup reports whether the director is a backup that has the VIP only as a real server. One of the
 // other servers is then probably the master, which answers for the VIP and balances what it gets.
-func (e *exam) isServingBackup() bool {
+func (e *ruleContext) isServingBackup() bool {
 	vip := e.service.Addr.Addr()
 	a, assigned := e.addresses[vip]
 	if !assigned || !a.link.onlyHolds() || e.site.Floating[vip] {
@@ -37,13 +37,13 @@ func (e *exam) isServingBackup() bool {
 
 // mayLoop reports whether another director among the servers would take forwarded packets for those of clients.
 // Under vrrp, the engine prevents that.
-func (e *exam) mayLoop() bool {
+func (e *ruleContext) mayLoop() bool {
 	return !e.site.Elected[e.service.Addr.Addr()] && e.ownServer().IsValid()
 }
 
 // directorsLoop is never certain: the facts do not show whether there is another director, or which packets a
 // rule marks.
-func (e *exam) directorsLoop() {
+func (e *ruleContext) directorsLoop() {
 	if e.sysctls[vsBackupOnly] != 0 || !e.mayLoop() {
 		return
 	}

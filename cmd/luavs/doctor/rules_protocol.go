@@ -14,24 +14,24 @@ var udpResponds = map[uint16]bool{
 	162: false, 514: false, 2055: false, 4739: false, 6343: false, 8125: false, 12201: false, // traps, syslog, NetFlow, IPFIX, sFlow, StatsD, GELF
 }
 
-func (e *exam) isUDP() bool { return e.service.Protocol == ipvs.UDP || e.service.OnePacket }
+func (e *ruleContext) isUDP() bool { return e.service.Protocol == ipvs.UDP || e.service.OnePacket }
 
 // surelyResponds reports whether the clients of the service are known to need responses.
-func (e *exam) surelyResponds() bool { return !e.isUDP() || udpResponds[e.service.Addr.Port()] }
+func (e *ruleContext) surelyResponds() bool { return !e.isUDP() || udpResponds[e.service.Addr.Port()] }
 
 // mayRespond is false if they are known to need none.
-func (e *exam) mayRespond() bool {
+func (e *ruleContext) mayRespond() bool {
 	_, known := udpResponds[e.service.Addr.Port()]
 	return e.surelyResponds() || !known
 }
 
-func (e *exam) usesNAT() bool {
+func (e *ruleContext) usesNAT() bool {
 	return slices.ContainsFunc(e.service.Servers, func(d ipvs.Destination) bool { return d.Forward == ipvs.NAT })
 }
 
 // onePacket is certain only if the firewall was read, since an SNAT rule can do what IPVS does not. With a
 // persistence engine, IPVS makes an entry for the response.
-func (e *exam) onePacket() {
+func (e *ruleContext) onePacket() {
 	if !e.service.OnePacket || e.service.PE != "" || !e.usesNAT() || !e.mayRespond() {
 		return
 	}
@@ -56,7 +56,7 @@ func (s Service) hasFTPPort() bool {
 }
 
 // ftp is never certain, because servers may name their own addresses for data connections.
-func (e *exam) ftp() {
+func (e *ruleContext) ftp() {
 	if !e.service.hasFTPPort() || e.service.Persistence > 0 {
 		return
 	}
@@ -77,7 +77,7 @@ func (e *exam) ftp() {
 }
 
 // proxiedFTP is never certain either, because only the servers know their passive ports.
-func (e *exam) proxiedFTP() {
+func (e *ruleContext) proxiedFTP() {
 	if !e.service.hasFTPPort() && !e.service.HasFTPCheck {
 		return
 	}
@@ -90,7 +90,7 @@ func (e *exam) proxiedFTP() {
 }
 
 // sloppyTCP concerns a VIP that several directors announce, so that routers may move a connection between them.
-func (e *exam) sloppyTCP() {
+func (e *ruleContext) sloppyTCP() {
 	vip := e.service.Addr.Addr()
 	_, floating := e.site.Floating[vip]
 	if !floating || e.site.Elected[vip] || e.service.Protocol != ipvs.TCP || !e.isOff(vsSloppyTCP) {
@@ -107,7 +107,7 @@ func (e *exam) sloppyTCP() {
 
 // sloppySCTP concerns an SCTP port on several VIPs. An association begins on one of them, and IPVS takes its packets
 // for the others only if they need not be an INIT.
-func (e *exam) sloppySCTP() {
+func (e *ruleContext) sloppySCTP() {
 	if !e.isOff(vsSloppySCTP) || !slices.ContainsFunc(e.entrances(e.service), e.isMultihomed) {
 		return
 	}
@@ -120,7 +120,7 @@ func (e *exam) sloppySCTP() {
 	})
 }
 
-func (e *exam) isMultihomed(at ipvs.ServiceKey) bool {
+func (e *ruleContext) isMultihomed(at ipvs.ServiceKey) bool {
 	isOtherPath := func(other ipvs.ServiceKey) bool {
 		return other != at && other.Protocol == ipvs.SCTP && other.Addr.Port() == at.Addr.Port()
 	}

@@ -17,7 +17,7 @@ const (
 	looseFilter  = 2
 )
 
-func (e *exam) routeToServer(d ipvs.Destination) {
+func (e *ruleContext) routeToServer(d ipvs.Destination) {
 	host := d.Addr.Addr()
 	r := e.routeTo(host)
 	if d.Forward == ipvs.Local || r.kind == "" || r.kind == local || host == e.service.Addr.Addr() {
@@ -54,7 +54,7 @@ func (e *exam) routeToServer(d ipvs.Destination) {
 }
 
 // confidenceOfNoRoute takes any client of the server for a failing one, because IPVS looks up the same route.
-func (e *exam) confidenceOfNoRoute(d ipvs.Destination) Confidence {
+func (e *ruleContext) confidenceOfNoRoute(d ipvs.Destination) Confidence {
 	if e.service.Load.hasSentClients(d.Addr) {
 		return ClientsFail
 	}
@@ -62,7 +62,7 @@ func (e *exam) confidenceOfNoRoute(d ipvs.Destination) Confidence {
 }
 
 // unroutable returns the evidence and the fix for an address to which no route leads.
-func (e *exam) unroutable(to netip.Addr, r route) Finding {
+func (e *ruleContext) unroutable(to netip.Addr, r route) Finding {
 	if r.rejects() {
 		f := e.rejected(to, r.kind)
 		f.Confidence = Blocked
@@ -79,7 +79,7 @@ func (e *exam) unroutable(to netip.Addr, r route) Finding {
 	return f
 }
 
-func (e *exam) rejected(to netip.Addr, kind routeKind) Finding {
+func (e *ruleContext) rejected(to netip.Addr, kind routeKind) Finding {
 	var best tableRoute
 	for _, r := range e.rejects {
 		if r.kind == kind && r.to.Contains(to) && r.to.Bits() > best.to.Bits() {
@@ -105,7 +105,7 @@ func (e *exam) rejected(to netip.Addr, kind routeKind) Finding {
 	return f
 }
 
-func (e *exam) nextHopAnswers(n neighbour, inUse, clientsFail bool) {
+func (e *ruleContext) nextHopAnswers(n neighbour, inUse, clientsFail bool) {
 	owners, asked := e.owners[n]
 	pinned, isPinned := e.pinned[n]
 	device := e.links[n.link].name
@@ -128,13 +128,13 @@ func (e *exam) nextHopAnswers(n neighbour, inUse, clientsFail bool) {
 }
 
 // isInstalled reports whether the servers' weights are the kernel's, and so reflect the health checks.
-func (e *exam) isInstalled() bool {
+func (e *ruleContext) isInstalled() bool {
 	_, exists := e.table[e.service.ServiceKey]
 	return exists
 }
 
 // natForwarding concerns only responses: IPVS sends requests as if they were the director's own.
-func (e *exam) natForwarding(d ipvs.Destination) {
+func (e *ruleContext) natForwarding(d ipvs.Destination) {
 	r := e.routeTo(d.Addr.Addr())
 	vip := e.service.Addr.Addr()
 	if d.Forward == ipvs.NAT && r.kind == unicast && d.Addr.Addr() != vip && !vip.IsLoopback() && e.mayRespond() {
@@ -142,7 +142,7 @@ func (e *exam) natForwarding(d ipvs.Destination) {
 	}
 }
 
-func (e *exam) forwardsFrom(l link, certain bool) {
+func (e *ruleContext) forwardsFrom(l link, certain bool) {
 	setting, advice := ipv4Forward, ""
 	switch {
 	case e.service.Family == ipvs.INET6:
@@ -171,7 +171,7 @@ func (e *exam) forwardsFrom(l link, certain bool) {
 
 // guardsInnerNetworks reports whether the firewall is known to drop every new connection that would be forwarded from
 // the clients' link to that of the servers, or to a third one.
-func (e *exam) guardsInnerNetworks(servers link) bool {
+func (e *ruleContext) guardsInnerNetworks(servers link) bool {
 	if e.inspection == nil {
 		return false
 	}
@@ -190,7 +190,7 @@ func (e *exam) guardsInnerNetworks(servers link) bool {
 }
 
 // routeToClient is certain only of clients that the operator named: others may be forged or blocked on purpose.
-func (e *exam) routeToClient(vip, client netip.Addr) {
+func (e *ruleContext) routeToClient(vip, client netip.Addr) {
 	r := e.routes[e.wayBack(vip, client)]
 	front := e.clientLink(vip)
 	named := slices.Contains(e.site.Clients, client)
@@ -243,7 +243,7 @@ func (e *exam) routeToClient(vip, client netip.Addr) {
 }
 
 // responsesRouted concerns a route to clients that a rule selects by the VIP. A NAT response does not have that yet.
-func (e *exam) responsesRouted(p path) {
+func (e *ruleContext) responsesRouted(p path) {
 	if !e.mayRespond() {
 		return
 	}
@@ -265,7 +265,7 @@ func (e *exam) responsesRouted(p path) {
 
 // ownClients concerns named clients on the director. The kernel gives their connections the VIP as the source,
 // which the server takes for its own address. The director does the same with the source of an IPv4 response.
-func (e *exam) ownClients(p path) {
+func (e *ruleContext) ownClients(p path) {
 	clients := e.site.clientsIn(p.at.Family)
 	own := slices.IndexFunc(clients, func(a netip.Addr) bool { return e.addresses[a].IsValid() })
 	if own < 0 || p.server.Forward == ipvs.NAT || !e.holds(p.vip()) {
@@ -287,7 +287,7 @@ func (e *exam) ownClients(p path) {
 }
 
 // redirects concerns NAT on one network, where the director tells servers that the router is a shorter way.
-func (e *exam) redirects(p path) {
+func (e *ruleContext) redirects(p path) {
 	l := p.route.link
 	setting, sends := e.effective(l, "send_redirects")
 	if p.server.Forward == ipvs.NAT && e.mayRespond() && p.vip().Is4() && sends != 0 && !p.route.gateway.IsValid() && e.routeTo(remoteClient[ipvs.INET]).link == l {

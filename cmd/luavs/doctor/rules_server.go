@@ -9,7 +9,7 @@ import (
 	"luavs/ipvs"
 )
 
-func (e *exam) serverResponds(p path) {
+func (e *ruleContext) serverResponds(p path) {
 	adjacent := !p.route.gateway.IsValid()
 	isOutOfReach := p.server.Forward == ipvs.Direct && !adjacent
 	if e.replies == nil || isOutOfReach { // both are reported elsewhere
@@ -46,7 +46,7 @@ func (e *exam) serverResponds(p path) {
 }
 
 // loneClient says why a fault is only a hint while the operator's own test fails.
-func (e *exam) loneClient(p path) {
+func (e *ruleContext) loneClient(p path) {
 	stalled := e.handshakesOn(p).stalled
 	if len(stalled) > 0 && !e.clientsWait(p) && e.inRotation(p.server) {
 		e.report(Gap("whether clients fail, since only one has tried and it may be banned",
@@ -56,7 +56,7 @@ func (e *exam) loneClient(p path) {
 
 // namedClients applies the rules about traffic to each client that is said to fail. The daemon needs several clients.
 // Half-open connections prove nothing if the server has just served that client, because a port scan leaves them too.
-func (e *exam) namedClients(p path) {
+func (e *ruleContext) namedClients(p path) {
 	if !e.inRotation(p.server) || !e.getsClients() {
 		return
 	}
@@ -79,7 +79,7 @@ func (e *exam) namedClients(p path) {
 }
 
 // noResponses does not advise source NAT to a director that has it.
-func (e *exam) noResponses(p path) {
+func (e *ruleContext) noResponses(p path) {
 	f := natReturnPath(p.host(), e.site.sourceNAT(p.vip(), netip.Prefix{}))
 	if e.hasFullNAT(p) {
 		f.Advice = "The director has a rule for source NAT. " + checkTranslatedAddress
@@ -88,7 +88,7 @@ func (e *exam) noResponses(p path) {
 }
 
 // serverIgnoresVIP is certain only if clients wait, since a firewall may admit them and not the director.
-func (e *exam) serverIgnoresVIP(p path) {
+func (e *ruleContext) serverIgnoresVIP(p path) {
 	f := Finding{
 		Name: ServerIgnoresVIP, Severity: e.problemIf(e.inRotation(p.server)), Confidence: confidenceIf(e.clientsWait(p), ClientsFail),
 		Effect:   "Clients that are sent to this server get no response, unless its firewall merely blocks the director.",
@@ -103,7 +103,7 @@ func (e *exam) serverIgnoresVIP(p path) {
 	e.report(f)
 }
 
-func (e *exam) returnPath(p path, t trial) {
+func (e *ruleContext) returnPath(p path, t trial) {
 	reply, sent := e.replies[t.outside]
 	isNAT := p.server.Forward == ipvs.NAT
 	switch {
@@ -122,12 +122,12 @@ func (e *exam) returnPath(p path, t trial) {
 }
 
 // hasReturnPath reports whether the responses of a server behind NAT are known to reach the director.
-func (e *exam) hasReturnPath(p path) bool {
+func (e *ruleContext) hasReturnPath(p path) bool {
 	return e.translatesSource(p) || e.returnsHere(p) || e.servesClients(p)
 }
 
 // serverGateway has a fix only if clients suffer. Otherwise the server may have routes to just its clients.
-func (e *exam) serverGateway(p path, probed netip.Addr) {
+func (e *ruleContext) serverGateway(p path, probed netip.Addr) {
 	p.route = e.gatewayRoute(e.site, p.host())
 	clientsFail := e.responsesMissing(p)
 	f := Finding{
@@ -144,7 +144,7 @@ func (e *exam) serverGateway(p path, probed netip.Addr) {
 	e.report(f)
 }
 
-func (e *exam) acceptsOwnSource(p path) {
+func (e *ruleContext) acceptsOwnSource(p path) {
 	l := p.route.link
 	accept, accepts := e.effective(l, "accept_local")
 	filter, filters := e.effective(l, "rp_filter")
@@ -198,7 +198,7 @@ func (p path) mtu() int {
 
 func (p path) mss() int { return p.mtu() - ipHeader(p.vip()) - tcpHeader }
 
-func (e *exam) packetSize(p path) {
+func (e *ruleContext) packetSize(p path) {
 	largest := min(cmp.Or(e.clientLink(p.vip()).mtu, ethernetMTU), ethernetMTU)
 	t := e.trialOf(p)
 	near, probed := e.replies[t.forwarded]

@@ -10,7 +10,7 @@ import (
 	"luavs/ipvs"
 )
 
-func (e *exam) vipAssigned(vip netip.Addr) {
+func (e *ruleContext) vipAssigned(vip netip.Addr) {
 	a, assigned := e.addresses[vip]
 	switch {
 	case vip.IsUnspecified():
@@ -43,7 +43,7 @@ func (e *exam) vipAssigned(vip netip.Addr) {
 }
 
 // loopbackVIP follows crosses_local_route_boundary in net/netfilter/ipvs/ip_vs_xmit.c.
-func (e *exam) loopbackVIP(p path) {
+func (e *ruleContext) loopbackVIP(p path) {
 	if !p.vip().IsLoopback() {
 		return
 	}
@@ -55,7 +55,7 @@ func (e *exam) loopbackVIP(p path) {
 	})
 }
 
-func (e *exam) linkDown(l link, certain bool) {
+func (e *ruleContext) linkDown(l link, certain bool) {
 	f := Finding{
 		Name: InterfaceDown, Severity: e.problemIf(certain),
 		Effect:   "Clients get no response, because an interface on their path does not work.",
@@ -71,7 +71,7 @@ func (e *exam) linkDown(l link, certain bool) {
 
 // vipAbsent is certain only if no host answers for a VIP that has worked, since a backup rightly lacks it. Either
 // of the two alone is a suspicion.
-func (e *exam) vipAbsent(vip netip.Addr) {
+func (e *ruleContext) vipAbsent(vip netip.Addr) {
 	if e.delivers(e.service, vip) || e.routeTo(vip).kind == "" {
 		return
 	}
@@ -126,7 +126,7 @@ func (e *exam) vipAbsent(vip netip.Addr) {
 }
 
 // proxiedVIPAssigned is all that is examined under the proxy, which listens on an address even if no director has it.
-func (e *exam) proxiedVIPAssigned(vip netip.Addr) {
+func (e *ruleContext) proxiedVIPAssigned(vip netip.Addr) {
 	isPresent := vip.IsUnspecified() || vip.IsLoopback() || e.holds(vip)
 	if isPresent || !e.site.omitsFromVRRP(vip) {
 		return
@@ -147,7 +147,7 @@ func adviceToElect(vip netip.Addr) string {
 
 // unclaimed rates a VIP that no host has, although clients may not need it yet. The daemon only warns of it, because it
 // would wake somebody. The doctor is asked why clients fail, and this is the likeliest answer.
-func (e *exam) unclaimed(f Finding) Finding {
+func (e *ruleContext) unclaimed(f Finding) Finding {
 	if e.inspection == nil {
 		f.Severity, f.Suspected = Hint, true
 	} else {
@@ -157,13 +157,13 @@ func (e *exam) unclaimed(f Finding) Finding {
 }
 
 // isReachedWithout reports whether clients of any virtual server reach a VIP that is no local address, or have done so.
-func (e *exam) isReachedWithout(vip netip.Addr) bool {
+func (e *ruleContext) isReachedWithout(vip netip.Addr) bool {
 	isReached := func(s Service) bool { return s.Addr.Addr() == vip && e.clientsArrive(s) }
 	return e.isNeedless(needOfVIP(vip)) || slices.ContainsFunc(e.site.Services, isReached)
 }
 
 // ipv6Enabled examines the clients' link, or all if that is unknown. On the others, IPv6 may be off to keep clients out.
-func (e *exam) ipv6Enabled(front link) {
+func (e *ruleContext) ipv6Enabled(front link) {
 	for _, l := range e.links {
 		mayHaveClients := front.index == 0 || l == front
 		if disabled := l.ipv6("disable_ipv6"); mayHaveClients && l.works() && e.sysctls[disabled] != 0 {
@@ -178,7 +178,7 @@ func (e *exam) ipv6Enabled(front link) {
 }
 
 // vipResolves is never certain: a router may have a route to the VIP, and a backup may hide it on purpose.
-func (e *exam) vipResolves(vip netip.Addr) {
+func (e *ruleContext) vipResolves(vip netip.Addr) {
 	const (
 		sameLink   = 1 // values of arp_ignore
 		sameSubnet = 2
@@ -215,7 +215,7 @@ func (e *exam) vipResolves(vip netip.Addr) {
 	e.report(f)
 }
 
-func (e *exam) vipOwners(vip netip.Addr) {
+func (e *ruleContext) vipOwners(vip netip.Addr) {
 	if e.isServingBackup() {
 		return
 	}
@@ -244,7 +244,7 @@ func (e *exam) vipOwners(vip netip.Addr) {
 	}
 }
 
-func (e *exam) serverClaims(vip, server netip.Addr, l link, certain bool) {
+func (e *ruleContext) serverClaims(vip, server netip.Addr, l link, certain bool) {
 	f := Finding{
 		Name: ServerAnswersARP, Severity: e.problemIf(certain),
 		Effect:   "Clients and routers on the server's network bypass the director, and are not balanced.",
@@ -261,7 +261,7 @@ func (e *exam) serverClaims(vip, server netip.Addr, l link, certain bool) {
 }
 
 // isRouter reports whether a MAC address is that of a gateway, which may answer for any address as a proxy.
-func (e *exam) isRouter(mac packet.MAC) bool {
+func (e *ruleContext) isRouter(mac packet.MAC) bool {
 	r := e.routeTo(remoteClient[e.service.Family])
 	return slices.Contains(e.owners[neighbour{r.link.index, r.gateway}], mac)
 }

@@ -36,7 +36,7 @@ func ServerSetup(site Site, facts *Facts, host netip.Addr) (setup Setup, found b
 		}
 	}
 	for _, s := range site.Services {
-		e := &exam{Facts: facts, site: site, service: s}
+		e := &ruleContext{Facts: facts, site: site, service: s}
 		for _, d := range s.Servers {
 			if d.Addr.Addr() != host {
 				continue
@@ -73,7 +73,7 @@ func (s *Setup) note(format string, args ...any) {
 	s.Notes = appendNew(s.Notes, fmt.Sprintf(format, args...))
 }
 
-func (s *Setup) add(p path, e *exam) {
+func (s *Setup) add(p path, e *ruleContext) {
 	if p.at.Protocol == ipvs.UDP && e.site.servesWithoutNAT(p.host()) {
 		s.note("The application must bind to %v for UDP. If it listens on all addresses, it may respond from another, and clients discard that.", p.target())
 	} else {

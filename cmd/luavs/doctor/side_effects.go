@@ -15,14 +15,14 @@ import (
 const trackConnections = "sysctl -w net.ipv4.vs.conntrack=1"
 
 // reportUntracked reports a finding whose fix is trackConnections.
-func (e *exam) reportUntracked(f Finding) {
+func (e *ruleContext) reportUntracked(f Finding) {
 	f.Fix, f.Advice = []string{trackConnections}, ""
 	e.untracked = append(e.untracked, f)
 }
 
 // guardTracking returns such findings with a fix that is safe. It gets the commands that protect the other virtual
 // servers or, if there are no such commands or it would hide clients by accident, it becomes advice.
-func guardTracking(untracked []Finding, exams []*exam) (guarded []Finding) {
+func guardTracking(untracked []Finding, exams []*ruleContext) (guarded []Finding) {
 	if len(untracked) == 0 {
 		return nil
 	}
@@ -57,7 +57,7 @@ func guardTracking(untracked []Finding, exams []*exam) (guarded []Finding) {
 
 // prepareTracking examines the services as if the sysctl were set, and returns the fixes of what is new then, or else
 // the harm that no command prevents.
-func prepareTracking(exams []*exam) (protection []string, harm string) {
+func prepareTracking(exams []*ruleContext) (protection []string, harm string) {
 	tracking := *exams[0].Facts // which all share
 	tracking.sysctls = maps.Clone(tracking.sysctls)
 	tracking.sysctls[vsConntrack] = 1
@@ -81,7 +81,7 @@ func prepareTracking(exams []*exam) (protection []string, harm string) {
 // hiddenClients returns the first virtual server whose servers would take clients for the director, because the sysctl
 // wakes an SNAT rule; empty if there is none. That is intended if all such rules were written for servers that need
 // them. Otherwise it returns one for which it is not.
-func hiddenClients(exams []*exam) (service string, intended bool) {
+func hiddenClients(exams []*ruleContext) (service string, intended bool) {
 	for _, e := range exams {
 		needsIt := slices.ContainsFunc(e.untracked, func(f Finding) bool { return f.Name == SNATUntracked })
 		for _, o := range e.sourceRulesUnderNAT() {
@@ -95,7 +95,7 @@ func hiddenClients(exams []*exam) (service string, intended bool) {
 	return service, true
 }
 
-func (e *exam) sourceRulesUnderNAT() (all []firewall.Obstacle) {
+func (e *ruleContext) sourceRulesUnderNAT() (all []firewall.Obstacle) {
 	for _, p := range e.pathsOf(e.service) {
 		if p.server.Forward == ipvs.NAT {
 			all = append(all, e.sourceRules(p, e.requests(p.at)[0])...)
@@ -104,10 +104,11 @@ func (e *exam) sourceRulesUnderNAT() (all []firewall.Obstacle) {
 	return all
 }
 
-// guardBackupOnly replaces the fixes that clear backup_only, if that sysctl may be what prevents a loop in any virtual server.
-func guardBackupOnly(findings []Finding, exams []*exam) {
+// guardBackupOnly replaces the fixes that clear backup_only, if that sysctl may be what prevents a loop in any virtual
+// server.
+func guardBackupOnly(findings []Finding, exams []*ruleContext) {
 	isBackupOnly := func(f Finding) bool { return f.Name == BackupOnly }
-	hasOwnServer := func(e *exam) bool { return e.ownServer().IsValid() }
+	hasOwnServer := func(e *ruleContext) bool { return e.ownServer().IsValid() }
 	if !slices.ContainsFunc(findings, isBackupOnly) || !slices.ContainsFunc(exams, hasOwnServer) {
 		return
 	}

@@ -74,8 +74,8 @@ func (n sourceNAT) advice() string {
 }
 
 // hasFullNAT reports whether a rule translates all clients on a path, or was written to. It is stricter than
-// [exam.translatesSource], because a server that is wrongly left without its gateway serves nobody.
-func (e *exam) hasFullNAT(p path) bool {
+// [ruleContext.translatesSource], because a server that is wrongly left without its gateway serves nobody.
+func (e *ruleContext) hasFullNAT(p path) bool {
 	request := e.requests(p.at)[0]
 	return slices.ContainsFunc(e.sourceRules(p, request), func(o firewall.Obstacle) bool {
 		if o.SelectsSource() {

@@ -108,7 +108,8 @@ func (c counters) mayBeRejected(family ipvs.Family) bool {
 	return quoted >= min(smallestSYN, c.in.meanSize(family)) && quoted <= largestSYN
 }
 
-// lackReplies reports whether the servers have sent too little to account for retransmissions. Without NAT, they always have.
+// lackReplies reports whether the servers have sent too little to account for retransmissions. Without NAT, they always
+// have.
 func (c counters) lackReplies() bool {
 	return 2*c.out.packets < c.in.packets && c.out.packets < 2*c.connections
 }

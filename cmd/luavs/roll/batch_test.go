@@ -100,13 +100,13 @@ func (d *recordingSite) Order(_ context.Context, o control.Order) ([]control.Ord
 }
 
 func (d *recordingSite) apply(o control.Order, s *status.ServerStatus) {
-	s.Mark = nil
+	s.AdminState = nil
 	if o.Do == control.DoDrain {
-		s.Mark = &model.Mark{Kind: model.MarkDrain, Owner: ownerNamed(o.Owner), Out: time.Now()}
+		s.AdminState = &model.AdminState{Kind: model.AdminDrain, Owner: ownerNamed(o.Owner), Out: time.Now()}
 	}
 	switch {
 	case o.Do == control.DoDrain && d.fails == "drained "+o.Service:
-		s.Mark.Out = time.Time{}
+		s.AdminState.Out = time.Time{}
 	case o.Do == control.DoResume && d.fails == "healthy "+o.Service:
 		s.State = model.StateDown
 	}
@@ -208,7 +208,7 @@ func TestWhatARollLeavesAlone(t *testing.T) {
 		"operator " + Stopped: "would update 10.0.0.2:80\nwould update 10.0.0.1:80",
 	} {
 		www := serviceOf("www", "10.0.0.1:80", "10.0.0.2:80")
-		www.Servers[1].Mark = &model.Mark{Kind: model.MarkDrain, Owner: owner}
+		www.Servers[1].AdminState = &model.AdminState{Kind: model.AdminDrain, Owner: owner}
 		var progress strings.Builder
 		o := Options{Service: "www", Batch: 1, Unchecked: true, DryRun: true, Progress: &progress}
 		err := Run(t.Context(), &recordingSite{services: []status.ServiceStatus{www}}, o)

@@ -47,7 +47,7 @@ func (w *world) expectOut(when, want string) {
 	var words []string
 	pool := all.Policies[0].Services[0]
 	for _, s := range pool.Servers {
-		if s.Mark != nil {
+		if s.AdminState != nil {
 			words = append(words, s.Name)
 		}
 	}

@@ -78,7 +78,7 @@ func (r *recovery) restoreDrains(ctx context.Context) error {
 	var undrained []Server
 	for _, s := range r.updated {
 		now := snap.reading[s.Key()]
-		if now.IsListed() && now.Mark == nil {
+		if now.IsListed() && now.AdminState == nil {
 			undrained = append(undrained, s)
 		}
 	}
@@ -99,7 +99,7 @@ func (r *recovery) goal(s await.Server) (pending string, err error) {
 	isOthers := func(o model.Owner) bool {
 		return o != model.OwnerSource && o != ownerNamed(Stopped) && o != ownerNamed(r.owner)
 	}
-	if s.Mark != nil && !slices.ContainsFunc(Server{s}.owners(), isOthers) {
+	if s.AdminState != nil && !slices.ContainsFunc(Server{s}.owners(), isOthers) {
 		return "it is kept out by " + await.DescribeOwners(*s.ServerStatus), nil
 	}
 	pending, err = await.InRotation(s)

@@ -20,7 +20,7 @@ func TestASavedDrainForAFailedCheckDoesNotOutlastAnUpgrade(t *testing.T) {
 		for _, kept := range d.saved.Recall() {
 			first := &kept.Servers[0]
 			first.State, first.Health, first.Failed = model.StateDraining, model.StateUp, false
-			first.Mark = &model.Mark{Kind: model.MarkDrain, Owner: model.OwnerSource, Failing: true, Since: time.Now()}
+			first.AdminState = &model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerSource, Failing: true, Since: time.Now()}
 		}
 		w.policy = strings.Replace(w.policy, "local list = {}", "sleep(60) local list = {}", 1) // no new list ends the drain
 		d.start()
@@ -30,7 +30,7 @@ func TestASavedDrainForAFailedCheckDoesNotOutlastAnUpgrade(t *testing.T) {
 		if err != nil {
 			w.Fatal(err)
 		}
-		if srv := all.Policies[0].Services[0].Servers[0]; srv.Mark != nil || !srv.Failed || srv.Serving {
+		if srv := all.Policies[0].Services[0].Servers[0]; srv.AdminState != nil || !srv.Failed || srv.Serving {
 			w.Errorf("m1 is %v (failed: %v, serving: %v): %s", srv.State, srv.Failed, srv.Serving, srv.Reason)
 		}
 	})

@@ -211,7 +211,7 @@ func (s scenario) play(t *testing.T, roll func(*director) error) {
 		}
 		w.expectRoll(roll(w.directors[0]), s.updated, s.fails)
 		if s.isPutBack {
-			w.expectNoMarks()
+			w.expectNoAdminStates()
 		}
 		if s.retried != "" || s.retryFails != "" {
 			w.expectRoll(roll(w.directors[0]), s.retried, s.retryFails)
@@ -219,14 +219,14 @@ func (s scenario) play(t *testing.T, roll func(*director) error) {
 	})
 }
 
-func (w *world) expectNoMarks() {
+func (w *world) expectNoAdminStates() {
 	all, err := w.directors[0].Status(w.Context())
 	if err != nil {
 		w.Fatal(err)
 	}
 	for _, s := range all.Policies[0].Services[0].Servers {
-		if s.Mark != nil {
-			w.Errorf("%s is kept out by %s", s.Name, s.Mark.Owner)
+		if s.AdminState != nil {
+			w.Errorf("%s is kept out by %s", s.Name, s.AdminState.Owner)
 		}
 	}
 }
@@ -288,7 +288,7 @@ func TestAServerThatARollHasNotTouchedReturns(t *testing.T) {
 				time.Sleep(15 * time.Second)
 				w.expectRoll(c.roll(w.directors[0]), "", c.fails)
 				time.Sleep(5 * time.Second)
-				w.expectNoMarks()
+				w.expectNoAdminStates()
 			})
 		})
 	}

@@ -86,14 +86,14 @@ func (snap snapshot) targets(machines ...[]history.Subject) (all []target) {
 func (snap snapshot) owners() map[await.Key][]model.Owner {
 	all := map[await.Key][]model.Owner{}
 	for key, s := range snap.reading {
-		if s.Mark != nil {
+		if s.AdminState != nil {
 			all[key] = Server{s}.owners()
 		}
 	}
 	for _, service := range snap.services {
 		for _, a := range service.Absent {
 			key := await.Key{Service: service.Service, Addr: a.Addr.String()}
-			all[key] = append(all[key], a.Mark.Owner)
+			all[key] = append(all[key], a.AdminState.Owner)
 		}
 	}
 	return all
@@ -103,7 +103,7 @@ func (snap snapshot) owners() map[await.Key][]model.Owner {
 // the release that may have removed it, and its address may be another machine's by now.
 func (snap snapshot) checkNoneLost() error {
 	for _, a := range snap.service.Absent {
-		if a.Mark.Owner == ownerNamed(Stopped) {
+		if a.AdminState.Owner == ownerNamed(Stopped) {
 			return fmt.Errorf("the last roll stopped at %s, which its source no longer lists; "+
 				"repair it, or to continue without it, run: %s", a.Name, resumeLine(Stopped, a.Addr.Addr().String()))
 		}

@@ -42,7 +42,7 @@ func keyOf(s history.Subject) await.Key { return await.Key{Service: s.Service, A
 
 // owners returns who keeps the server out of rotation.
 func (s Server) owners() (all []model.Owner) {
-	for _, m := range await.OwnedMarks(*s.ServerStatus) {
+	for _, m := range await.OwnedAdminStates(*s.ServerStatus) {
 		all = append(all, m.Owner)
 	}
 	return all

@@ -199,8 +199,8 @@ func (d *director) start() {
 	defer d.mu.Unlock()
 	ctx, end := context.WithCancel(context.Background())
 	e := control.New(d.kernel, d.log())
-	e.UseKeeper(&d.saved)
-	vips := vrrp.NewSet(vrrp.Options{Log: d.log(), Journal: e.Journal(), Keeper: d.store.Records("yield"), Kernel: d.kernel, Health: e.Health})
+	e.UseSaver(&d.saved)
+	vips := vrrp.NewSet(vrrp.Options{Log: d.log(), History: e.History(), Saver: d.store.Records("yield"), Kernel: d.kernel, Health: e.Health})
 	d.engine, d.vips, d.end, d.policy = e, vips, end, nil
 	d.running.Go(func() { e.Run(ctx) })
 	d.running.Go(func() { vips.Run(ctx) })
@@ -322,13 +322,13 @@ func (d *director) runJob(name string) error {
 // savedState is the state directory.
 type savedState struct{ sync.Map }
 
-func (s *savedState) Keep(key ipvs.ServiceKey, k *model.Kept) { s.Store(key, k) }
-func (s *savedState) Sync(context.Context) error              { return nil }
+func (s *savedState) Save(key ipvs.ServiceKey, k *model.SavedService) { s.Store(key, k) }
+func (s *savedState) Sync(context.Context) error                      { return nil }
 
-func (s *savedState) Recall() map[ipvs.ServiceKey]*model.Kept {
-	all := map[ipvs.ServiceKey]*model.Kept{}
+func (s *savedState) Recall() map[ipvs.ServiceKey]*model.SavedService {
+	all := map[ipvs.ServiceKey]*model.SavedService{}
 	for key, value := range s.Range {
-		if k := value.(*model.Kept); k != nil {
+		if k := value.(*model.SavedService); k != nil {
 			all[key.(ipvs.ServiceKey)] = k
 		}
 	}

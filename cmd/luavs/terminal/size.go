@@ -13,7 +13,8 @@ const SizeVariable = "LUAVS_TERMINAL"
 // maxSize limits both numbers of [SizeVariable].
 const maxSize = 10_000
 
-// Size returns the size of the terminal on standard output, or zeros if there is none. It ignores an invalid [SizeVariable].
+// Size returns the size of the terminal on standard output, or zeros if there is none. It ignores an invalid
+// [SizeVariable].
 func Size() (columns, lines int) {
 	_, err := fmt.Sscanf(os.Getenv(SizeVariable), "%dx%d", &columns, &lines)
 	if err == nil && min(columns, lines) > 0 {

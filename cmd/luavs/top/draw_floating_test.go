@@ -10,7 +10,7 @@ import (
 
 func TestOnlyAPipeCountsTheServersOfAFloatingIP(t *testing.T) {
 	s := screen{width: 80, height: 24}
-	s.view = summary.View{Small: true, VIPs: []vrrp.Status{{Name: "web"}}, Outlook: summary.Outlook{
+	s.view = summary.View{Small: true, VIPs: []vrrp.Status{{Name: "web"}}, Summary: summary.Summary{
 		Headline: summary.Headline{Condition: summary.Well, Title: "All is well", Text: "web1 holds 10.0.0.1"},
 		Directors: []summary.DirectorLine{
 			{Name: "web1", Role: vrrp.Master}, {Name: "web2", Role: vrrp.Backup}, {Name: "web3", Role: vrrp.Backup, Note: "nginx up"},

@@ -78,8 +78,8 @@ func TestFailedServersComeFirstWithTheirWholeNames(t *testing.T) {
 
 func TestLongNamesDoNotHideTheReason(t *testing.T) {
 	down := summary.Trouble{State: model.StateDown, Names: []string{longName(1), longName(2), longName(3)}, Count: 7, Reason: "refused"}
-	row := summary.Row{Name: "checkout.production.example.net", Service: "tcp 10.0.0.1:80", Troubles: []summary.Trouble{down}}
-	drawn := drawnText(&screen{width: 80, height: 24, view: summary.View{Rows: []summary.Row{row}}})
+	row := summary.ServiceSummary{Name: "checkout.production.example.net", Service: "tcp 10.0.0.1:80", Troubles: []summary.Trouble{down}}
+	drawn := drawnText(&screen{width: 80, height: 24, view: summary.View{Rows: []summary.ServiceSummary{row}}})
 	for _, want := range []string{row.Name + " " + row.Service, "7 servers down for 0s: refused", longName(1) + " and 6 more"} {
 		if !strings.Contains(drawn, want) {
 			t.Errorf("want %q in\n%s", want, drawn)
@@ -89,7 +89,7 @@ func TestLongNamesDoNotHideTheReason(t *testing.T) {
 
 func TestTheLinesOfAProblemStayApart(t *testing.T) {
 	s := screen{width: 80, height: 24}
-	s.view.Outlook.Open = []summary.ProblemGroup{{Problem: problem.Problem{Evidence: "a.lua:1: typo\nb.lua:2: typo"}}}
+	s.view.Summary.Open = []summary.ProblemGroup{{Problem: problem.Problem{Evidence: "a.lua:1: typo\nb.lua:2: typo"}}}
 	if drawn, want := drawnText(&s), "a.lua:1: typo; b.lua:2: typo"; !strings.Contains(drawn, want) {
 		t.Errorf("want %q in\n%s", want, drawn)
 	}
@@ -99,7 +99,7 @@ func TestASmallTerminalShowsWhatMatters(t *testing.T) {
 	s := screen{width: 80, height: 24}
 	s.view.Host, s.view.Director = "machine7", "lb1"
 	problem := problem.Problem{Name: "job-failed", Evidence: strings.Repeat("failure ", 20), Advice: "Retry it."}
-	s.view.Outlook.Open = []summary.ProblemGroup{{Problem: problem}, {Problem: problem}}
+	s.view.Summary.Open = []summary.ProblemGroup{{Problem: problem}, {Problem: problem}}
 	s.view.Events = []summary.Event{{
 		Text:  longName(1) + ", " + longName(2) + " in shop went down: connection refused",
 		Brief: longName(1) + " in shop and 1 more went down: connection refused",
@@ -127,7 +127,7 @@ func TestALongPathDoesNotHideAProblem(t *testing.T) {
 		3: "function-failed of site.lua: remedy at site.lua:18 failed:",
 	} {
 		s := screen{width: 80, height: 24}
-		s.view.Outlook.Open = slices.Repeat([]summary.ProblemGroup{problem}, count)
+		s.view.Summary.Open = slices.Repeat([]summary.ProblemGroup{problem}, count)
 
 		if drawn := drawnText(&s); !strings.Contains(drawn, want) {
 			t.Errorf("%d problems: got\n%s\nwant %q in it", count, drawn, want)
@@ -169,29 +169,29 @@ func TestWhatTheScreenShows(t *testing.T) {
 	for want, change := range map[string]func(*screen){
 		"No response from LuaVS": func(s *screen) { s.lost = errors.New("refused") },
 		"paused at":              func(s *screen) { s.held = true },
-		"3 directors":            func(s *screen) { s.view.Outlook.Share = "3 directors" },
-		"add a check":            func(s *screen) { s.view.Outlook.Hints = []string{"add a check"} },
-		"nightly is paused":      func(s *screen) { s.view.Outlook.Pauses = []string{"job nightly is paused"} },
+		"3 directors":            func(s *screen) { s.view.Summary.Share = "3 directors" },
+		"add a check":            func(s *screen) { s.view.Summary.Hints = []string{"add a check"} },
+		"nightly is paused":      func(s *screen) { s.view.Summary.Pauses = []string{"job nightly is paused"} },
 		"Saturday 14 March":      func(s *screen) { s.view.Events = []summary.Event{event} },
 		"LuaVS: removed it":      func(s *screen) { s.view.Events = []summary.Event{event} },
 		"| WHAT HAPPENED":        func(s *screen) { s.width = sideFrom },
 		"search [web]":           func(s *screen) { typeKeys(s, "/web\r") },
 		"> sorry in rotation":    func(s *screen) { s.view.Service.Members = []status.MemberStatus{guest} },
 		"! no memory":            func(s *screen) { s.view.Service.Open = problem.If(problem.DecisionProblem, "no memory") },
-		"by alice":               func(s *screen) { s.view.Service.Servers[0].Mark = &model.Mark{By: "alice"} },
+		"by alice":               func(s *screen) { s.view.Service.Servers[0].AdminState = &model.AdminState{By: "alice"} },
 		"x : outage": func(s *screen) {
 			problem := problem.Problem{Severity: problem.Critical, Evidence: "outage"}
-			s.view.Outlook.Open = []summary.ProblemGroup{{Problem: problem}}
+			s.view.Summary.Open = []summary.ProblemGroup{{Problem: problem}}
 		},
 		"and 2 more; see luavs status": func(s *screen) {
-			s.view.Outlook.Open = make([]summary.ProblemGroup, maxProblems+2)
+			s.view.Summary.Open = make([]summary.ProblemGroup, maxProblems+2)
 		},
 		"and 7 more": func(s *screen) { s.view = summary.View{More: 7} },
 		"It has no server.": func(s *screen) {
-			s.view = summary.View{Rows: []summary.Row{{Condition: summary.Bad, Summary: "has no server"}}}
+			s.view = summary.View{Rows: []summary.ServiceSummary{{Condition: summary.Bad, Summary: "has no server"}}}
 		},
 		"a.lua . web 0/0 0 0 0.0 . mail 0/0 0 0 0.0 b.lua": func(s *screen) {
-			rows := []summary.Row{{Policy: "a.lua", Name: "web"}, {Policy: "a.lua", Name: "mail"}, {Policy: "b.lua"}}
+			rows := []summary.ServiceSummary{{Policy: "a.lua", Name: "web"}, {Policy: "a.lua", Name: "mail"}, {Policy: "b.lua"}}
 			s.view = summary.View{Rows: rows}
 			s.press("g")
 		},
@@ -211,23 +211,23 @@ func TestWhatTheScreenShows(t *testing.T) {
 func TestTheCauseOfAnOutageComesFirst(t *testing.T) {
 	const cause, note = "connection refused", "about the director"
 	unfit := problem.Problem{Name: problem.VIPUnfit, Severity: problem.Warning, Evidence: note}
-	for name, addNote := range map[string]func(*summary.Outlook){
-		"a warning": func(o *summary.Outlook) { o.Open = append(o.Open, summary.ProblemGroup{Problem: unfit}) },
-		"a hint":    func(o *summary.Outlook) { o.Hints = []string{note} },
-		"a VIP":     func(o *summary.Outlook) { o.VIPs = []string{note} },
-		"a peer":    func(o *summary.Outlook) { o.Share = note },
-		"no note":   func(*summary.Outlook) {},
+	for name, addNote := range map[string]func(*summary.Summary){
+		"a warning": func(o *summary.Summary) { o.Open = append(o.Open, summary.ProblemGroup{Problem: unfit}) },
+		"a hint":    func(o *summary.Summary) { o.Hints = []string{note} },
+		"a VIP":     func(o *summary.Summary) { o.VIPs = []string{note} },
+		"a peer":    func(o *summary.Summary) { o.Share = note },
+		"no note":   func(*summary.Summary) {},
 	} {
 		s := &screen{width: 80, height: 24}
 		down := summary.Trouble{State: model.StateDown, Count: 2, Reason: cause}
-		s.view.Rows = []summary.Row{{Condition: summary.Bad, Troubles: []summary.Trouble{down}}}
-		s.view.Outlook = summary.Outlook{
+		s.view.Rows = []summary.ServiceSummary{{Condition: summary.Bad, Troubles: []summary.Trouble{down}}}
+		s.view.Summary = summary.Summary{
 			Condition: summary.Bad,
 			Text:      cause,
 			Services:  map[summary.Condition]int{summary.Bad: 1},
 			Open:      []summary.ProblemGroup{{Problem: problem.Problem{Service: shopKey}}},
 		}
-		addNote(&s.view.Outlook)
+		addNote(&s.view.Summary)
 
 		drawn := drawnText(s)
 

@@ -43,7 +43,7 @@ func TestKeysChangeTheQuery(t *testing.T) {
 		"gg":              {},
 		"?t":              {},
 	} {
-		s := &screen{height: 24, view: summary.View{Rows: []summary.Row{{Service: "first"}, {Service: "second"}}}}
+		s := &screen{height: 24, view: summary.View{Rows: []summary.ServiceSummary{{Service: "first"}, {Service: "second"}}}}
 
 		typeKeys(s, typed)
 
@@ -59,7 +59,7 @@ func TestScrollingNearTheEndAsksForMoreRows(t *testing.T) {
 		{rows: 20},
 		{rows: 100, more: 1},
 	} {
-		s := &screen{height: 24, view: summary.View{Rows: make([]summary.Row, tt.rows), More: tt.more}}
+		s := &screen{height: 24, view: summary.View{Rows: make([]summary.ServiceSummary, tt.rows), More: tt.more}}
 
 		s.press("down")
 

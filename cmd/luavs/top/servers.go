@@ -59,13 +59,13 @@ func stateText(l summary.ServerLine, now time.Time) string {
 
 // servers returns a heading and one line for each real server, with the details of the selected one.
 func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
-	domain := s.view.Outlook.Domain
+	domain := s.view.Summary.Domain
 	sorted := *v
 	sorted.Servers = summary.WorstFirst(v.Servers)
 	words := summary.LinesOf(&sorted, s.view.Now)
 	layout := layOutServers(v, words[:len(v.Servers)], domain, s.view.Now, columns)
 	all := []line{{text: "  " + layout.row(v.Name, "ADDRESS", "STATE", "WEIGHT", "CONNS", "REASON"), style: bold}}
-	all = append(all, serviceProblems("", summary.RowOf("", v).Problems, columns)...)
+	all = append(all, serviceProblems("", summary.OfService("", v).Problems, columns)...)
 	_, selected := s.choices()
 	lastReason := ""
 	for i, srv := range sorted.Servers {

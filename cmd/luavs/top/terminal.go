@@ -61,14 +61,14 @@ func Once(ctx context.Context, d Daemon, w io.Writer) error {
 
 // keepScriptWords removes the words that are only for people from a view, because scripts search the others in a pipe.
 func keepScriptWords(v *summary.View) {
-	v.Small, v.Outlook.Headline = false, summary.Headline{}
-	v.Outlook.Pair, v.Outlook.Directors = nil, nil
+	v.Small, v.Summary.Headline = false, summary.Headline{}
+	v.Summary.Pair, v.Summary.Directors = nil, nil
 	showAll := func(problems []summary.ProblemGroup) {
 		for i := range problems {
 			problems[i].InLines = false
 		}
 	}
-	showAll(v.Outlook.Open)
+	showAll(v.Summary.Open)
 	for _, r := range v.Rows {
 		showAll(r.Problems)
 	}

@@ -18,14 +18,14 @@ const (
 	maxSaved = 1000
 )
 
-// UseKeeper makes the tracker save its open problems, and restores those that the previous process saved, so that
+// UseSaver makes the tracker save its open problems, and restores those that the previous process saved, so that
 // they are not reported again. Call it before any other method.
-func (t *Tracker) UseKeeper(keeper history.Keeper) {
-	t.keeper = keeper
+func (t *Tracker) UseSaver(saver history.Saver) {
+	t.saver = saver
 
 	// The error is ignored, because a missing or damaged record only means that open problems are reported again.
 	var saved []problem.Problem
-	_ = json.Unmarshal(keeper.Recall()[savedKey], &saved)
+	_ = json.Unmarshal(saver.Recall()[savedKey], &saved)
 
 	t.entries = map[problem.Key]*entry{}
 	for _, p := range saved {
@@ -40,7 +40,7 @@ func (t *Tracker) UseKeeper(keeper history.Keeper) {
 
 // save stores the problems that have been reported and not resolved.
 func (t *Tracker) save() {
-	if t.keeper == nil {
+	if t.saver == nil {
 		return
 	}
 
@@ -50,5 +50,5 @@ func (t *Tracker) save() {
 			open = append(open, e.problem)
 		}
 	}
-	t.keeper.Keep(savedKey, open)
+	t.saver.Save(savedKey, open)
 }

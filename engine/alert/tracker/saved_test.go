@@ -9,18 +9,18 @@ import (
 	"luavs/engine/model/problem"
 )
 
-// A memoryKeeper stands in for the state file.
-type memoryKeeper struct {
+// A memorySaver stands in for the state file.
+type memorySaver struct {
 	t       *testing.T
 	records map[string][]byte
 	writes  int
 }
 
-func newKeeper(t *testing.T) *memoryKeeper { return &memoryKeeper{t: t, records: map[string][]byte{}} }
+func newSaver(t *testing.T) *memorySaver { return &memorySaver{t: t, records: map[string][]byte{}} }
 
-func (k *memoryKeeper) Recall() map[string][]byte { return k.records }
+func (k *memorySaver) Recall() map[string][]byte { return k.records }
 
-func (k *memoryKeeper) Keep(key string, value any) {
+func (k *memorySaver) Save(key string, value any) {
 	record, err := json.Marshal(value)
 	if err != nil {
 		k.t.Fatal(err)
@@ -29,10 +29,10 @@ func (k *memoryKeeper) Keep(key string, value any) {
 	k.writes++
 }
 
-// newTracker returns the tracker of a new process that uses the keeper.
-func (k *memoryKeeper) newTracker() *Tracker {
+// newTracker returns the tracker of a new process that uses the saver.
+func (k *memorySaver) newTracker() *Tracker {
 	tracker := &Tracker{}
-	tracker.UseKeeper(k)
+	tracker.UseSaver(k)
 	return tracker
 }
 
@@ -71,38 +71,38 @@ func TestARestartNeitherRepeatsAProblemNorEndsItEarly(t *testing.T) {
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			keeper := newKeeper(t)
-			previous := keeper.newTracker()
+			saver := newSaver(t)
+			previous := saver.newTracker()
 			previous.Update(found(tt.problem), at(-1000))
 			previous.Update(found(tt.problem), at(-900))
 
-			play(t, keeper.newTracker(), tt.after)
+			play(t, saver.newTracker(), tt.after)
 		})
 	}
 }
 
 func TestOnlyReportedAndUnresolvedProblemsAreSaved(t *testing.T) {
-	keeper := newKeeper(t)
-	play(t, keeper.newTracker(), []step{
+	saver := newSaver(t)
+	play(t, saver.newTracker(), []step{
 		{0, found(down), begins(down)},
 		{1, found(degraded), ends(down)},
 	})
 
-	play(t, keeper.newTracker(), []step{
+	play(t, saver.newTracker(), []step{
 		{100, found(down, degraded), begins(down)},
 		{105, found(down, degraded), begins(degraded)},
 	})
 }
 
 func TestASurveyWithoutChangesWritesNothing(t *testing.T) {
-	keeper := newKeeper(t)
-	tracker := keeper.newTracker()
+	saver := newSaver(t)
+	tracker := saver.newTracker()
 
 	tracker.Update(found(down), at(0))
 	tracker.Update(found(down), at(5))
 
-	if keeper.writes != 1 {
-		t.Errorf("got %d writes, want 1", keeper.writes)
+	if saver.writes != 1 {
+		t.Errorf("got %d writes, want 1", saver.writes)
 	}
 }
 
@@ -112,25 +112,25 @@ func TestProblemsBeyondTheLimitAreReportedAgainAfterARestart(t *testing.T) {
 		oldest = append(oldest, down.About(strconv.Itoa(i)))
 	}
 	all := append(oldest, isolated)
-	keeper := newKeeper(t)
-	previous := keeper.newTracker()
+	saver := newSaver(t)
+	previous := saver.newTracker()
 	previous.Update(found(oldest...), at(0))
 	previous.Update(found(all...), at(1))
 
-	play(t, keeper.newTracker(), []step{{100, found(all...), begins(isolated)}})
+	play(t, saver.newTracker(), []step{{100, found(all...), begins(isolated)}})
 }
 
 func TestADamagedRecordOnlyRepeatsProblems(t *testing.T) {
-	keeper := newKeeper(t)
-	keeper.records[savedKey] = []byte(`[{"name":`)
+	saver := newSaver(t)
+	saver.records[savedKey] = []byte(`[{"name":`)
 
-	play(t, keeper.newTracker(), []step{{0, found(down), begins(down)}})
+	play(t, saver.newTracker(), []step{{0, found(down), begins(down)}})
 }
 
 func TestARestoredProblemHasTheNameOfItsVIP(t *testing.T) {
-	keeper := newKeeper(t)
-	keeper.records[savedKey] = []byte(`[{"name": "vip-fault", "vip": "vrrp web"}]`)
-	tracker := keeper.newTracker()
+	saver := newSaver(t)
+	saver.records[savedKey] = []byte(`[{"name": "vip-fault", "vip": "vrrp web"}]`)
+	tracker := saver.newTracker()
 	start := time.Now()
 
 	tracker.Update(Survey{}, start)

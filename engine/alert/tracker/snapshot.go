@@ -19,7 +19,7 @@ type snapshot struct {
 }
 
 // List returns the result of the last survey. Before the first survey it returns nil, or an empty list if
-// [Tracker.UseKeeper] has been called. Both mean that no policy has been surveyed yet.
+// [Tracker.UseSaver] has been called. Both mean that no policy has been surveyed yet.
 func (t *Tracker) List() *model.ProblemList {
 	latest := t.latest.Load()
 	if latest == nil {

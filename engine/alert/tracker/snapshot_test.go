@@ -62,10 +62,10 @@ func TestAProblemGetsItsOwnStartTimeOrElseTheTrackedOneOrElseNow(t *testing.T) {
 
 func TestAProblemKeepsItsStartTimeAcrossARestart(t *testing.T) {
 	start, now := at(1), at(100)
-	keeper := newKeeper(t)
-	keeper.newTracker().Update(found(downSince(start)), start)
+	saver := newSaver(t)
+	saver.newTracker().Update(found(downSince(start)), start)
 
-	restarted := keeper.newTracker()
+	restarted := saver.newTracker()
 
 	expectDate(t, restarted, down, now, start)
 }

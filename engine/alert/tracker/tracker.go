@@ -26,7 +26,7 @@ const (
 // A Tracker compares successive surveys to find the problems that have begun or ended. Only one goroutine may call
 // Update, but any may call List and Date. The zero Tracker is ready to use, and saves nothing across restarts.
 type Tracker struct {
-	keeper history.Keeper
+	saver history.Saver
 
 	// started is the time of the first survey.
 	started time.Time

@@ -118,7 +118,7 @@ func (g *Group) read(entries []etcd.Entry) (hasDirectors bool) {
 			g.Values.read(e)
 		case idKey:
 			g.id = string(e.Value)
-			g.Keeper.Keep(idKey, g.id)
+			g.Saver.Save(idKey, g.id)
 		}
 	}
 	return hasDirectors

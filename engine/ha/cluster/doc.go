@@ -26,7 +26,7 @@
 //
 // With peers in place of etcd, a pair takes the place of the session. It exchanges the same [Records] through package
 // gossip. There are no votes and no leaders then, and revisions count only on their own director. Peers also
-// compare what they would serve as master; see [Duties].
+// compare what they would serve as master; see [Offers].
 //
 // Data that etcd loses is written again.
 //

@@ -24,10 +24,10 @@ import (
 
 const lease = 5 * time.Second
 
-// savedState is a keeper in memory.
+// savedState is a saver in memory.
 type savedState struct{ texts sync.Map }
 
-func (s *savedState) Keep(key string, value any) {
+func (s *savedState) Save(key string, value any) {
 	if value == nil {
 		s.texts.Delete(key)
 		return
@@ -48,7 +48,7 @@ func (s *savedState) UnmarshalJSON(text []byte) error {
 	var values map[string]json.RawMessage
 	err := json.Unmarshal(text, &values)
 	for key, value := range values {
-		s.Keep(key, value)
+		s.Save(key, value)
 	}
 	return err
 }
@@ -130,8 +130,8 @@ func (c *testCluster) start(number int) *director {
 	options := cluster.Options{
 		Name:    name,
 		Log:     slog.New(slog.NewTextHandler(&d.log, nil)),
-		Journal: &history.Log{},
-		Keeper:  c.saved[d.addr],
+		History: &history.Log{},
+		Saver:   c.saved[d.addr],
 		Dial:    c.etcd.Dialer(name),
 		Host:    c.network.Host(d.addr),
 	}

@@ -21,10 +21,10 @@ type Options struct {
 	Version string
 
 	Log     *slog.Logger
-	Journal *history.Log
+	History *history.Log
 
-	// Keeper saves the records.
-	Keeper history.Keeper
+	// Saver saves the records.
+	Saver history.Saver
 
 	// Dial connects to etcd; see [DialEtcd].
 	Dial func(context.Context, Connection) (Store, error)
@@ -96,7 +96,7 @@ func New(o Options) *Group {
 	if o.Host == nil {
 		o.Host = gossip.Machine{}
 	}
-	saved := o.Keeper.Recall()
+	saved := o.Saver.Recall()
 	g := &Group{
 		Options:         o,
 		toWrite:         make(signal, 1),
@@ -109,8 +109,8 @@ func New(o Options) *Group {
 		jobs:            map[string]*job{},
 		knownDirectors:  map[string]knownDirector{},
 		clock:           newVectorClock(saved),
-		stops:           newPeerStops(o.Keeper, saved),
-		gaps:            newGapList(o.Keeper, saved),
+		stops:           newPeerStops(o.Saver, saved),
+		gaps:            newGapList(o.Saver, saved),
 	}
 	g.Orders = newRecords(g, "orders/", saved)
 	g.Values = newRecords(g, "values/", saved)
@@ -221,5 +221,5 @@ func (g *Group) isAlone() bool { return g.pair == nil && !g.isMember() }
 
 // note adds an entry about a director to the event history.
 func (g *Group) note(director string, kind history.Kind, reason string) {
-	g.Journal.Add("", history.Subject{Service: director, Name: "director " + director}, kind, reason, "")
+	g.History.Add("", history.Subject{Service: director, Name: "director " + director}, kind, reason, "")
 }

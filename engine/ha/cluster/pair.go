@@ -31,8 +31,8 @@ type pair struct {
 	spreadOrders  gossip.Seen
 	spreadDrained map[string][]string
 
-	// These are zero until [Group.ReportDuties] is called.
-	duties Duties
+	// These are zero until [Group.ReportOffers] is called.
+	own    Offers
 	offers gossip.OfferTable
 }
 

@@ -104,7 +104,7 @@ func (p *pair) compareWith(n *neighbour) {
 
 func (p *pair) comparisonWith(n *neighbour) comparison {
 	c := comparison{
-		ours:   side{realRouters(p.g.routers), p.offers.Offers, p.duties.HasNotifier},
+		ours:   side{realRouters(p.g.routers), p.offers.Offers, p.own.HasNotifier},
 		theirs: side{realRouters(n.failover.Routers), n.offers.Offers, n.failover.HasNotifier},
 	}
 	for _, third := range p.neighbours {

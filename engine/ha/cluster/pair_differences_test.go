@@ -20,20 +20,20 @@ const (
 // A site is what one director declares. Its virtual servers have their names as keys.
 type site struct {
 	routers []cluster.Router
-	cluster.Duties
+	cluster.Offers
 }
 
 func newSite(changes ...func(*site)) site {
 	offer := cluster.Offer{VIP: webVIP, Ability: cluster.AbilityServes, Servers: 1, ServersOrSelf: 1}
 	s := site{routers: []cluster.Router{router(webVIP, cluster.ReadinessReady, "")}}
-	s.Services = map[string]cluster.Duty{"web": {Name: "web", Offer: offer}, "db": {Name: "db", Offer: offer, CheckLag: time.Minute}}
+	s.Services = map[string]cluster.OfferedService{"web": {Name: "web", Offer: offer}, "db": {Name: "db", Offer: offer, CheckLag: time.Minute}}
 	for _, change := range changes {
 		change(&s)
 	}
 	return s
 }
 
-func withDB(change func(*cluster.Duty)) func(*site) {
+func withDB(change func(*cluster.OfferedService)) func(*site) {
 	return func(s *site) {
 		db := s.Services["db"]
 		change(&db)
@@ -44,10 +44,12 @@ func withDB(change func(*cluster.Duty)) func(*site) {
 func withoutDB(s *site) { delete(s.Services, "db") }
 
 var (
-	failingDB    = withDB(func(d *cluster.Duty) { d.Ability = cluster.AbilityFails })
-	startingDB   = withDB(func(d *cluster.Duty) { d.Ability, d.Servers, d.ServersOrSelf = cluster.AbilityUndecided, 0, 0 })
-	obstructedDB = withDB(func(d *cluster.Duty) { d.Obstacle = "forwarding is off" })
-	silencedDB   = withDB(func(d *cluster.Duty) { d.IsExempt = true })
+	failingDB  = withDB(func(d *cluster.OfferedService) { d.Ability = cluster.AbilityFails })
+	startingDB = withDB(func(d *cluster.OfferedService) {
+		d.Ability, d.Servers, d.ServersOrSelf = cluster.AbilityUndecided, 0, 0
+	})
+	obstructedDB = withDB(func(d *cluster.OfferedService) { d.Obstacle = "forwarding is off" })
+	silencedDB   = withDB(func(d *cluster.OfferedService) { d.IsExempt = true })
 )
 
 type sites map[*director]site
@@ -57,7 +59,7 @@ func (all sites) run(d time.Duration) {
 	for range d / reportEvery {
 		for director, s := range all {
 			director.ReportRouters(s.routers)
-			director.ReportDuties(cluster.Duties{Services: maps.Clone(s.Services), HasNotifier: s.HasNotifier})
+			director.ReportOffers(cluster.Offers{Services: maps.Clone(s.Services), HasNotifier: s.HasNotifier})
 		}
 		time.Sleep(reportEvery)
 	}
@@ -83,14 +85,14 @@ func (d *director) differences() string {
 }
 
 func TestWhatPeersCountAsADifference(t *testing.T) {
-	otherServers := withDB(func(d *cluster.Duty) { d.Servers, d.ServersOrSelf = 2, 2 })
-	ownServer := withDB(func(d *cluster.Duty) { d.Servers = 2 })
-	unelected := withDB(func(d *cluster.Duty) { d.VIP = "" })
-	local := withDB(func(d *cluster.Duty) { d.VIP, d.IsLocal = "", true })
-	atLB1 := withDB(func(d *cluster.Duty) { d.Addr = addrOf(1) })
+	otherServers := withDB(func(d *cluster.OfferedService) { d.Servers, d.ServersOrSelf = 2, 2 })
+	ownServer := withDB(func(d *cluster.OfferedService) { d.Servers = 2 })
+	unelected := withDB(func(d *cluster.OfferedService) { d.VIP = "" })
+	local := withDB(func(d *cluster.OfferedService) { d.VIP, d.IsLocal = "", true })
+	atLB1 := withDB(func(d *cluster.OfferedService) { d.Addr = addrOf(1) })
 	secondVRRP := func(s *site) {
 		s.routers = append(s.routers, router(dbVIP, cluster.ReadinessReady, ""))
-		withDB(func(d *cluster.Duty) { d.VIP = dbVIP })(s)
+		withDB(func(d *cluster.OfferedService) { d.VIP = dbVIP })(s)
 	}
 	noVRRP := func(s *site) { s.routers = []cluster.Router{} }
 	simulated := func(s *site) { s.routers[0].IsSimulated = true }
@@ -135,7 +137,7 @@ func TestOneBackupMayServeTwoMasters(t *testing.T) {
 		c.spec.Peers = append(c.spec.Peers, netip.AddrPortFrom(addrOf(3), cluster.DefaultPeerPort))
 		lb1, lb2 := c.joinTwo()
 		lb3 := c.join(3)
-		onItsVIP := withDB(func(d *cluster.Duty) { d.VIP = dbVIP })
+		onItsVIP := withDB(func(d *cluster.OfferedService) { d.VIP = dbVIP })
 		second := newSite(onItsVIP, func(s *site) { delete(s.Services, "web") })
 		second.routers = []cluster.Router{router(dbVIP, cluster.ReadinessReady, "")}
 		backup := newSite(onItsVIP)
@@ -211,9 +213,9 @@ func TestASurvivorKnowsWhatItLacksUntilThatIsRepaired(t *testing.T) {
 	servertest.Slow(t)
 	onSecondVRRP := func(s *site) {
 		s.routers = append(s.routers, router(dbVIP, cluster.ReadinessReady, ""))
-		withDB(func(d *cluster.Duty) { d.VIP = dbVIP })(s)
+		withDB(func(d *cluster.OfferedService) { d.VIP = dbVIP })(s)
 	}
-	withoutVIP := withDB(func(d *cluster.Duty) { d.VIP = "" })
+	withoutVIP := withDB(func(d *cluster.OfferedService) { d.VIP = "" })
 	for name, test := range map[string]struct {
 		master, survivor site
 		want             string

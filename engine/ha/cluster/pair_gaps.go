@@ -73,7 +73,7 @@ func (p *pair) sightings(c comparison) (all []sighting) {
 			}
 			if kind == DiffersInAbility && s.obstacle == "" {
 				// Directors notice a real outage, and its end, one after the other.
-				s.delay = reportLag + min(p.duties.Services[service].CheckLag, maxCheckLag)
+				s.delay = reportLag + min(p.own.Services[service].CheckLag, maxCheckLag)
 			}
 			all = append(all, s)
 		}
@@ -85,8 +85,8 @@ func (p *pair) sightings(c comparison) (all []sighting) {
 
 // nameOf returns the name of a virtual server, or its key if only a peer declares it.
 func (p *pair) nameOf(service string) string {
-	if duty, isDeclared := p.duties.Services[service]; isDeclared {
-		return duty.Name
+	if offered, isDeclared := p.own.Services[service]; isDeclared {
+		return offered.Name
 	}
 	return checks.OneLine(service)
 }
@@ -94,11 +94,11 @@ func (p *pair) nameOf(service string) string {
 // A gapList knows how long each gap has lasted. It outlives a restart of either director, which would otherwise resolve
 // the warning and start its delay again.
 type gapList struct {
-	keeper      history.Keeper
+	saver       history.Saver
 	open, saved map[gapKey]gap
 }
 
-func newGapList(keeper history.Keeper, saved map[string][]byte) gapList {
+func newGapList(saver history.Saver, saved map[string][]byte) gapList {
 	// If the record is unreadable, the gaps are merely found anew.
 	var recalled []gap
 	json.Unmarshal(saved[gapsKey], &recalled)
@@ -106,7 +106,7 @@ func newGapList(keeper history.Keeper, saved map[string][]byte) gapList {
 	for _, g := range recalled {
 		open[g.gapKey] = g
 	}
-	return gapList{keeper: keeper, open: open, saved: maps.Clone(open)}
+	return gapList{saver: saver, open: open, saved: maps.Clone(open)}
 }
 
 // update replaces the gaps of a peer with the result of a comparison. An uncertain sighting opens no gap, but keeps one
@@ -151,7 +151,7 @@ func (l *gapList) save(peers []netip.AddrPort) {
 	maps.DeleteFunc(l.open, func(key gapKey, _ gap) bool { return !slices.Contains(peers, key.Peer) })
 	if !maps.Equal(l.open, l.saved) {
 		l.saved = maps.Clone(l.open)
-		l.keeper.Keep(gapsKey, slices.Collect(maps.Values(l.open)))
+		l.saver.Save(gapsKey, slices.Collect(maps.Values(l.open)))
 	}
 }
 

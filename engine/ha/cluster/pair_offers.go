@@ -26,8 +26,9 @@ const (
 	AbilityUndecided Ability = "undecided" // It waits for its first results, or is isolated.
 )
 
-// A Duty is a virtual server of this director, which a peer may have to take over. Only its Offer leaves the director.
-type Duty struct {
+// An OfferedService is a virtual server of this director, which a peer may have to take over. Only its Offer leaves the
+// director.
+type OfferedService struct {
 	Offer
 	Name string
 
@@ -38,10 +39,10 @@ type Duty struct {
 	CheckLag time.Duration
 }
 
-// Duties are all that a director expects of its peers.
-type Duties struct {
+// Offers are all that a director expects of its peers.
+type Offers struct {
 	// Services has the virtual servers by their keys.
-	Services map[string]Duty
+	Services map[string]OfferedService
 
 	HasNotifier bool
 }
@@ -52,38 +53,38 @@ func (g *Group) HasPeers() (hasPeers bool) {
 	return hasPeers
 }
 
-// ReportDuties tells the peers what this director offers, and compares that with their offers. The group keeps the map.
+// ReportOffers tells the peers what this director offers, and compares that with their offers. The group keeps the map.
 // Call it every few seconds, because differences grow older only in a comparison.
-func (g *Group) ReportDuties(duties Duties) {
+func (g *Group) ReportOffers(own Offers) {
 	g.change(func() {
 		if g.pair != nil {
-			g.pair.setDuties(duties)
+			g.pair.setOffers(own)
 			g.pair.compare()
 		}
 	})
 }
 
-func (p *pair) setDuties(duties Duties) {
-	offers := make(map[string]Offer, len(duties.Services))
-	for key, duty := range duties.Services {
+func (p *pair) setOffers(own Offers) {
+	offers := make(map[string]Offer, len(own.Services))
+	for key, offered := range own.Services {
 		// The address of a director never fails over.
-		isOfOneDirector := slices.ContainsFunc(p.Peers, func(peer netip.AddrPort) bool { return peer.Addr() == duty.Addr })
-		duty.IsExempt = duty.IsExempt || isOfOneDirector
-		offers[key] = duty.Offer
+		isOfOneDirector := slices.ContainsFunc(p.Peers, func(peer netip.AddrPort) bool { return peer.Addr() == offered.Addr })
+		offered.IsExempt = offered.IsExempt || isOfOneDirector
+		offers[key] = offered.Offer
 	}
 	if p.offers.Digest == "" || !maps.Equal(offers, p.offers.Offers) {
 		p.offers = gossip.NewOfferTable(offers)
 		p.g.spreadToPeers()
 	}
-	if duties.HasNotifier != p.duties.HasNotifier {
+	if own.HasNotifier != p.own.HasNotifier {
 		p.g.spreadToPeers()
 	}
-	p.duties = duties
+	p.own = own
 }
 
 // failover returns what a state says about this director's part in a failover.
 func (p *pair) failover() *gossip.Failover {
-	f := &gossip.Failover{Routers: p.g.routers, HasNotifier: p.duties.HasNotifier, Offers: p.offers.Digest}
+	f := &gossip.Failover{Routers: p.g.routers, HasNotifier: p.own.HasNotifier, Offers: p.offers.Digest}
 	for _, n := range p.neighbours {
 		if digest := n.offers.Digest; digest != "" && digest != f.Offers {
 			f.OtherOffers = append(f.OtherOffers, digest)

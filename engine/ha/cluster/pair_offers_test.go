@@ -27,9 +27,9 @@ const largeSiteSize = 5000
 
 func enlarged(s *site) {
 	for i := range largeSiteSize {
-		duty := s.Services["web"]
-		duty.Servers, duty.ServersOrSelf = uint32(i), uint32(i)
-		s.Services[fmt.Sprintf("tcp 10.0.0.1:%d", 1000+i)] = duty
+		offered := s.Services["web"]
+		offered.Servers, offered.ServersOrSelf = uint32(i), uint32(i)
+		s.Services[fmt.Sprintf("tcp 10.0.0.1:%d", 1000+i)] = offered
 	}
 }
 
@@ -96,7 +96,7 @@ func BenchmarkDrainBetweenPeers(b *testing.B) {
 		s := newSite(enlarged)
 		benchmarkDrain(b, func(g *cluster.Group) {
 			g.ReportRouters(s.routers)
-			g.ReportDuties(s.Duties)
+			g.ReportOffers(s.Offers)
 		})
 	})
 }
@@ -145,8 +145,8 @@ func startRealTimePair(b *testing.B, bytes *atomic.Int64) (groups []*cluster.Gro
 		g := cluster.New(cluster.Options{
 			Name:    peer.Addr().String(),
 			Log:     slog.New(slog.DiscardHandler),
-			Journal: &history.Log{},
-			Keeper:  &savedState{},
+			History: &history.Log{},
+			Saver:   &savedState{},
 			Host:    countingHost{network.Host(peer.Addr()), bytes},
 		})
 		running.Go(func() { g.Run(b.Context()) })

@@ -61,8 +61,8 @@ func (c *vectorClock) next(rank gossip.Rank) gossip.Version {
 // saveSeen must follow the saving of the records. After a crash, one that was seen and not saved would count as
 // deleted.
 func (g *Group) saveSeen() {
-	g.Keeper.Keep(seenKey, maps.Clone(g.clock.seen))
-	g.Keeper.Keep(seenOrdersKey, maps.Clone(g.clock.seenOrders))
+	g.Saver.Save(seenKey, maps.Clone(g.clock.seen))
+	g.Saver.Save(seenOrdersKey, maps.Clone(g.clock.seenOrders))
 }
 
 // adoptRecords prepares the records for peers. Those that came from etcd are offered to them. If etcd is used again
@@ -70,7 +70,7 @@ func (g *Group) saveSeen() {
 func (g *Group) adoptRecords() {
 	g.id = ""
 	g.listedAt = time.Now()
-	g.Keeper.Keep(idKey, nil)
+	g.Saver.Save(idKey, nil)
 	for _, r := range []*Records{g.Orders, g.Values} {
 		for k, s := range r.all() {
 			g.clock.revision = max(g.clock.revision, s.Revision)

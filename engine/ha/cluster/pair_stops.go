@@ -15,14 +15,14 @@ const stopsKey = "stopped_peers"
 // peerStops has the peers that have shut down cleanly, and when. It outlives a restart of this director, which would
 // otherwise report them as crashed.
 type peerStops struct {
-	keeper history.Keeper
-	at     map[netip.AddrPort]time.Time
+	saver history.Saver
+	at    map[netip.AddrPort]time.Time
 }
 
-func newPeerStops(keeper history.Keeper, saved map[string][]byte) peerStops {
+func newPeerStops(saver history.Saver, saved map[string][]byte) peerStops {
 	var at map[netip.AddrPort]time.Time
 	json.Unmarshal(saved[stopsKey], &at)
-	s := peerStops{keeper: keeper, at: map[netip.AddrPort]time.Time{}}
+	s := peerStops{saver: saver, at: map[netip.AddrPort]time.Time{}}
 	maps.Copy(s.at, at)
 	return s
 }
@@ -36,5 +36,5 @@ func (s peerStops) note(peer netip.AddrPort, at time.Time) {
 	if at.IsZero() {
 		delete(s.at, peer)
 	}
-	s.keeper.Keep(stopsKey, maps.Clone(s.at))
+	s.saver.Save(stopsKey, maps.Clone(s.at))
 }

@@ -146,7 +146,7 @@ func (r *Records) save(k Key, s *slot) {
 	}
 	s.changedAt = time.Now()
 	s.isSettled = false
-	r.g.Keeper.Keep(r.path(k), *s)
+	r.g.Saver.Save(r.path(k), *s)
 }
 
 // OnChange has f called with the keys that others have changed. It must not block, and may use the records.

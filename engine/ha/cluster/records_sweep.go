@@ -69,6 +69,6 @@ func (r *Records) forgetDeleted(after time.Duration) {
 		if len(r.topics[k.Topic]) == 0 {
 			delete(r.topics, k.Topic)
 		}
-		r.g.Keeper.Keep(r.path(k), nil)
+		r.g.Saver.Save(r.path(k), nil)
 	}
 }

@@ -54,8 +54,8 @@ func (s *restoreSentinel) isDue() bool {
 
 func (g *Group) setSentinel(revision int64) {
 	g.restoreSentinel.revision = revision
-	g.Keeper.Keep(sentinelKey, revision)
-	g.Keeper.Keep(sentinelNameKey, g.Name)
+	g.Saver.Save(sentinelKey, revision)
+	g.Saver.Save(sentinelNameKey, g.Name)
 }
 
 // writeSentinel counts the sentinel as written from now on, because [Group.restart] follows a write that fails.

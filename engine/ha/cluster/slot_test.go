@@ -11,14 +11,14 @@ import (
 	"luavs/engine/ha/gossip"
 )
 
-// forgetful is a keeper that saves nothing.
+// forgetful is a saver that saves nothing.
 type forgetful struct{}
 
-func (forgetful) Keep(string, any)          {}
+func (forgetful) Save(string, any)          {}
 func (forgetful) Recall() map[string][]byte { return nil }
 
 // idleGroup returns the director lb1, which does not run.
-func idleGroup() *Group { return New(Options{Name: "lb1", Keeper: forgetful{}}) }
+func idleGroup() *Group { return New(Options{Name: "lb1", Saver: forgetful{}}) }
 
 var webKey = Key{Topic: "web", Name: "a"}
 

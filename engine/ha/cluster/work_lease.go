@@ -17,7 +17,8 @@ const (
 // IsLeaseHeld reports whether a lease still counts, given its last renewal by the clock of this director.
 func IsLeaseHeld(renewed time.Time) bool { return time.Since(renewed).Abs() < workLeaseTime }
 
-// KeepLease calls renew now, and then from another goroutine as often as a lease needs. No call follows once stop has returned.
+// KeepLease calls renew now, and then from another goroutine as often as a lease needs. No call follows once stop has
+// returned.
 func KeepLease(renew func()) (stop func()) {
 	renew()
 

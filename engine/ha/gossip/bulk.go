@@ -14,8 +14,8 @@ import (
 // bulkTimeout limits such a message. It is enough for MaxState at half a megabit per second.
 const bulkTimeout = 5 * time.Minute
 
-// keepSendingBulk sends a peer the values and offers that it lacks. It looks after each state that the peer has sent, since only
-// those say what has arrived.
+// keepSendingBulk sends a peer the values and offers that it lacks. It looks after each state that the peer has sent,
+// since only those say what has arrived.
 func (n *Node) keepSendingBulk(ctx context.Context, list *memberlist.Memberlist, peer netip.AddrPort) {
 	for {
 		select {

@@ -20,8 +20,8 @@ var ErrNoLeader = errors.New("share { peers } elects no leader, because that nee
 // A Location says where the director in charge is.
 type Location uint8
 
-// The locations. If it is Unknown, a director reports problems but runs nothing with once: a duplicate message is better than
-// none, whereas a duplicate restart does harm.
+// The locations. If it is Unknown, a director reports problems but runs nothing with once: a duplicate message is
+// better than none, whereas a duplicate restart does harm.
 const (
 	Here Location = iota
 	Elsewhere

@@ -37,8 +37,8 @@ func runBenchDaemon() {
 	os.Setenv(benchRole, "worker")
 	s := NewSet(Options{
 		Log:     slog.New(slog.DiscardHandler),
-		Journal: &history.Log{},
-		Keeper:  forgetful{},
+		History: &history.Log{},
+		Saver:   forgetful{},
 		Health:  func(context.Context, string) (Health, error) { return Health{}, nil },
 		Worker:  func() *exec.Cmd { return exec.Command(os.Args[0]) },
 	})

@@ -53,14 +53,14 @@ func testSpec(version uint8) Spec {
 	}
 }
 
-// forgetful is a keeper that saves nothing.
+// forgetful is a saver that saves nothing.
 type forgetful struct{}
 
-func (forgetful) Keep(string, any) {}
+func (forgetful) Save(string, any) {}
 
 func (forgetful) Recall() map[string][]byte { return nil }
 
-// A disk is a keeper that counts its writes.
+// A disk is a saver that counts its writes.
 type disk struct {
 	records map[string][]byte
 	writes  int
@@ -70,7 +70,7 @@ func newDisk() *disk { return &disk{records: map[string][]byte{}} }
 
 func (d *disk) Recall() map[string][]byte { return d.records }
 
-func (d *disk) Keep(key string, value any) {
+func (d *disk) Save(key string, value any) {
 	d.writes++
 	if value == nil {
 		delete(d.records, key)

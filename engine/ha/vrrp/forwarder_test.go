@@ -43,7 +43,7 @@ func TestWhatALoneMasterLeavesBehind(t *testing.T) {
 		var h *fakeHost
 		withWorker(t, func(t *testing.T, w *testWorker) {
 			h = w.fakeHost
-			w.input <- instructions{All: []assignment{{Spec: tt.spec, Fitness: fitness{Known: true}}}, Forwarder: tt.forwarder}
+			w.input <- instructions{All: []assignment{{Spec: tt.spec, Fitness: eligibility{Known: true}}}, Forwarder: tt.forwarder}
 			pass(10 * time.Second)
 			expect(t, "state", w.status().State, Master)
 			w.takeCalls("")

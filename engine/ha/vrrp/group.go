@@ -40,7 +40,7 @@ func (g *group) step(now time.Time) {
 	outdone := g.whyOutdone(now)
 	var electing []*machine
 	for _, in := range g.members {
-		f := g.fitnessOf(in)
+		f := g.eligibilityOf(in)
 		in.isCandidate = f.isEligible()
 		f.Unfit = cmp.Or(f.Unfit, outdone)
 		f.HasFault = f.HasFault || outdone != ""
@@ -63,17 +63,17 @@ func (g *group) whyOutdone(now time.Time) string {
 	reason := ""
 	for _, in := range g.members {
 		in.standings.forgetSilent(now, in.machine.rules)
-		reason = cmp.Or(reason, in.standings.whyOutdone(g.fitnessOf(in)))
+		reason = cmp.Or(reason, in.standings.whyOutdone(g.eligibilityOf(in)))
 	}
 	return reason
 }
 
-// fitnessOf returns the fitness of a member, for which that of all others counts too.
-func (g *group) fitnessOf(in *instance) fitness {
-	f := in.ownFitness()
+// eligibilityOf returns the eligibility of a member, for which that of all others counts too.
+func (g *group) eligibilityOf(in *instance) eligibility {
+	f := in.ownEligibility()
 	for _, other := range g.members {
 		if other != in {
-			f = f.withMember(other.Spec, other.ownFitness())
+			f = f.withMember(other.Spec, other.ownEligibility())
 		}
 	}
 	return f

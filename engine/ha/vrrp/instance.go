@@ -9,7 +9,7 @@ import (
 // idleStepEvery is how often an instance that takes no part in an election is stepped, for renewals and retries.
 const idleStepEvery = time.Second
 
-// awaitsResults is the reason for the state of a director whose fitness is not known yet.
+// awaitsResults is the reason for the state of a director whose eligibility is not known yet.
 const awaitsResults = "waiting for the first results"
 
 // deletesServices is the reason why a director gives up the VIPs that would otherwise outlast its daemon.
@@ -41,8 +41,8 @@ type instance struct {
 	socket *sharedSocket
 	inbox  []advert
 
-	// groupFitness combines the instance's own fitness with that of the other members of its group.
-	groupFitness fitness
+	// groupEligibility combines the instance's own eligibility with that of the other members of its group.
+	groupEligibility eligibility
 
 	// isCandidate is true if the director is eligible, or would be if no other did better.
 	isCandidate bool
@@ -89,8 +89,8 @@ func (in *instance) repair() {
 // wakeUp makes the next turn of the loop step the instance.
 func (in *instance) wakeUp() { in.group.due = time.Time{} }
 
-// ownFitness adds a yield and the worker's own findings to the fitness that the daemon has sent.
-func (in *instance) ownFitness() fitness {
+// ownEligibility adds a yield and the worker's own findings to the eligibility that the daemon has sent.
+func (in *instance) ownEligibility() eligibility {
 	f := in.Fitness
 	fault := cmp.Or(in.obstacle(), in.outcome.rejection, f.Unfit)
 	f.HasFault = fault != ""
@@ -120,9 +120,9 @@ func (in *instance) isDeaf() bool {
 	return isDispensable && in.site.advertTrouble != "" && in.site.addressTrouble == ""
 }
 
-// decide passes the fitness and the received adverts to the machine. It is the first half of a step.
-func (in *instance) decide(now time.Time, f fitness) {
-	in.groupFitness = f
+// decide passes the eligibility and the received adverts to the machine. It is the first half of a step.
+func (in *instance) decide(now time.Time, f eligibility) {
+	in.groupEligibility = f
 	received := in.inbox
 	in.inbox = in.inbox[:0]
 	if !in.acceptsWishes() {
@@ -150,7 +150,7 @@ func (in *instance) decide(now time.Time, f fitness) {
 	in.searchForHolder(now)
 }
 
-// joinOrLeaveElection gives the machine its settings and its fitness, and starts or stops it accordingly.
+// joinOrLeaveElection gives the machine its settings and its eligibility, and starts or stops it accordingly.
 func (in *instance) joinOrLeaveElection(now time.Time) {
 	m := &in.machine
 	m.rules = in.Spec.rules(in.site.self)
@@ -160,10 +160,10 @@ func (in *instance) joinOrLeaveElection(now time.Time) {
 		return
 	}
 
-	m.setFitness(now, in.groupFitness)
-	if in.groupFitness.Barred {
+	m.setEligibility(now, in.groupEligibility)
+	if in.groupEligibility.Barred {
 		in.isElecting = false
-		m.resign(in.groupFitness.Unfit)
+		m.resign(in.groupEligibility.Unfit)
 	} else if !in.isElecting {
 		in.joinElection(now)
 	}
@@ -173,7 +173,7 @@ func (in *instance) joinOrLeaveElection(now time.Time) {
 // the VIPs does not wait for that, because a restart must not cause a failover.
 func (in *instance) joinElection(now time.Time) {
 	m := &in.machine
-	if in.groupFitness.Unproven && !m.holds {
+	if in.groupEligibility.Unproven && !m.holds {
 		m.stop(awaitsResults)
 		return
 	}
@@ -191,9 +191,9 @@ func (in *instance) holdWhileFit() {
 	switch {
 	case in.loop.withdraws:
 		m.stop(deletesServices)
-	case in.groupFitness.Unfit != "":
-		m.stop(in.groupFitness.Unfit)
-	case in.groupFitness.Known:
+	case in.groupEligibility.Unfit != "":
+		m.stop(in.groupEligibility.Unfit)
+	case in.groupEligibility.Known:
 		m.hold("it is eligible")
 	default:
 		m.role = backup

@@ -29,7 +29,7 @@ func (s holderSearch) hasFoundNone() bool { return s.unanswered >= unansweredUnt
 // It is also false for a backup that has merely yielded, because that one serves at least as well as a stopped master.
 func (in *instance) isLastResort() bool {
 	m := &in.machine
-	isIneligibleBackup := m.role == backup && !m.holds && m.fitness.HasFault
+	isIneligibleBackup := m.role == backup && !m.holds && m.eligibility.HasFault
 	masterMayServe := in.vacancyWatch.hasResigned && in.loop.forwarder == KernelForwards
 	return in.isElecting && isIneligibleBackup && masterMayServe && !in.isDeaf()
 }

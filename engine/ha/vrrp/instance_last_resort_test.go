@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-var withDeadService = fitness{Known: true, Unfit: "the tracked check is down"}
+var withDeadService = eligibility{Known: true, Unfit: "the tracked check is down"}
 
 func TestAStoppedMasterKeepsTheVIPsFromAnIneligibleBackupUntilItsHostIsGone(t *testing.T) {
 	withPriority := testSpec(3)
 	withPriority.Priority = usualPriority
 	for name, tt := range map[string]struct {
 		spec   Spec
-		backup fitness
+		backup eligibility
 	}{
 		"its service is dead":     {testSpec(3), withDeadService},
 		"the same, with priority": {withPriority, withDeadService},
@@ -94,7 +94,7 @@ func TestProbesThatCannotReachTheMasterDoNotMakeAHandOverLate(t *testing.T) {
 }
 
 func TestAMasterThatDeletesItsVirtualServersLeavesTheVIPsToAnyBackup(t *testing.T) {
-	for _, backup := range []fitness{withDeadService, serving("SL")} {
+	for _, backup := range []eligibility{withDeadService, serving("SL")} {
 		withKernelPair(t, testSpec(3), serving("SS"), backup, func(t *testing.T, w *segment, first, second *wiredWorker) {
 			first.exit(instructions{Kind: leaveVIPs, Withdraw: true})
 			w.pass(8 * time.Second)

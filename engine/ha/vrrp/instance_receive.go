@@ -33,7 +33,7 @@ func (in *instance) receive(now time.Time, p packet) bool {
 	in.vacancyWatch.hear(now, a)
 	if !isFarewell {
 		// The kernel of a master that has stopped goes on serving, so its last standing stays in force.
-		in.standings.hear(now, a, in.groupFitness)
+		in.standings.hear(now, a, in.groupEligibility)
 	}
 	if a.priority != noPriority {
 		in.holderSearch = holderSearch{}

@@ -48,7 +48,7 @@ type reporting struct {
 // reportChanges queues the events of a step, and has the loop send a report if anything has changed.
 func (in *instance) reportChanges(now time.Time) {
 	in.reportProblems(now)
-	in.reportFitness()
+	in.reportEligibility()
 	in.reportState()
 	current := in.snapshot(now)
 	if !reflect.DeepEqual(current, in.lastSnapshot) {
@@ -95,8 +95,8 @@ func (in *instance) describeGroupProblem(now time.Time) string {
 		in.Spec.Interface
 }
 
-func (in *instance) reportFitness() {
-	isFit := in.groupFitness.Unfit == ""
+func (in *instance) reportEligibility() {
+	isFit := in.groupEligibility.Unfit == ""
 	if isFit == in.reportedFit {
 		return
 	}
@@ -105,7 +105,7 @@ func (in *instance) reportFitness() {
 		in.record(event{Kind: history.Fit})
 	} else {
 		isPlanned := in.Yield.isActive()
-		in.record(event{Kind: history.Unfit, Reason: in.groupFitness.Unfit, IsPlanned: isPlanned})
+		in.record(event{Kind: history.Unfit, Reason: in.groupEligibility.Unfit, IsPlanned: isPlanned})
 	}
 }
 
@@ -148,8 +148,8 @@ func (in *instance) snapshot(now time.Time) snapshot {
 		Since:        in.since,
 		Reason:       m.reason,
 		Moves:        in.moves,
-		Fit:          in.groupFitness.isEligible(),
-		Unfit:        in.groupFitness.Unfit,
+		Fit:          in.groupEligibility.isEligible(),
+		Unfit:        in.groupEligibility.Unfit,
 		Problems:     in.openProblems(),
 		BasePriority: m.priority,
 		FitPriority:  m.weightedPriority(),

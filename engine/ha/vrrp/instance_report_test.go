@@ -35,7 +35,7 @@ func TestWhichChangesArePlanned(t *testing.T) {
 		"the master gives way":    {hearing(usualPriority, unfitPriority), history.Master, true},
 		"the master falls silent": {hearing(usualPriority), history.Master, false},
 		"a yield":                 {asMaster(assignment{Yield: Yield{Since: time.Now()}}), history.Unfit, true},
-		"a fault":                 {asMaster(assignment{Fitness: fitness{Unfit: "broken"}}), history.Unfit, false},
+		"a fault":                 {asMaster(assignment{Fitness: eligibility{Unfit: "broken"}}), history.Unfit, false},
 	} {
 		withWorker(t, func(t *testing.T, w *testWorker) {
 			c.script(w)

@@ -29,12 +29,12 @@ type otherStanding struct {
 	betterSince time.Time
 }
 
-func (o otherStanding) isBetterThan(own fitness) bool {
+func (o otherStanding) isBetterThan(own eligibility) bool {
 	return !own.overrules(o.isImpaired) && o.outdoes(own.Standing)
 }
 
 // hear takes a valid advert of another director.
-func (w standingWatch) hear(now time.Time, a advert, own fitness) {
+func (w standingWatch) hear(now time.Time, a advert, own eligibility) {
 	if !a.hasStanding {
 		delete(w, a.from)
 		return
@@ -67,7 +67,7 @@ func (w standingWatch) forgetSilent(now time.Time, r rules) {
 }
 
 // whyOutdone returns why another director should have the VIPs, or "".
-func (w standingWatch) whyOutdone(f fitness) string {
+func (w standingWatch) whyOutdone(f eligibility) string {
 	for _, addr := range slices.SortedFunc(maps.Keys(w), netip.Addr.Compare) {
 		other := w[addr]
 		hasLasted := !other.betterSince.IsZero() && other.heard.Sub(other.betterSince) >= evidenceTime
@@ -87,7 +87,7 @@ func (in *instance) encode(to netip.Addr, priority uint8) packet {
 	if !m.greets || !isUnderstood {
 		return in.Spec.encode(in.site.self, to, priority)
 	}
-	trailer := markOfStanding(in.groupFitness.Impaired) + string(in.offer())
+	trailer := markOfStanding(in.groupEligibility.Impaired) + string(in.offer())
 	p := in.Spec.encodeWith(in.site.self, to, priority, trailer)
 	if len(p.body) > maxUnfragmented {
 		// The election must not depend on fragments, so the directors do without the comparison.

@@ -9,9 +9,9 @@ import (
 	"luavs/engine/model"
 )
 
-// serving returns the fitness of an eligible director with the levels of [standingOf].
-func serving(letters string) fitness {
-	f := fitness{Known: true, Standing: standingOf(letters)}
+// serving returns the eligibility of an eligible director with the levels of [standingOf].
+func serving(letters string) eligibility {
+	f := eligibility{Known: true, Standing: standingOf(letters)}
 	if strings.ContainsAny(letters, "LM") {
 		f.Lacks = "db"
 	}
@@ -36,7 +36,7 @@ func TestAMasterIsOutdoneOnlyByABackupThatKeepsDoingBetter(t *testing.T) {
 		{"a surge that the backup feels less", always("M"), rarely("U", "S"), 60, ""},
 	} {
 		watch, now := standingWatch{}, time.Now()
-		var own fitness
+		var own eligibility
 
 		for second := range tt.seconds {
 			own = serving(tt.master(second))
@@ -112,12 +112,12 @@ func TestNoDirectorPreemptsAMasterThatMayDoBetter(t *testing.T) {
 }
 
 func TestAFailedWeightedCheckCountsForMoreThanAFarm(t *testing.T) {
-	tracking := func(letters string, state model.State) fitness {
+	tracking := func(letters string, state model.State) eligibility {
 		return serving(letters).withTracked([]Tracked{{State: state, Weight: -60}}, false)
 	}
 	const up, down = model.StateUp, model.StateDown
 	for name, tt := range map[string]struct {
-		first, second fitness
+		first, second eligibility
 		wantMoves     int
 	}{
 		"it fails on the master, and the backup lacks a farm": {tracking("SS", down), tracking("SL", up), 1},
@@ -137,6 +137,6 @@ func TestAFitFunctionReplacesTheMonitorsInTheStanding(t *testing.T) {
 	withFit := testSpec(3)
 	withFit.Fit = func(context.Context) (bool, string, error) { return true, "", nil }
 
-	expect(t, "with fit", fitnessOf("", h.concerning(withFit)), serving("S"))
+	expect(t, "with fit", eligibilityOf("", h.concerning(withFit)), serving("S"))
 	expect(t, "without", h.concerning(testSpec(3)).Standing, standingOf("SL"))
 }

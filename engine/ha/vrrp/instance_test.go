@@ -198,7 +198,7 @@ func TestAnInstanceWithoutVIPsNeedsTheInterfaceOfItsAdverts(t *testing.T) {
 
 	in.site.update(in.Spec, links{}, nil)
 
-	expect(t, "ineligibility", in.ownFitness().Unfit, "there is no interface eth0")
+	expect(t, "ineligibility", in.ownEligibility().Unfit, "there is no interface eth0")
 }
 
 func TestOnlyTheBeginningOfAProblemIsAnEvent(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 )
 
 func (w *testWorker) bar(spec Spec) {
-	barred := fitness{Known: true, Barred: true, Unfit: "a tracked check is down"}
+	barred := eligibility{Known: true, Barred: true, Unfit: "a tracked check is down"}
 	w.input <- instructions{All: []assignment{{Spec: spec, Fitness: barred}}}
 	synctest.Wait()
 }

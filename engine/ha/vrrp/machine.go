@@ -32,9 +32,9 @@ type machine struct {
 	// replacedLostMaster is true if the last takeover was from a master that had fallen silent or failed. It is only reported.
 	replacedLostMaster bool
 
-	fitness fitness
+	eligibility eligibility
 
-	// readySince is zero unless the fitness is ready. Until then, a backup takes over only if there is no master.
+	// readySince is zero unless the eligibility is ready. Until then, a backup takes over only if there is no master.
 	readySince time.Time
 
 	// isNewcomer is true if the machine has heard no master since it started. If it takes over, it advertises a reduced
@@ -173,15 +173,15 @@ func (m *machine) askForSuccessor(now time.Time) {
 	m.out.adverts = []uint8{noPriority}
 }
 
-// setFitness takes the current fitness. A master advertises a change of its eligibility immediately.
-func (m *machine) setFitness(now time.Time, f fitness) {
+// setEligibility takes the current eligibility. A master advertises a change of its eligibility immediately.
+func (m *machine) setEligibility(now time.Time, f eligibility) {
 	if !f.isReady() {
 		m.readySince = time.Time{}
 	} else if !m.isReady() {
 		m.readySince = now
 	}
-	wasUnfit, formerFreeze := m.isUnfit(), m.fitness.Freeze
-	m.fitness = f
+	wasUnfit, formerFreeze := m.isUnfit(), m.eligibility.Freeze
+	m.eligibility = f
 	hasThawed := formerFreeze != notFrozen && !m.isFrozen()
 	if hasThawed && m.role == backup && m.wait.overdue {
 		// The master may have been frozen by the same cause, and be about to serve its waiting clients.
@@ -207,9 +207,9 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 	}
 }
 
-func (m *machine) isUnfit() bool { return m.fitness.Unfit != "" }
+func (m *machine) isUnfit() bool { return m.eligibility.Unfit != "" }
 
-func (m *machine) isFrozen() bool { return m.fitness.Freeze != notFrozen }
+func (m *machine) isFrozen() bool { return m.eligibility.Freeze != notFrozen }
 
 func (m *machine) isReady() bool { return !m.readySince.IsZero() }
 
@@ -338,7 +338,7 @@ func (m *machine) advertise(now time.Time) {
 
 // send queues an advert, unless the director is in a long freeze or one with that priority is queued already.
 func (m *machine) send(priority uint8) {
-	if m.fitness.Freeze != longFreeze && !slices.Contains(m.out.adverts, priority) {
+	if m.eligibility.Freeze != longFreeze && !slices.Contains(m.out.adverts, priority) {
 		m.out.adverts = append(m.out.adverts, priority)
 	}
 }

@@ -92,8 +92,8 @@ func TestWeightsMoveTheAddressesOnlyToABetterDirector(t *testing.T) {
 		{"both are healthy", 0, 0, second, 0},
 		{"a positive weight", 2, 0, first, 1},
 	} {
-		first.fit = fitness{Known: true, Weighted: true, Weight: step.first}
-		second.fit = fitness{Known: true, Weighted: true, Weight: step.second}
+		first.fit = eligibility{Known: true, Weighted: true, Weight: step.first}
+		second.fit = eligibility{Known: true, Weighted: true, Weight: step.second}
 		s.pass(10 * time.Second)
 		s.expect(t, step.name, step.master, step.handlers)
 	}

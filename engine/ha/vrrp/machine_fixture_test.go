@@ -30,7 +30,7 @@ func newBackup(t *testing.T, priority uint8) *trial {
 	spec.Priority = priority
 	x := &trial{T: t, now: time.Unix(0, 0)}
 	x.rules = spec.rules(host(5))
-	x.setFitness(x.now, fitness{Known: true})
+	x.setEligibility(x.now, eligibility{Known: true})
 	x.start(x.now)
 	return x
 }

@@ -77,7 +77,7 @@ func TestAnIneligibleMasterAlsoResignsForKeepalived(t *testing.T) {
 		x := newBackup(t, priority)
 		x.becomeMaster()
 
-		x.setFitness(x.now, fitness{Known: true, Unfit: "no"})
+		x.setEligibility(x.now, eligibility{Known: true, Unfit: "no"})
 
 		x.expect(master, time.Second, adverts...)
 	}
@@ -85,7 +85,7 @@ func TestAnIneligibleMasterAlsoResignsForKeepalived(t *testing.T) {
 
 func TestABackupThatIsNotReadyWaitsLongerAfterAResignation(t *testing.T) {
 	x := newBackup(t, usualPriority)
-	x.setFitness(x.now, fitness{})
+	x.setEligibility(x.now, eligibility{})
 	x.hear(lowerHost, usualPriority, time.Second)
 
 	x.hear(lowerHost, noPriority, time.Second)

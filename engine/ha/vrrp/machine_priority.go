@@ -35,7 +35,7 @@ func (m *machine) weightedPriority() uint8 {
 	if m.priority == ownerPriority {
 		return ownerPriority
 	}
-	return fitPriority(int(m.priority) + m.fitness.Weight)
+	return fitPriority(int(m.priority) + m.eligibility.Weight)
 }
 
 // fitPriority limits a priority to the range of eligible directors.
@@ -58,7 +58,7 @@ func (m *machine) advertisedPriority(now time.Time) uint8 {
 		return m.ownPriority()
 	}
 	secondsLeft := int(m.probationEnd.Sub(now) / time.Second)
-	return fitPriority(usualPriority + m.fitness.Weight - secondsLeft)
+	return fitPriority(usualPriority + m.eligibility.Weight - secondsLeft)
 }
 
 // preempts reports whether a backup is preferred to a master with a priority.
@@ -69,7 +69,7 @@ func (m *machine) preempts(now time.Time, priority uint8) bool {
 // outranks reports whether the tracked checks of a backup count for more than those of a master. Beside
 // keepalived, priorities differ for other reasons too, so only a preferred director acts on them.
 func (m *machine) outranks(priority uint8) bool {
-	return m.greets && m.fitness.Weighted && priority < fitPriority(usualPriority+m.fitness.Weight)
+	return m.greets && m.eligibility.Weighted && priority < fitPriority(usualPriority+m.eligibility.Weight)
 }
 
 // skew is the Skew_Time of RFC 9568, which lets the backup with the highest priority take over first.

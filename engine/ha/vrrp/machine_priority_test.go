@@ -9,7 +9,7 @@ import (
 func TestWeightsCountDuringAProbation(t *testing.T) {
 	for served, want := range map[time.Duration]uint8{0: 45, 59 * time.Second: 104, time.Minute: 105} {
 		x := newBackup(t, 0)
-		x.fitness.Weight = 5
+		x.eligibility.Weight = 5
 		x.becomeMaster()
 
 		got := x.advertisedPriority(x.now.Add(served))

@@ -54,7 +54,7 @@ func (m *machine) receiveAsMaster(now time.Time, a advert) {
 		m.advertise(now)
 	case losesTie && m.leavesTieToGroup(now):
 		m.noteRival(now, a)
-	case a.priority > own || losesTie || m.fitness.Freeze == longFreeze:
+	case a.priority > own || losesTie || m.eligibility.Freeze == longFreeze:
 		m.role = backup
 		m.receiveAsBackup(now, a)
 	default:
@@ -100,9 +100,9 @@ func (m *machine) planTakeOver(now time.Time, a advert) {
 	switch {
 	case m.isReady() && a.priority == unfitPriority:
 		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is ineligible", a.from))
-	case m.isReady() && m.fitness.allowsPreemption(a, Steady) && m.preempts(now, a.priority):
+	case m.isReady() && m.eligibility.allowsPreemption(a, Steady) && m.preempts(now, a.priority):
 		m.relieve(m.preferredAt(now, a), fmt.Sprintf("it is preferred to %v", a.from))
-	case m.isReady() && m.fitness.allowsPreemption(a, Unsure) && m.outranks(a.priority):
+	case m.isReady() && m.eligibility.allowsPreemption(a, Unsure) && m.outranks(a.priority):
 		// The master's priority may be low only because of its probation, which a greeting ends during the full wait.
 		m.relieve(now.Add(fullWait), fmt.Sprintf("its tracked checks outweigh those of %v", a.from))
 	default:
@@ -139,7 +139,7 @@ func (m *machine) preemptAfter(a advert) time.Duration {
 // run of a check. If only the master has weights, they show in a priority that has fallen.
 func (m *machine) preferredAt(now time.Time, a advert) time.Time {
 	soonest := now.Add(m.preemptAfter(a))
-	hasWeights := m.fitness.Weighted || a.priority < m.currentPeak
+	hasWeights := m.eligibility.Weighted || a.priority < m.currentPeak
 	keepsTimer := hasWeights && !m.greets
 	if keepsTimer && m.deadline.After(soonest) {
 		return m.deadline

@@ -32,7 +32,7 @@ func TestOnlyWeightsDelayPreemption(t *testing.T) {
 		x := newBackup(t, 100)
 		x.preferred = true
 		x.greets = tt.greets
-		x.setFitness(x.now, fitness{Known: true, Weighted: tt.isWeighted})
+		x.setEligibility(x.now, eligibility{Known: true, Weighted: tt.isWeighted})
 
 		for _, priority := range tt.adverts {
 			x.pass(time.Second - centisecond)

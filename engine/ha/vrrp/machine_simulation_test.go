@@ -43,7 +43,7 @@ type director struct {
 
 	// notified is true if the policy has been told that the director is master.
 	notified []bool
-	fit      fitness
+	fit      eligibility
 
 	// A director that is cut off neither sends nor receives. One that is frozen does not run.
 	cut, frozen bool
@@ -63,7 +63,7 @@ func simulate(spec Spec, directors, networks int, seed uint64) *simulation {
 		lastMaster: make([]*director, networks),
 	}
 	for i := range directors {
-		d := &director{fit: fitness{Known: true}}
+		d := &director{fit: eligibility{Known: true}}
 		for n := range networks {
 			m := &machine{rules: spec.rules(host(byte(2 + i)))}
 			if n%2 == 1 {
@@ -93,7 +93,7 @@ func (s *simulation) restart(d *director) {
 	for _, m := range d.machines {
 		old := *m
 		*m = machine{rules: old.rules, mastership: pastMastership{open: old.mastership.open}}
-		m.setFitness(s.now, d.fit)
+		m.setEligibility(s.now, d.fit)
 		m.start(s.now)
 		if old.holds {
 			lastAdvert := old.deadline.Add(-old.every)
@@ -124,7 +124,7 @@ func (s *simulation) deliver() {
 
 func (s *simulation) step(d *director) {
 	for n, m := range d.machines {
-		m.setFitness(s.now, d.fit)
+		m.setEligibility(s.now, d.fit)
 		m.wake(s.now)
 		for _, a := range d.inboxes[n] {
 			m.receive(s.now, a)

@@ -149,7 +149,7 @@ func TestRulesOfRFC9568(t *testing.T) {
 
 func TestTheOwnerIgnoresWeightsAndResignsWithPriorityZero(t *testing.T) {
 	x := newBackup(t, ownerPriority)
-	x.setFitness(x.now, fitness{Known: true, Weight: -20})
+	x.setEligibility(x.now, eligibility{Known: true, Weight: -20})
 	x.becomeMaster()
 	x.hear(higherHost, highestPriority, time.Second)
 	x.expect(master, time.Second, ownerPriority)
@@ -183,7 +183,7 @@ func TestAnIncompleteBackupPreemptsOnlyByWeights(t *testing.T) {
 	for _, isWeighted := range []bool{false, true} {
 		x := newBackup(t, 100)
 		x.preferred = true
-		x.setFitness(x.now, fitness{Known: true, Incomplete: true, Weighted: isWeighted})
+		x.setEligibility(x.now, eligibility{Known: true, Incomplete: true, Weighted: isWeighted})
 
 		x.hear(lowerHost, 80, time.Second)
 
@@ -194,7 +194,7 @@ func TestAnIncompleteBackupPreemptsOnlyByWeights(t *testing.T) {
 func TestABackupThatLacksAVirtualServerRelievesOnlyAnUnfitMaster(t *testing.T) {
 	x := newBackup(t, 100)
 	x.preferred = true
-	x.setFitness(x.now, fitness{Known: true, Incomplete: true})
+	x.setEligibility(x.now, eligibility{Known: true, Incomplete: true})
 	x.hear(lowerHost, 99, time.Second)
 	x.expect(backup, down100)
 

@@ -49,7 +49,7 @@ func (m *machine) turn(a advert) time.Duration {
 			turns++
 		}
 	}
-	if otherBackups > 0 && m.fitness.Impaired && m.isReady() {
+	if otherBackups > 0 && m.eligibility.Impaired && m.isReady() {
 		// Greetings do not show whose priority is higher, so an impaired director sits out a whole round.
 		turns += otherBackups + 1
 	}

@@ -82,9 +82,9 @@ func masterLosesWeight(s *simulation) {
 
 func masterYieldsWhileOnlyLowestPasses(s *simulation) {
 	for _, d := range s.directors {
-		d.fit = fitness{Known: true, Weighted: true, Impaired: true}
+		d.fit = eligibility{Known: true, Weighted: true, Impaired: true}
 	}
-	s.directors[1].fit = fitness{Known: true, Weighted: true, Weight: 2}
+	s.directors[1].fit = eligibility{Known: true, Weighted: true, Weight: 2}
 	masterYields(s)
 }
 
@@ -99,7 +99,7 @@ func TestAnImpairedBackupSitsOutARoundOnlyIfThereAreOthers(t *testing.T) {
 		{[]byte{lowerHost, higherHost}, 4 * turn},
 	} {
 		x := newBackup(t, 0)
-		x.fitness.Impaired = true
+		x.eligibility.Impaired = true
 		for _, other := range tt.backups {
 			x.hear(other, noPriority, time.Second)
 		}

@@ -48,7 +48,7 @@ type wiredWorker struct {
 }
 
 // withKernelPair runs a test in virtual time, a minute after a second director has joined a master.
-func withKernelPair(t *testing.T, spec Spec, ofFirst, ofSecond fitness, test func(t *testing.T, w *segment, first, second *wiredWorker)) {
+func withKernelPair(t *testing.T, spec Spec, ofFirst, ofSecond eligibility, test func(t *testing.T, w *segment, first, second *wiredWorker)) {
 	synctest.Test(t, func(t *testing.T) {
 		spec.Lifetime = 10 * time.Second
 		w := &segment{forwarder: KernelForwards}

@@ -11,8 +11,8 @@ import (
 // withEachPair runs a test for each kind of pair of proxies, once that has a master and a backup.
 func withEachPair(t *testing.T, test func(t *testing.T, w *segment, first, second *wiredWorker)) {
 	const unfit = "too few servers"
-	fitnesses := map[string][2]string{"both": {}, "only the master": {"", unfit}, "neither": {unfit, unfit}}
-	for eligible, reasons := range fitnesses {
+	eligibilityes := map[string][2]string{"both": {}, "only the master": {"", unfit}, "neither": {unfit, unfit}}
+	for eligible, reasons := range eligibilityes {
 		for _, priority := range []uint8{0, usualPriority} {
 			for _, hosts := range [][2]byte{{2, 3}, {3, 2}} {
 				play := func(t *testing.T) {
@@ -20,7 +20,7 @@ func withEachPair(t *testing.T, test func(t *testing.T, w *segment, first, secon
 					spec.Priority = priority
 					w := &segment{forwarder: DaemonForwards}
 					for i, n := range hosts {
-						w.start(n, assignment{Spec: spec, Fitness: fitness{Known: true, Unfit: reasons[i]}})
+						w.start(n, assignment{Spec: spec, Fitness: eligibility{Known: true, Unfit: reasons[i]}})
 						w.pass(10 * time.Second)
 					}
 					test(t, w, w.workers[0], w.workers[1])

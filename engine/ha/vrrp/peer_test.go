@@ -9,8 +9,8 @@ import (
 )
 
 // startWithPeers returns a set that has long had the vrrp "web", and gets its reports from the test.
-func startWithPeers(saved history.Keeper) *Set {
-	s := NewSet(Options{Keeper: forgetful{}, Peers: saved})
+func startWithPeers(saved history.Saver) *Set {
+	s := NewSet(Options{Saver: forgetful{}, Peers: saved})
 	s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1}}
 	return s
 }

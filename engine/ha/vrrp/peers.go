@@ -24,7 +24,7 @@ type stops map[netip.Addr]time.Time
 // knownPeers has for each vrrp, by name, the other directors that should be there. It outlives a restart, which would
 // otherwise hide that one has gone.
 type knownPeers struct {
-	keeper history.Keeper
+	saver history.Saver
 
 	// expected has the missing directors in the order in which they fell silent, followed by those that are alive.
 	expected map[string][]netip.Addr
@@ -32,16 +32,16 @@ type knownPeers struct {
 	stopped  map[string]stops
 }
 
-// recallPeers returns what the last process knew. The keeper may be nil.
-func recallPeers(keeper history.Keeper) knownPeers {
+// recallPeers returns what the last process knew. The saver may be nil.
+func recallPeers(saver history.Saver) knownPeers {
 	p := knownPeers{
-		keeper:   keeper,
+		saver:    saver,
 		expected: map[string][]netip.Addr{},
 		alive:    map[string][]netip.Addr{},
 		stopped:  map[string]stops{},
 	}
-	if keeper != nil {
-		for key, record := range keeper.Recall() {
+	if saver != nil {
+		for key, record := range saver.Recall() {
 			p.restore(key, record)
 		}
 	}
@@ -128,7 +128,7 @@ func (p knownPeers) setStopped(name string, all stops) {
 		return
 	}
 	p.stopped[name] = all
-	saveOrDelete(p.keeper, stopsPrefix+name, all, len(all) > 0)
+	saveOrDelete(p.saver, stopsPrefix+name, all, len(all) > 0)
 }
 
 // expect sets the directors of a vrrp, and saves them if they have changed.
@@ -137,7 +137,7 @@ func (p knownPeers) expect(name string, all []netip.Addr) {
 		return
 	}
 	p.expected[name] = all
-	saveOrDelete(p.keeper, name, all, len(all) > 0)
+	saveOrDelete(p.saver, name, all, len(all) > 0)
 }
 
 // forget deletes all that is known of a vrrp that is no longer declared.

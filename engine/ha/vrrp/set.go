@@ -16,16 +16,16 @@ import (
 // Options are what a [Set] works with.
 type Options struct {
 	Log     *slog.Logger
-	Journal *history.Log
+	History *history.Log
 
-	// Keeper saves yields.
-	Keeper history.Keeper
+	// Saver saves yields.
+	Saver history.Saver
 
 	// Claims saves that the director has been master. It may be nil.
-	Claims history.Keeper
+	Claims history.Saver
 
 	// Peers saves which other directors exist. It may be nil.
-	Peers history.Keeper
+	Peers history.Saver
 
 	// Kernel is used only in a simulation. A worker process opens its own connection.
 	Kernel ipvs.SyncDaemons
@@ -65,7 +65,7 @@ type Set struct {
 	// withdrawn has the result of [Set.Withdraw], until the next [Set.Declare].
 	withdrawn []Spec
 
-	// evaluators has, for each policy, the function that stops the evaluation of its fitness.
+	// evaluators has, for each policy, the function that stops the evaluation of its eligibility.
 	evaluators map[string]context.CancelFunc
 
 	// watchers has the functions that were passed to [Set.Watch].
@@ -87,17 +87,19 @@ type declared struct {
 	Spec  Spec
 	since time.Time
 
-	// baseFitness follows from the health and from [Spec.Fit], without the tracked checks.
-	baseFitness fitness
-	fitCall     fitCall
-	tracked     []Tracked
+	// baseEligibility follows from the health and from [Spec.Fit], without the tracked checks.
+	baseEligibility eligibility
+	fitCall         fitCall
+	tracked         []Tracked
 
 	// lastState is the last master or backup event that was passed to the policy.
 	lastState event
 	repeat    masterRepeat
 }
 
-func (d *declared) fitness() fitness { return d.baseFitness.withTracked(d.tracked, d.Spec.StrictTrack) }
+func (d *declared) eligibility() eligibility {
+	return d.baseEligibility.withTracked(d.tracked, d.Spec.StrictTrack)
+}
 
 // NewSet returns a set without specs.
 func NewSet(o Options) *Set {
@@ -106,7 +108,7 @@ func NewSet(o Options) *Set {
 		changed:    make(chan struct{}, 1),
 		declared:   map[string]*declared{},
 		peers:      recallPeers(o.Peers),
-		yields:     recallYields(o.Keeper),
+		yields:     recallYields(o.Saver),
 		wasMaster:  recallMasterships(o.Claims),
 		evaluators: map[string]context.CancelFunc{},
 	}
@@ -224,21 +226,21 @@ func (s *Set) instructions() instructions {
 	var all []assignment
 	for _, name := range slices.Sorted(maps.Keys(s.declared)) {
 		d := s.declared[name]
-		a := assignment{Spec: d.Spec, Yield: s.yields[name], Fitness: d.fitness(), Claimed: s.wasMaster[name]}
+		a := assignment{Spec: d.Spec, Yield: s.yields[name], Fitness: d.eligibility(), Claimed: s.wasMaster[name]}
 		a.Inherited = s.inheritedRole(d.Spec)
 		all = append(all, a)
 	}
 	return instructions{All: all, Forwarder: s.Forwarder}
 }
 
-// saveOrDelete saves a record if it is needed, and deletes it otherwise. It does nothing if the keeper is nil.
-func saveOrDelete(keeper history.Keeper, key string, record any, isNeeded bool) {
-	if keeper == nil {
+// saveOrDelete saves a record if it is needed, and deletes it otherwise. It does nothing if the saver is nil.
+func saveOrDelete(saver history.Saver, key string, record any, isNeeded bool) {
+	if saver == nil {
 		return
 	}
 	if isNeeded {
-		keeper.Keep(key, record)
+		saver.Save(key, record)
 	} else {
-		keeper.Keep(key, nil)
+		saver.Save(key, nil)
 	}
 }

@@ -41,7 +41,7 @@ func (s *Set) Watch(f func(Change)) (stop func()) {
 // the watchers.
 func (s *Set) publish(e event) {
 	policy, title := s.describe(e.Name)
-	s.Journal.Add(policy, history.Subject{Service: e.Name, Name: title}, e.Kind, e.Reason, "")
+	s.History.Add(policy, history.Subject{Service: e.Name, Name: title}, e.Kind, e.Reason, "")
 	s.logEvent(title, e)
 	if e.Kind == history.Fit {
 		e.Reason = "it is eligible again"

@@ -33,8 +33,8 @@ func withLoneDirector(t *testing.T, test func(*testing.T, *lone)) {
 		l.kernel.SetInterfaces("eth1")
 		l.Set = NewSet(Options{
 			Log:     slog.New(slog.DiscardHandler),
-			Journal: &history.Log{},
-			Keeper:  forgetful{},
+			History: &history.Log{},
+			Saver:   forgetful{},
 			Kernel:  l.kernel,
 			Health:  func(context.Context, string) (Health, error) { return Health{}, nil },
 		})

@@ -25,7 +25,7 @@ func TestASuccessorContinuesARoleOnlyOnce(t *testing.T) {
 }
 
 func TestTheKernelOverrulesAnInheritedRole(t *testing.T) {
-	s := NewSet(Options{Keeper: forgetful{}, Worker: func() *exec.Cmd { return nil }})
+	s := NewSet(Options{Saver: forgetful{}, Worker: func() *exec.Cmd { return nil }})
 	s.Inherit([]Status{{Name: "web", State: Master}})
 
 	expect(t, "a vrrp with addresses stays master without them", s.inheritedRole(testSpec(3)).HoldsUnseen, false)

@@ -93,7 +93,7 @@ func TestASetThatHasStoppedIgnoresDeclarations(t *testing.T) {
 }
 
 func TestYieldsAndPastMastershipsSurviveARestartUntilTheyEnd(t *testing.T) {
-	options := Options{Keeper: newDisk(), Claims: newDisk()}
+	options := Options{Saver: newDisk(), Claims: newDisk()}
 	restart := func() *Set {
 		s := NewSet(options)
 		s.declared["10.0.0.1/32"] = &declared{Spec: Spec{Name: "10.0.0.1/32"}}
@@ -119,7 +119,7 @@ func TestYieldsAndPastMastershipsSurviveARestartUntilTheyEnd(t *testing.T) {
 }
 
 func TestAWatcherGetsChangesButNoProblemsUntilItStops(t *testing.T) {
-	s := NewSet(Options{Log: slog.New(slog.DiscardHandler), Journal: &history.Log{}, Keeper: forgetful{}})
+	s := NewSet(Options{Log: slog.New(slog.DiscardHandler), History: &history.Log{}, Saver: forgetful{}})
 	s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1, Policy: "a.lua", Addresses: []Address{onEth0("10.0.0.1/24")}}}
 	var got []Change
 	stop := s.Watch(func(c Change) { got = append(got, c) })
@@ -159,7 +159,7 @@ func TestAYieldFollowsARenamedVRRP(t *testing.T) {
 	for name, nameOfOther := range map[string]string{"new": "other", "other": "web"} {
 		withLoneDirector(t, func(t *testing.T, l *lone) {
 			saved := newDisk()
-			l.Keeper = saved
+			l.Saver = saved
 			l.Declare([]Spec{l.spec("web", 1), l.spec("other", 2)})
 			yield := Yield{Since: time.Now()}
 			must(t, l.Yield("web", yield))

@@ -171,11 +171,11 @@ func (s *Set) noteSnapshots(all []snapshot) {
 	s.dropInherited()
 }
 
-// recallMasterships returns the names of the specs with an open [pastMastership]. The keeper may be nil.
-func recallMasterships(keeper history.Keeper) map[string]bool {
+// recallMasterships returns the names of the specs with an open [pastMastership]. The saver may be nil.
+func recallMasterships(saver history.Saver) map[string]bool {
 	wasMaster := map[string]bool{}
-	if keeper != nil {
-		for name := range keeper.Recall() {
+	if saver != nil {
+		for name := range saver.Recall() {
 			wasMaster[name] = true
 		}
 	}

@@ -43,8 +43,8 @@ func (t Tracked) currentWeight() int {
 	return max(t.Weight, 0)
 }
 
-// withTracked returns the fitness that remains after the tracked checks.
-func (f fitness) withTracked(all []Tracked, isStrict bool) fitness {
+// withTracked returns the eligibility that remains after the tracked checks.
+func (f eligibility) withTracked(all []Tracked, isStrict bool) eligibility {
 	f.Weighted = slices.ContainsFunc(all, Tracked.canChangePriority)
 	for _, t := range all {
 		hasResult := t.State != model.StateUnknown

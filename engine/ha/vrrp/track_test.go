@@ -103,7 +103,7 @@ func TestOnlyANewFailureOfACheckWithAWeightIsAnEvent(t *testing.T) {
 
 func TestOnlyATrackedCheckThatCanHaveAWeightLetsAnIncompleteDirectorPreempt(t *testing.T) {
 	for tracked, want := range map[Tracked]bool{{}: false, {Weight: -20}: true, {WeightAdvised: true}: true} {
-		got := fitness{Incomplete: true}.withTracked([]Tracked{tracked}, false)
+		got := eligibility{Incomplete: true}.withTracked([]Tracked{tracked}, false)
 
 		expect(t, fmt.Sprintf("preempts with %+v", tracked), got.allowsPreemption(advert{}, Steady), want)
 	}

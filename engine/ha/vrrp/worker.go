@@ -43,7 +43,7 @@ const (
 type assignment struct {
 	Spec    Spec
 	Yield   Yield
-	Fitness fitness
+	Fitness eligibility
 
 	// Claimed is from the last snapshot, which may be that of an earlier worker.
 	Claimed bool

@@ -203,7 +203,7 @@ func withWorker(t *testing.T, test func(*testing.T, *testWorker)) {
 func (w *testWorker) declare(specs ...Spec) {
 	var all []assignment
 	for _, spec := range specs {
-		all = append(all, assignment{Spec: spec, Fitness: fitness{Known: true}})
+		all = append(all, assignment{Spec: spec, Fitness: eligibility{Known: true}})
 	}
 	w.input <- instructions{All: all}
 	synctest.Wait()

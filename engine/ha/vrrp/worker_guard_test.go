@@ -25,7 +25,7 @@ func withGuard(t *testing.T, forwarder Forwarder, test func(*testing.T, *guarded
 			failed:   make(chan error, 1),
 			toLoop:   make(chan instructions, 10),
 			result:   make(chan error, 1),
-			first:    instructions{All: []assignment{{Spec: testSpec(3), Fitness: fitness{Known: true}}}, Forwarder: forwarder},
+			first:    instructions{All: []assignment{{Spec: testSpec(3), Fitness: eligibility{Known: true}}}, Forwarder: forwarder},
 		}
 		go func() { g.result <- (&guard{toLoop: g.toLoop}).run(g.received, g.failed) }()
 		defer close(g.failed)
@@ -53,7 +53,7 @@ func TestAFrozenProxyIsIneligibleUntilItsNextHeartbeat(t *testing.T) {
 		expect(t, "instructions while heartbeats are late", g.passed(), nil)
 
 		pass(3 * time.Second)
-		frozen := []assignment{{Spec: testSpec(3), Fitness: fitness{Known: true, Unfit: frozenReason, Freeze: shortFreeze}}}
+		frozen := []assignment{{Spec: testSpec(3), Fitness: eligibility{Known: true, Unfit: frozenReason, Freeze: shortFreeze}}}
 		expect(t, "instructions after 3 s", g.passed(), []instructions{{All: frozen, Forwarder: DaemonForwards}})
 
 		pass(time.Minute)
@@ -63,7 +63,7 @@ func TestAFrozenProxyIsIneligibleUntilItsNextHeartbeat(t *testing.T) {
 		g.received <- instructions{Kind: heartbeat}
 		passed := g.passed()
 		expect(t, "number of instructions after the thaw", len(passed), 1)
-		expect(t, "fitness after the thaw", passed[0].All[0].Fitness, fitness{Known: true})
+		expect(t, "fitness after the thaw", passed[0].All[0].Fitness, eligibility{Known: true})
 	})
 }
 

@@ -31,9 +31,9 @@ func (y Yield) text() string {
 }
 
 // recallYields returns the saved yields by the name of their spec. It skips unreadable ones.
-func recallYields(keeper history.Keeper) map[string]Yield {
+func recallYields(saver history.Saver) map[string]Yield {
 	yields := map[string]Yield{}
-	for name, record := range keeper.Recall() {
+	for name, record := range saver.Recall() {
 		var y Yield
 		if err := json.Unmarshal(record, &y); err == nil {
 			yields[name] = y
@@ -70,7 +70,7 @@ func (s *Set) Yield(name string, y Yield) error {
 // setYield sets and saves the yield of a spec. The caller holds the lock.
 func (s *Set) setYield(name string, y Yield) {
 	s.yields[name] = y
-	saveOrDelete(s.Keeper, name, y, y.isActive())
+	saveOrDelete(s.Saver, name, y, y.isActive())
 }
 
 // moveYields passes each yield to the new name of its vrrp, so that a rename does not make the director eligible.

@@ -46,31 +46,31 @@ func isPath(e ipvs.Entry) bool {
 	return len(e.Destinations) == 0 || e.Destinations[0].Weight == 1
 }
 
-// Marks is a range of firewall marks, from First up to and including Last.
-type Marks struct{ First, Last uint32 }
+// FWMarkRange is a range of firewall marks, from First up to and including Last.
+type FWMarkRange struct{ First, Last uint32 }
 
-// PathMarks is the default range of marks for check paths. Other programs must not use them.
-var PathMarks = Marks{First: 0x6c760000, Last: 0x6c76ffff}
+// DefaultFWMarks is the default range of marks for check paths. Other programs must not use them.
+var DefaultFWMarks = FWMarkRange{First: 0x6c760000, Last: 0x6c76ffff}
 
-func (m Marks) contains(mark uint32) bool { return m.First <= mark && mark <= m.Last }
+func (m FWMarkRange) contains(mark uint32) bool { return m.First <= mark && mark <= m.Last }
 
 // Overlaps reports whether two ranges have a mark in common.
-func (m Marks) Overlaps(o Marks) bool { return m.First <= o.Last && o.First <= m.Last }
+func (m FWMarkRange) Overlaps(o FWMarkRange) bool { return m.First <= o.Last && o.First <= m.Last }
 
 // String returns the range as UnmarshalText reads it: "0x6c760000-0x6c76ffff".
-func (m Marks) String() string { return fmt.Sprintf("%#x-%#x", m.First, m.Last) }
+func (m FWMarkRange) String() string { return fmt.Sprintf("%#x-%#x", m.First, m.Last) }
 
 // MarshalText returns what String returns.
-func (m Marks) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
+func (m FWMarkRange) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
 // UnmarshalText reads FIRST-LAST, both decimal or with 0x before them, above
 // zero and in order.
-func (m *Marks) UnmarshalText(text []byte) error {
+func (m *FWMarkRange) UnmarshalText(text []byte) error {
 	first, last, _ := strings.Cut(string(text), "-")
 	low, err := strconv.ParseUint(strings.TrimSpace(first), 0, 32)
 	high, err2 := strconv.ParseUint(strings.TrimSpace(last), 0, 32)
 	if err != nil || err2 != nil || low == 0 || high < low {
-		return fmt.Errorf("%q is not a range of firewall marks such as %v", text, PathMarks)
+		return fmt.Errorf("%q is not a range of firewall marks such as %v", text, DefaultFWMarks)
 	}
 	m.First, m.Last = uint32(low), uint32(high)
 	return nil

@@ -24,7 +24,7 @@ import (
 type CheckPaths struct {
 	Kernel         plan.Kernel // set before the first use
 	log            *slog.Logger
-	Marks          Marks         // set before the first use
+	Marks          FWMarkRange   // set before the first use
 	ResyncInterval time.Duration // between two readings of the kernel, also by the loops; set before the first use
 
 	mu           sync.Mutex // guards what follows
@@ -38,17 +38,17 @@ type CheckPaths struct {
 	rejections   map[ipvs.ServiceKey]error      // what the kernel rejected
 	readErr      error                          // why the last reading failed; nil if it did not
 	drift        plan.DriftHistory              // drift of the paths
-	count        PathFigures
+	count        PathStats
 }
 
-// PathFigures count the changes of check paths in the kernel since the start; see [Check.ViaService].
-type PathFigures struct {
+// PathStats count the changes of check paths in the kernel since the start; see [Check.ViaService].
+type PathStats struct {
 	Changes  uint64 `json:"kernel_changes"`  // accepted
 	Refusals uint64 `json:"kernel_refusals"` // rejected
 }
 
 // NewPaths returns an owner of check paths that has none yet.
-func NewPaths(kernel plan.Kernel, log *slog.Logger, marks Marks) *CheckPaths {
+func NewPaths(kernel plan.Kernel, log *slog.Logger, marks FWMarkRange) *CheckPaths {
 	return &CheckPaths{
 		Kernel: kernel, log: log, Marks: marks, ResyncInterval: plan.ResyncEvery,
 		requests: map[string]PathRequests{}, Assigned: map[CheckPath]ipvs.ServiceKey{}, actual: map[ipvs.ServiceKey]ipvs.Entry{},
@@ -80,8 +80,8 @@ func (p *CheckPaths) Resync() {
 	p.sync()
 }
 
-// Figures returns how many changes were requested from the kernel.
-func (p *CheckPaths) Figures() PathFigures {
+// Stats returns how many changes were requested from the kernel.
+func (p *CheckPaths) Stats() PathStats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.count

@@ -150,7 +150,7 @@ func (p *CheckPaths) plan() []plan.Step {
 
 // PreviewPaths returns the steps that create the check paths of configs, with marks of a range, on a
 // kernel with the table actual.
-func PreviewPaths(actual ipvs.Table, marks Marks, configs ...config.Config) []plan.Step {
+func PreviewPaths(actual ipvs.Table, marks FWMarkRange, configs ...config.Config) []plan.Step {
 	p := NewPaths(nil, nil, marks)
 	p.store(actual)
 	for _, c := range configs {

@@ -31,7 +31,7 @@ func TestMarksAreReadAsTheyArePrinted(t *testing.T) {
 		"1-4294967296":          "",
 		"a-b":                   "",
 	} {
-		var m datapath.Marks
+		var m datapath.FWMarkRange
 		err := m.UnmarshalText([]byte(text))
 		if got, _ := m.MarshalText(); err == nil && string(got) != want || (err == nil) != (want != "") {
 			t.Errorf("%q: got %s, %v, want %q", text, got, err, want)
@@ -57,7 +57,7 @@ func via(name, notation string) config.Config {
 }
 
 func TestPathsGetTheirMarks(t *testing.T) {
-	marks := datapath.Marks{First: 98, Last: 101}
+	marks := datapath.FWMarkRange{First: 98, Last: 101}
 	for _, tt := range []struct{ name, have, policies, want string }{
 		{"one for each server, whatever its weight, shared by services", "",
 			"1 rr: 1=1 2=5\n2 wrr: 1=9", "98->1 99->2"},
@@ -112,7 +112,7 @@ func memoryOf(t *testing.T, commands string) *ipvs.Memory {
 }
 
 func TestAPathWithoutAMarkSaysWhatToDo(t *testing.T) {
-	p := datapath.NewPaths(ipvs.NewMemory(), slog.New(slog.DiscardHandler), datapath.Marks{First: 7, Last: 7})
+	p := datapath.NewPaths(ipvs.NewMemory(), slog.New(slog.DiscardHandler), datapath.FWMarkRange{First: 7, Last: 7})
 	p.Declare("web", datapath.RequestsOf(via("web", "1 rr: 1=1 2=1").Services))
 	_, err := p.Mark(datapath.PathTo(ipvstest.VIP(1), ipvstest.Dest("2=1")))
 	if err == nil || !strings.Contains(err.Error(), "--path-marks") {
@@ -135,9 +135,9 @@ func (k noDestinations) Apply(changes []ipvs.Change) []error {
 }
 
 func TestAPathWithoutItsServerIsNotUsed(t *testing.T) {
-	p := datapath.NewPaths(noDestinations{ipvs.NewMemory()}, slog.New(slog.DiscardHandler), datapath.PathMarks)
+	p := datapath.NewPaths(noDestinations{ipvs.NewMemory()}, slog.New(slog.DiscardHandler), datapath.DefaultFWMarks)
 	p.Declare("web", datapath.RequestsOf(via("web", "1 rr: 1=1").Services))
-	if got := p.Figures(); got != (datapath.PathFigures{Changes: 1, Refusals: 1}) {
+	if got := p.Stats(); got != (datapath.PathStats{Changes: 1, Refusals: 1}) {
 		t.Errorf("figures %+v", got)
 	}
 	if mark, err := p.Mark(datapath.PathTo(ipvstest.VIP(1), ipvstest.Dest("1=1"))); err == nil || err.Error() != "no room" {
@@ -148,7 +148,7 @@ func TestAPathWithoutItsServerIsNotUsed(t *testing.T) {
 // The mark is taken by another program after the range was read, and by a policy.
 func TestAPathGetsAnotherMarkWhenItsOwnIsTaken(t *testing.T) {
 	kernel := memoryOf(t, "")
-	p := datapath.NewPaths(kernel, slog.New(slog.DiscardHandler), datapath.PathMarks)
+	p := datapath.NewPaths(kernel, slog.New(slog.DiscardHandler), datapath.DefaultFWMarks)
 	p.Declare("web", datapath.RequestsOf(via("web", "1 rr: 1=1").Services))
 	first, err := p.Mark(datapath.PathTo(ipvstest.VIP(1), ipvstest.Dest("1=1")))
 	if err != nil {
@@ -181,13 +181,13 @@ func TestAPathGetsAnotherMarkWhenItsOwnIsTaken(t *testing.T) {
 func TestDriftOfPathsIsLoggedInOneLine(t *testing.T) {
 	var log servertest.LogText
 	kernel := memoryOf(t, "")
-	p := datapath.NewPaths(kernel, slog.New(slog.NewTextHandler(&log, nil)), datapath.PathMarks)
+	p := datapath.NewPaths(kernel, slog.New(slog.NewTextHandler(&log, nil)), datapath.DefaultFWMarks)
 	p.Declare("web", datapath.RequestsOf(via("web", "1 rr: 1=1 2=1 3=1").Services))
 	p.Resync()
 	if text := log.Take(); strings.Contains(text, "outside LuaVS") {
 		t.Errorf("drift without a change: %s", text)
 	}
-	if got := p.Figures(); got != (datapath.PathFigures{Changes: 6}) {
+	if got := p.Stats(); got != (datapath.PathStats{Changes: 6}) {
 		t.Errorf("figures %+v", got)
 	}
 	if err := kernel.Flush(); err != nil {
@@ -206,7 +206,7 @@ func TestDriftOfPathsIsLoggedInOneLine(t *testing.T) {
 func TestPathsOfAPreview(t *testing.T) {
 	var got []string
 	have := ipvstest.Table("1 rr: 1=1")
-	for _, s := range datapath.PreviewPaths(have, datapath.PathMarks, via("web", "1 rr: 1=1"), via("more", "2 rr: 1=1 2=1")) {
+	for _, s := range datapath.PreviewPaths(have, datapath.DefaultFWMarks, via("web", "1 rr: 1=1"), via("more", "2 rr: 1=1 2=1")) {
 		got = append(got, s.String())
 	}
 	want := []string{

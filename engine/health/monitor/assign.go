@@ -71,7 +71,7 @@ func (m *Monitor) isDownOnlyWithServer() bool {
 // continuesAll reports whether a server had checks, and declares each of them again.
 func continuesAll(before []*Monitor, declared []model.Check) bool {
 	isDropped := func(m *Monitor) bool {
-		return !slices.ContainsFunc(declared, func(check model.Check) bool { return historyID(&check) == m.KeptID() })
+		return !slices.ContainsFunc(declared, func(check model.Check) bool { return historyID(&check) == m.SavedID() })
 	}
 	return len(before) > 0 && !slices.ContainsFunc(before, isDropped)
 }

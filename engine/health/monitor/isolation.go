@@ -55,9 +55,9 @@ func evidenceOf(result checks.Result) evidence {
 	return inconclusive
 }
 
-// evidenceOf classifies a result of the monitor. With fail_open = true, a slow server is no sign of a lost network. Nor does
-// it prove the opposite, because its connection may be older than the loss. Otherwise it counts as silent,
-// since isolation may be all that keeps a slow site in service.
+// evidenceOf classifies a result of the monitor. With fail_open = true, a slow server is no sign of a lost network. Nor
+// does it prove the opposite, because its connection may be older than the loss. Otherwise it counts as silent, since
+// isolation may be all that keeps a slow site in service.
 func (m *Monitor) evidenceOf(result checks.Result) evidence {
 	found := evidenceOf(result)
 	failsOpen := func(srv Server) bool { return srv.Service().FailOpen == model.FailOpenAll }

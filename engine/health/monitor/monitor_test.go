@@ -94,10 +94,10 @@ func TestACheckFallsSlowlyIfItsNextRunIsFarAway(t *testing.T) {
 
 func TestARestoredCheckKeepsItsStateAndAdvice(t *testing.T) {
 	advice := checks.Advice{Kind: checks.SetWeight, Value: 3}
-	saved := monitorAfter(tcpCheck(), checks.Result{Outcome: checks.Pass, Advice: advice}).Kept()
+	saved := monitorAfter(tcpCheck(), checks.Result{Outcome: checks.Pass, Advice: advice}).Saved()
 	m := monitorAfter(tcpCheck())
 
-	m.Restore([]model.KeptCheck{saved}, stateDown, "assumed")
+	m.Restore([]model.SavedCheck{saved}, stateDown, "assumed")
 
 	expect(t, "the state", m.State(), stateUp)
 	expect(t, "the advice", m.Advice(), advice)

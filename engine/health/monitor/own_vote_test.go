@@ -11,7 +11,7 @@ import (
 // votingMonitor returns a monitor that has received a verdict, which may be nil. Its group never reaches another one.
 func votingMonitor(verdict *cluster.Vote) *Monitor {
 	m := monitorAfter(patientCheck())
-	m.owningSet().UseGroup(cluster.New(cluster.Options{Keeper: forgetfulKeeper{}}))
+	m.owningSet().UseGroup(cluster.New(cluster.Options{Saver: forgetfulSaver{}}))
 	m.voting.verdict = verdict
 	m.voting.clusterHasVerdict = verdict != nil
 	return m

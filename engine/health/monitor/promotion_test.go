@@ -54,7 +54,7 @@ func TestAllDirectorsTellAPromotionFromARestart(t *testing.T) {
 
 func TestAStandbyThatWasSavedWithoutItsRunMayHaveRestarted(t *testing.T) {
 	m := monitorAfter(patientCheck())
-	saved := []model.KeptCheck{{ID: m.check.ID, State: stateDown, Standby: true, Cause: checks.Verdict}}
+	saved := []model.SavedCheck{{ID: m.check.ID, State: stateDown, Standby: true, Cause: checks.Verdict}}
 	m.RestoreStandbyRun(saved)
 	m.Restore(saved, stateDown, "")
 
@@ -84,9 +84,9 @@ func (movedProbe) HistoryKey() string { return "its first position" }
 func TestAMovedCheckRemembersTheRunOfAStandbyAcrossARestart(t *testing.T) {
 	moved := patientCheck()
 	moved.Probe = &movedProbe{}
-	saved := monitorAfter(moved, inRun(1, standby)).Kept()
+	saved := monitorAfter(moved, inRun(1, standby)).Saved()
 	m := monitorAfter(moved)
-	m.RestoreStandbyRun([]model.KeptCheck{saved})
+	m.RestoreStandbyRun([]model.SavedCheck{saved})
 
 	report(m, inRun(1, passed))
 

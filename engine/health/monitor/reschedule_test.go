@@ -125,7 +125,7 @@ func TestAReloadAppliesANewIntervalForThePresentState(t *testing.T) {
 func TestASavedRunFromTheFutureDoesNotPostponeARequestedOne(t *testing.T) {
 	m := monitorAfter(tcpCheck())
 	now := time.Now()
-	m.Restore([]model.KeptCheck{{ID: m.check.ID, State: stateUp, At: now.Add(time.Hour)}}, stateUp, "")
+	m.Restore([]model.SavedCheck{{ID: m.check.ID, State: stateUp, At: now.Add(time.Hour)}}, stateUp, "")
 
 	m.owningSet().scheduleExtraRun(m, now)
 

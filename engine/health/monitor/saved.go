@@ -26,15 +26,15 @@ func HistoryKey(check *model.Check) string {
 // historyID is equal for a check and the one whose results it continues after a reload or a restart.
 func historyID(check *model.Check) string { return cmp.Or(HistoryKey(check), check.ID) }
 
-// KeptID returns the ID under which the check is saved.
-func (m *Monitor) KeptID() string { return historyID(m.check) }
+// SavedID returns the ID under which the check is saved.
+func (m *Monitor) SavedID() string { return historyID(m.check) }
 
-// Kept returns the state of the check that is saved across restarts.
-func (m *Monitor) Kept() model.KeptCheck {
+// Saved returns the state of the check that is saved across restarts.
+func (m *Monitor) Saved() model.SavedCheck {
 	explanation := m.Explanation()
 	isReported := m.isPassive() && m.hasResult && !m.resultIgnored
-	return model.KeptCheck{
-		ID:      m.KeptID(),
+	return model.SavedCheck{
+		ID:      m.SavedID(),
 		State:   m.State(),
 		Streak:  m.health.Streak,
 		Lean:    m.health.Progress,
@@ -56,7 +56,7 @@ func (m *Monitor) Kept() model.KeptCheck {
 
 // Restore looks up the monitor's check in the saved ones, and continues from there. If the check was not saved, it
 // calls [Monitor.Assume] with state and reason. It does nothing once the monitor has a result.
-func (m *Monitor) Restore(saved []model.KeptCheck, state model.State, reason string) {
+func (m *Monitor) Restore(saved []model.SavedCheck, state model.State, reason string) {
 	if m.hasResult {
 		return
 	}
@@ -84,14 +84,14 @@ func (m *Monitor) Restore(saved []model.KeptCheck, state model.State, reason str
 }
 
 // indexIn returns the position of the monitor's check among the saved ones, or -1.
-func (m *Monitor) indexIn(saved []model.KeptCheck) int {
-	id := m.KeptID()
-	return slices.IndexFunc(saved, func(kept model.KeptCheck) bool { return kept.ID == id })
+func (m *Monitor) indexIn(saved []model.SavedCheck) int {
+	id := m.SavedID()
+	return slices.IndexFunc(saved, func(kept model.SavedCheck) bool { return kept.ID == id })
 }
 
 // RestoreDelay continues a check that was saved as up, if its last run is no older than [Monitor.TimeToFall], and
 // reports whether it did. A passive check has no delay to continue.
-func (m *Monitor) RestoreDelay(saved []model.KeptCheck, now time.Time) bool {
+func (m *Monitor) RestoreDelay(saved []model.SavedCheck, now time.Time) bool {
 	kept := m.ownSaved(saved)
 	isRecent := now.Sub(kept.At).Abs() < m.TimeToFall()
 	if kept.State != model.StateUp || !isRecent || m.health.State == model.StateDown || m.isPassive() {
@@ -103,7 +103,7 @@ func (m *Monitor) RestoreDelay(saved []model.KeptCheck, now time.Time) bool {
 
 // DropInitialUp lets the first result decide for a check that was saved as down, but is declared to start as up. It
 // does the same for one that was saved as unknown, which still waited for that result after an earlier restart.
-func (m *Monitor) DropInitialUp(saved []model.KeptCheck) {
+func (m *Monitor) DropInitialUp(saved []model.SavedCheck) {
 	kept := m.ownSaved(saved)
 	wasNotUp := kept.ID != "" && kept.State != model.StateUp
 	if wasNotUp && m.health.State == model.StateUp {
@@ -112,19 +112,19 @@ func (m *Monitor) DropInitialUp(saved []model.KeptCheck) {
 }
 
 // ownSaved returns the monitor's saved check. That is zero once the monitor has a result, or if other servers share it.
-func (m *Monitor) ownSaved(saved []model.KeptCheck) model.KeptCheck {
+func (m *Monitor) ownSaved(saved []model.SavedCheck) model.SavedCheck {
 	i := m.indexIn(saved)
 	if i < 0 || m.hasResult || len(m.servers) > 1 {
-		return model.KeptCheck{}
+		return model.SavedCheck{}
 	}
 	return saved[i]
 }
 
 // RestoreStandbyRun restores the evidence for [Monitor.WasPromoted], which unlike the health is also valid after a cold
 // start. It does nothing once the monitor has a result.
-func (m *Monitor) RestoreStandbyRun(saved []model.KeptCheck) {
+func (m *Monitor) RestoreStandbyRun(saved []model.SavedCheck) {
 	for _, kept := range saved {
-		if kept.ID == m.KeptID() && !m.hasResult {
+		if kept.ID == m.SavedID() && !m.hasResult {
 			m.setStandbyRun(kept.StandbyRun)
 		}
 	}
@@ -132,9 +132,9 @@ func (m *Monitor) RestoreStandbyRun(saved []model.KeptCheck) {
 
 // RestoreVerdict restores an explicit verdict against the server, which only a pass lifts, even after a cold start. It
 // does nothing once the monitor has a result.
-func (m *Monitor) RestoreVerdict(saved []model.KeptCheck) {
+func (m *Monitor) RestoreVerdict(saved []model.SavedCheck) {
 	for _, kept := range saved {
-		if kept.ID == m.KeptID() && kept.HasVerdict && !m.hasResult {
+		if kept.ID == m.SavedID() && kept.HasVerdict && !m.hasResult {
 			m.ensureFailures().hasVerdict = true
 		}
 	}

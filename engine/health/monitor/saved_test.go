@@ -41,7 +41,7 @@ func TestACheckThatIsDownSavesItsLatestFailure(t *testing.T) {
 			m.storeResult(result, noon, resultCache{})
 		}
 
-		if got := m.Kept().Result(); got != tt.want {
+		if got := m.Saved().Result(); got != tt.want {
 			t.Errorf("%s: saved %+v, want %+v", tt.name, got, tt.want)
 		}
 	}

@@ -18,10 +18,10 @@ import (
 	"luavs/internal/testkit/etcdtest"
 )
 
-type forgetfulKeeper struct{}
+type forgetfulSaver struct{}
 
-func (forgetfulKeeper) Keep(string, any)          {}
-func (forgetfulKeeper) Recall() map[string][]byte { return nil }
+func (forgetfulSaver) Save(string, any)          {}
+func (forgetfulSaver) Recall() map[string][]byte { return nil }
 
 // A director checks one server in virtual time. It is its own probe.
 type director struct {
@@ -52,7 +52,7 @@ func newClusterDownIf(t *testing.T, votes int, finds ...checks.Result) (c voters
 		d := &director{fakeLoop: newLoop(), finds: result}
 		name := fmt.Sprint("lb", i+1)
 		group := cluster.New(cluster.Options{
-			Name: name, Log: d.set.Log, Journal: &history.Log{}, Keeper: forgetfulKeeper{}, Dial: etcd.Dialer(name),
+			Name: name, Log: d.set.Log, History: &history.Log{}, Saver: forgetfulSaver{}, Dial: etcd.Dialer(name),
 		})
 		var running sync.WaitGroup
 		running.Go(func() { group.Run(t.Context()) })
@@ -119,7 +119,7 @@ func TestADirectorThatChangesItsClusterForgetsTheOldVotes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, refused, passed)
 
-		c[0].set.UseGroup(cluster.New(cluster.Options{Keeper: forgetfulKeeper{}}))
+		c[0].set.UseGroup(cluster.New(cluster.Options{Saver: forgetfulSaver{}}))
 		c.settle()
 
 		expect(t, "the state", c[0].monitor.State(), stateDown)
@@ -176,7 +176,7 @@ func TestACheckSavesItsMemoryWhileTheVerdictReplacesItsResult(t *testing.T) {
 		c[0].finds = checks.Result{Outcome: checks.Unknown, Memory: "drain"}
 		c.settle()
 
-		expect(t, "the saved memory", c[0].monitor.Kept().Memory, "drain")
+		expect(t, "the saved memory", c[0].monitor.Saved().Memory, "drain")
 	})
 }
 

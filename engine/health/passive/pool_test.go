@@ -125,7 +125,7 @@ func (p *pool) add(r response, change func(*model.Server)) {
 	srv := server.New(&p.service, server.Declaration{Server: decl})
 	srv.Assign(p.monitors, time.Now())
 	srv.Assume(model.StateUp, "")
-	srv.Update(model.Mark{}, time.Now())
+	srv.Update(model.AdminState{}, time.Now())
 	p.servers = append(p.servers, srv)
 	p.apps = append(p.apps, app)
 }

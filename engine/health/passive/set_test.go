@@ -103,7 +103,7 @@ func TestAServerWithStickyClientsIsSuspectIfItRefusesAfterAStall(t *testing.T) {
 func TestServersOutOfRotationAreNeitherSuspectsNorPeers(t *testing.T) {
 	for drained := range 2 {
 		inPool(t, []response{refuses, passes}, nil, func(p *pool) {
-			p.servers[drained].Update(model.Mark{Kind: model.MarkDrain}, time.Now())
+			p.servers[drained].Update(model.AdminState{Kind: model.AdminDrain}, time.Now())
 			p.signalFirst(Refusal, time.Second)
 			p.expectVerdicts("")
 		})

@@ -11,7 +11,7 @@ import (
 
 // A Combiner is called only once every check has a result. A passive check cannot be asked for one, so the wait may last
 // for its whole timeout, and the other checks count for nothing meanwhile. The last report is therefore saved; see
-// [model.KeptCheck.Reported]. A report is never made up, because the Combiner may take a server down for what it says.
+// [model.SavedCheck.Reported]. A report is never made up, because the Combiner may take a server down for what it says.
 
 // missingReport names the first passive check that keeps a Combiner from being called. It returns "" if there is none.
 func missingReport(all []*monitor.Monitor) string {
@@ -45,8 +45,8 @@ func (c *combinerState) ignoresFailure(all []*monitor.Monitor) bool {
 }
 
 // hasCurrentReport reports whether the saved checks have a report for the check with an ID that has not expired.
-func hasCurrentReport(saved []model.KeptCheck, id string, lifetime time.Duration, now time.Time) bool {
-	return slices.ContainsFunc(saved, func(kept model.KeptCheck) bool {
+func hasCurrentReport(saved []model.SavedCheck, id string, lifetime time.Duration, now time.Time) bool {
+	return slices.ContainsFunc(saved, func(kept model.SavedCheck) bool {
 		// The time of a timeout is when the report expired, not when it arrived.
 		hasExpired := kept.Cause == checks.Timeout || now.Sub(kept.At).Abs() >= lifetime
 		return kept.Reported && kept.ID == id && !hasExpired
@@ -54,7 +54,7 @@ func hasCurrentReport(saved []model.KeptCheck, id string, lifetime time.Duration
 }
 
 // withRenewedReports returns a copy of the saved checks in which each report has just arrived.
-func withRenewedReports(saved []model.KeptCheck, now time.Time) []model.KeptCheck {
+func withRenewedReports(saved []model.SavedCheck, now time.Time) []model.SavedCheck {
 	renewed := slices.Clone(saved)
 	for i := range renewed {
 		if renewed[i].Reported {

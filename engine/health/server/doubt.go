@@ -114,7 +114,7 @@ func (srv *Server) CanFinish() bool {
 	if srv.isFull {
 		return srv.health == model.StateDown
 	}
-	if srv.IsMarked() && srv.WasOverruled() {
+	if srv.IsTakenOut() && srv.WasOverruled() {
 		return !srv.IsDead()
 	}
 	return srv.FailsOnlyInRegistry()

@@ -65,7 +65,7 @@ func (srv *Server) isInScope(before model.State) bool {
 		return true
 	}
 	wasUsable := before == model.StateUp || srv.stillResponds
-	return srv.service.FailOpen >= model.FailOpenBesideHealthy && wasUsable && !srv.IsMarked()
+	return srv.service.FailOpen >= model.FailOpenBesideHealthy && wasUsable && !srv.IsTakenOut()
 }
 
 // HasHealthPage reports whether the server has an HTTP check on the clients' port, and so is a web server.
@@ -113,7 +113,7 @@ func (srv *Server) isUnreached() bool {
 }
 
 // restoreResponse continues after a restart that has kept the server's saved health.
-func (srv *Server) restoreResponse(saved *model.KeptServer, inRotation bool) {
+func (srv *Server) restoreResponse(saved *model.SavedServer, inRotation bool) {
 	srv.stillResponds = srv.service.FailOpen != model.FailOpenNever && srv.health == model.StateDown && inRotation
 	srv.port = saved.Port
 	if saved.Busy {

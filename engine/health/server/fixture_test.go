@@ -35,9 +35,9 @@ var (
 	// halfWeight is a pass that advises half of the configured weight.
 	halfWeight = checks.Result{Outcome: checks.Pass, Advice: checks.Advice{Kind: checks.ScaleWeight, Value: 50}}
 
-	noMark      = model.Mark{}
-	drain       = model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator, Why: "deploy"}
-	maintenance = model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerOperator}
+	noAdminState = model.AdminState{}
+	drain        = model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator, Why: "deploy"}
+	maintenance  = model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerOperator}
 )
 
 // An option changes the declaration of a server under test.
@@ -153,7 +153,7 @@ func (f *fixture) reload(t *testing.T, options ...option) {
 // wait updates the server after d has passed.
 func (f *fixture) wait(d time.Duration) Change {
 	time.Sleep(d)
-	return f.Update(f.Mark(), time.Now())
+	return f.Update(f.AdminState(), time.Now())
 }
 
 // report gives the first result to the first check, the second to the second, and so on.
@@ -165,7 +165,7 @@ func (f *fixture) report(perCheck ...checks.Result) Change {
 	return f.wait(0)
 }
 
-func (f *fixture) mark(m model.Mark) Change {
+func (f *fixture) adminState(m model.AdminState) Change {
 	time.Sleep(time.Second)
 	return f.Update(m, time.Now())
 }

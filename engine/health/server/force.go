@@ -13,7 +13,7 @@ import (
 // alone, so everything that the checks find out meanwhile is known when the force ends.
 type force struct {
 	// command is nil unless the server is forced.
-	command *model.CommandRecord
+	command *model.OverrideRecord
 
 	// isDead is what [Server.IsDead] reported at the last update.
 	isDead bool
@@ -29,7 +29,7 @@ type force struct {
 }
 
 // SetForce stores the command that makes the server count as up, or nil. The state follows at the next [Server.Update].
-func (srv *Server) SetForce(command *model.CommandRecord) {
+func (srv *Server) SetForce(command *model.OverrideRecord) {
 	if command != nil {
 		srv.ensureHistory().force.command = command
 	} else if srv.history != nil {
@@ -88,7 +88,7 @@ func (srv *Server) WasOverruled() bool { return srv.history != nil && srv.histor
 // ForgetForce is called when a decision has seen the server as it is now, so that it owes no new clients to a force that
 // has ended. A drained server still has the old ones.
 func (srv *Server) ForgetForce() {
-	if srv.WasOverruled() && !srv.IsForced() && !srv.IsMarked() {
+	if srv.WasOverruled() && !srv.IsForced() && !srv.IsTakenOut() {
 		srv.history.force.wasOverruled = false
 	}
 }

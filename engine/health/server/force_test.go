@@ -12,7 +12,7 @@ import (
 )
 
 func (f *fixture) force() {
-	f.SetForce(&model.CommandRecord{})
+	f.SetForce(&model.OverrideRecord{})
 	f.wait(0)
 }
 

@@ -29,7 +29,7 @@ type history struct {
 	// overload is documented at [Server.overload].
 	overload *overload
 
-	// failsAloneSince is [model.KeptServer.FailsAloneSince].
+	// failsAloneSince is [model.SavedServer.FailsAloneSince].
 	failsAloneSince time.Time
 
 	// isSameRun is true if, at the last update, a check passed in the run in which it had found the server a standby.
@@ -75,20 +75,20 @@ func (h *history) beginStartup(now time.Time, grace time.Duration) {
 	h.wasOut = true
 }
 
-// recordMarkChange updates the history just before next replaces the mark in effect.
-func (srv *Server) recordMarkChange(next model.Mark, now time.Time) {
-	// A server may have been restarted while it was marked, so the end of a mark begins a startup. The mark of a remedy
-	// (an automatic repair) is an exception, because a remedy has its own delay between two attempts.
-	current := srv.Mark()
-	markEnds := srv.IsMarked() && current.Owner != next.Owner
-	if markEnds && current.Owner != model.OwnerRemedy {
+// recordAdminStateChange updates the history just before next replaces the admin state in effect.
+func (srv *Server) recordAdminStateChange(next model.AdminState, now time.Time) {
+	// A server may have been restarted while it was taken out, so the end of an admin state begins a startup. The admin state
+	// of a remedy (an automatic repair) is an exception, because a remedy has its own delay between two attempts.
+	current := srv.AdminState()
+	adminStateEnds := srv.IsTakenOut() && current.Owner != next.Owner
+	if adminStateEnds && current.Owner != model.OwnerRemedy {
 		srv.ensureHistory().beginStartup(now, graceAfter(current, now))
 	}
 }
 
-// graceAfter returns how long a server may take to start when a mark ends. The drain of an interrupted roll has used up
-// its grace when it expires, so a server that is still dead is then reported and repaired like any other.
-func graceAfter(m model.Mark, now time.Time) time.Duration {
+// graceAfter returns how long a server may take to start when an admin state ends. The drain of an interrupted roll has
+// used up its grace when it expires, so a server that is still dead is then reported and repaired like any other.
+func graceAfter(m model.AdminState, now time.Time) time.Duration {
 	hasExpired := !m.Expires.IsZero() && !now.Before(m.Expires)
 	if hasExpired && m.RollStopped != "" {
 		return 0
@@ -102,7 +102,7 @@ func (srv *Server) updateHistory(now time.Time) (justConfirmed bool) {
 	// A standby has not failed. A failure that only the registry has seen so far does not count yet either, because the
 	// server's own checks may still find that it has become a standby.
 	hasFailed := srv.failed && !srv.HasOtherRole() && !srv.registry.hasJustFailed()
-	isOut := srv.IsMarked() || hasFailed
+	isOut := srv.IsTakenOut() || hasFailed
 	if !isOut && srv.history == nil {
 		return false
 	}
@@ -144,7 +144,7 @@ func (h *history) recordHealthy(now time.Time) {
 func (srv *Server) IsUnconfirmed() bool { return srv.history != nil && srv.history.unconfirmed }
 
 // restoreHistory replaces the history with the saved one. A saved startup has to be confirmed again.
-func (srv *Server) restoreHistory(saved *model.KeptServer) {
+func (srv *Server) restoreHistory(saved *model.SavedServer) {
 	restored := history{
 		startup:     saved.Startup,
 		returned:    saved.Returned,

@@ -49,11 +49,11 @@ func TestTheEndOfAMarkBeginsAStartupUnlessARemedySetIt(t *testing.T) {
 			model.OwnerRemedy:   false,
 		} {
 			f := after(t, results(pass))
-			f.mark(model.Mark{Kind: model.MarkDrain, Owner: owner})
+			f.adminState(model.AdminState{Kind: model.AdminDrain, Owner: owner})
 			f.report(pass)
 			expect(t, string(owner)+": startup while marked", f.View(nil).Startup, nil)
 
-			f.mark(noMark)
+			f.adminState(noAdminState)
 
 			expect(t, string(owner)+": has a startup", f.View(nil).Startup != nil, want)
 		}
@@ -63,12 +63,12 @@ func TestTheEndOfAMarkBeginsAStartupUnlessARemedySetIt(t *testing.T) {
 func TestALaterResumeDoesNotShortenAGrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := after(t, results(fail))
-		f.mark(model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator, Grace: time.Hour})
-		f.mark(noMark)
+		f.adminState(model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator, Grace: time.Hour})
+		f.adminState(noAdminState)
 		awaited := time.Now().Add(time.Hour)
 
-		f.mark(drain)
-		f.mark(noMark)
+		f.adminState(drain)
+		f.adminState(noAdminState)
 
 		expect(t, "startup", f.View(nil).Startup, &model.Startup{Since: time.Now(), Awaited: awaited})
 	})
@@ -87,10 +87,10 @@ func TestTheDrainOfAnInterruptedRollUsesUpItsGrace(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := after(t, results(fail))
 			expires := time.Now().Add(time.Minute)
-			f.mark(model.Mark{Kind: model.MarkDrain, Owner: model.OwnerPolicy, RollStopped: tt.cause, Grace: time.Minute, Expires: expires})
+			f.adminState(model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerPolicy, RollStopped: tt.cause, Grace: time.Minute, Expires: expires})
 			time.Sleep(tt.endsIn)
 
-			f.mark(noMark)
+			f.adminState(noAdminState)
 
 			expect(t, "grace after "+tt.endsIn.String()+" "+tt.cause, !f.View(nil).Startup.Awaited.IsZero(), tt.hasGrace)
 		})
@@ -107,8 +107,8 @@ func TestAChangeOfRoleIsNoReturn(t *testing.T) {
 func TestThePolicySeesTheFirstFreshResultOfAResumedStandby(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := after(t, results(standby))
-		f.mark(drain)
-		f.mark(noMark)
+		f.adminState(drain)
+		f.adminState(noAdminState)
 
 		expect(t, "first result changes something", f.report(standby).Any, true)
 		expect(t, "second result changes something", f.report(standby).Any, false)
@@ -120,8 +120,8 @@ func TestAStartupSurvivesARestartAndMustBeConfirmedAgain(t *testing.T) {
 		before := newFixture(t, declare(1))
 		before.BeginStartup(time.Now())
 		before.report(standby)
-		before.mark(drain)
-		before.mark(noMark)
+		before.adminState(drain)
+		before.adminState(noAdminState)
 		saved := before.Saved(nil)
 
 		f := restart(t, &saved, inKernel{})
@@ -151,7 +151,7 @@ func TestOnlyFailuresCountAsDowntimeAndFailedChecks(t *testing.T) {
 		expect(t, "downtime of a standby", downtime(), 11*time.Second)
 
 		f.report(fail)
-		f.mark(maintenance)
+		f.adminState(maintenance)
 		f.wait(time.Minute)
 		f.reload(t)
 		expect(t, "downtime after maintenance and a reload", downtime(), 12*time.Second)

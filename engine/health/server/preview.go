@@ -16,12 +16,13 @@ func (srv *Server) UseResults(ctx context.Context, checks []*monitor.Monitor) {
 		result := Combine(ctx, srv.decl.Combiner, srv.View(nil))
 		srv.combined.update(result, time.Now())
 	}
-	srv.Update(model.Mark{}, time.Now())
+	srv.Update(model.AdminState{}, time.Now())
 }
 
-// Supposing returns a copy of the server as it would be with another mark and force, which may be zero and nil, if its
-// checks confirmed their present results. The copy shares the checks, so it may only be read, and only in the loop.
-func (srv *Server) Supposing(mark model.Mark, force *model.CommandRecord, now time.Time) *Server {
+// Supposing returns a copy of the server as it would be with another admin state and force, which may be zero and nil,
+// if its checks confirmed their present results. The copy shares the checks, so it may only be read, and only in the
+// loop.
+func (srv *Server) Supposing(adminState model.AdminState, force *model.OverrideRecord, now time.Time) *Server {
 	supposed := *srv
 	supposed.history = copyOf(srv.history)
 	supposed.recovery = copyOf(srv.recovery)
@@ -30,13 +31,13 @@ func (srv *Server) Supposing(mark model.Mark, force *model.CommandRecord, now ti
 	}
 
 	supposed.resumedAt = nil
-	supposed.SetMark(mark)
+	supposed.SetAdminState(adminState)
 	supposed.SetForce(force)
 	supposed.updateForceEffect()
 	if supposed.IsForced() {
 		supposed.history.force.isDead = supposed.IsDead()
 	}
-	supposed.state = mark.State(supposed.Health())
+	supposed.state = adminState.State(supposed.Health())
 	supposed.updateResponse(srv.state, now)
 	supposed.updateWeight(now)
 	return &supposed

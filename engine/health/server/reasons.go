@@ -14,15 +14,15 @@ import (
 // Reasons returns the rules that have given the server its state. It returns none for a server that is simply up.
 func (srv *Server) Reasons(now time.Time) reason.List {
 	switch {
-	case srv.IsMarked():
-		return reason.List{ruleOfMark(srv.Mark()).With(srv.reason)}
+	case srv.IsTakenOut():
+		return reason.List{ruleOfAdminState(srv.AdminState()).With(srv.reason)}
 	case srv.HasForce():
 		return reason.List{reason.Forced.With(srv.reason)}
 	}
 	return srv.reasonsOfHealth(now)
 }
 
-// reasonsOfHealth returns the rules that apply unless a mark or a force overrules them.
+// reasonsOfHealth returns the rules that apply unless an admin state or a force overrules them.
 func (srv *Server) reasonsOfHealth(now time.Time) (all reason.List) {
 	raw := srv.currentRawHealth()
 	switch {
@@ -58,15 +58,15 @@ func withResult(rule reason.Reason, cause string) reason.Reason {
 	return rule.With(cause)
 }
 
-func ruleOfMark(mark model.Mark) reason.Reason {
+func ruleOfAdminState(adminState model.AdminState) reason.Reason {
 	switch {
-	case mark.Owner.Kind() == model.OwnerWindow:
+	case adminState.Owner.Kind() == model.OwnerWindow:
 		return reason.Window
-	case mark.Owner.Kind() == model.OwnerClosure:
+	case adminState.Owner.Kind() == model.OwnerClosure:
 		return reason.Closed
-	case mark.Owner.Kind() == model.OwnerSource:
+	case adminState.Owner.Kind() == model.OwnerSource:
 		return reason.ListedOut
-	case mark.Kind == model.MarkDrain:
+	case adminState.Kind == model.AdminDrain:
 		return reason.Drain
 	}
 	return reason.Maintenance

@@ -78,7 +78,7 @@ func (srv *Server) startRecovery(before snapshot, now time.Time) {
 // recordRepair saves the slow start of a server that recovers during a drain for the time when it is resumed.
 func (srv *Server) recordRepair(before snapshot) {
 	hasRecovered := before.failed && !srv.failed
-	if !hasRecovered || !srv.IsMarked() || srv.decl.SlowStart == 0 {
+	if !hasRecovered || !srv.IsTakenOut() || srv.decl.SlowStart == 0 {
 		return
 	}
 	if srv.recovery == nil {

@@ -58,11 +58,11 @@ func TestASlowStartRaisesTheWeightGradually(t *testing.T) {
 
 func TestOnlyAColdServerStartsSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		resume := func(m model.Mark) func(*fixture) {
+		resume := func(m model.AdminState) func(*fixture) {
 			return func(f *fixture) {
 				f.report(pass)
-				f.mark(m)
-				f.mark(noMark)
+				f.adminState(m)
+				f.adminState(noAdminState)
 			}
 		}
 		for name, tt := range map[string]struct {
@@ -75,9 +75,9 @@ func TestOnlyAColdServerStartsSlowly(t *testing.T) {
 			"after a drain":     {resume(drain), false},
 			"repaired during a drain": {func(f *fixture) {
 				f.report(fail)
-				f.mark(drain)
+				f.adminState(drain)
 				f.report(pass)
-				f.mark(noMark)
+				f.adminState(noAdminState)
 			}, true},
 		} {
 			f := after(t, nil, withSlowStart)
@@ -97,7 +97,7 @@ func TestAServerWithoutHoldDownOrSlowStartNeedsNoTimer(t *testing.T) {
 		expect(t, "timer", f.RecoveryTimer(), nil)
 
 		restored := newFixture(t, declare(1, withHoldDown))
-		restored.RestoreSettings(&model.KeptServer{}, time.Now())
+		restored.RestoreSettings(&model.SavedServer{}, time.Now())
 		expect(t, "timer after a restart without flaps", restored.RecoveryTimer(), nil)
 	})
 }

@@ -24,7 +24,7 @@ type registryResult struct {
 	// doubt is set if failing is true, but is weak evidence.
 	doubt model.Doubt
 
-	// isAbandoned is [model.Member.Abandoned].
+	// isAbandoned is [model.DynamicServer.Abandoned].
 	isAbandoned bool
 
 	// needsUpdate is true if failing or doubt has changed since the last [Server.Update].
@@ -88,7 +88,7 @@ func (srv *Server) AwaitRegistry(now time.Time) {
 
 // restoreRegistryWait continues the wait of [Server.AwaitRegistry] after a restart, with its original deadline. If the
 // clock has been set back, the wait begins now, so that it is never longer than usual.
-func (srv *Server) restoreRegistryWait(saved *model.KeptServer, now time.Time) {
+func (srv *Server) restoreRegistryWait(saved *model.SavedServer, now time.Time) {
 	wasStarting := saved.Startup != nil && saved.Health == model.StateUnknown
 	if wasStarting {
 		srv.AwaitRegistry(schedule.Earliest(saved.Startup.Since, now))

@@ -20,7 +20,7 @@ func (srv *Server) IsResuming() bool { return srv.resumedAt != nil }
 // ends that, as at a start. A server that was already silent is not worth another timeout.
 func (srv *Server) AwaitsResultSince(t time.Time) bool {
 	lacksResult := srv.IsResuming() || srv.IsUnconfirmed()
-	if !lacksResult || srv.IsMarked() {
+	if !lacksResult || srv.IsTakenOut() {
 		return false
 	}
 	hasJustFailed := func(m *monitor.Monitor) bool { return m.IsFalling() && !m.At().Before(t) }
@@ -34,13 +34,13 @@ func hadNoResponse(m *monitor.Monitor) bool {
 	return last.Outcome == checks.Fail && isSilence
 }
 
-// updateResuming updates [Server.IsResuming] just before next replaces the mark in effect.
-func (srv *Server) updateResuming(next model.Mark, now time.Time) {
+// updateResuming updates [Server.IsResuming] just before next replaces the admin state in effect.
+func (srv *Server) updateResuming(next model.AdminState, now time.Time) {
 	if next.Kind != "" {
 		srv.resumedAt = nil
 		return
 	}
-	if srv.IsMarked() {
+	if srv.IsTakenOut() {
 		srv.resumedAt = new(now)
 	}
 	if !srv.IsResuming() {

@@ -11,11 +11,11 @@ func TestAResumedServerWaitsForAFreshPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := after(t, results(pass))
 
-		f.mark(drain)
+		f.adminState(drain)
 		expect(t, "state while drained", f.State(), model.StateDraining)
 		expect(t, "reason while drained", f.Reason(), "deploy")
 
-		f.mark(noMark)
+		f.adminState(noAdminState)
 		expect(t, "state after the resume", f.State(), model.StateUnknown)
 
 		expect(t, "fresh pass", f.report(pass), Change{Any: true, Turned: true, Old: model.StateDraining})
@@ -29,8 +29,8 @@ func TestAResumedServerDoesNotWaitIfItIsDownOrHasNoChecks(t *testing.T) {
 			model.StateDown: after(t, results(fail)),
 			model.StateUp:   after(t, nil, withChecks(0)),
 		} {
-			f.mark(drain)
-			f.mark(noMark)
+			f.adminState(drain)
+			f.adminState(noAdminState)
 
 			expect(t, "state", f.State(), want)
 		}
@@ -42,8 +42,8 @@ func TestAResumedServerWaitsForItsCombinerToSeeFreshResults(t *testing.T) {
 		f := after(t, nil, withChecks(2), withCombiner)
 		f.report(pass, fail)
 		f.combine(pass)
-		f.mark(drain)
-		f.mark(noMark)
+		f.adminState(drain)
+		f.adminState(noAdminState)
 
 		f.combine(pass)
 		expect(t, "resuming after combining old results", f.IsResuming(), true)
@@ -57,14 +57,14 @@ func TestAResumedServerWaitsForItsCombinerToSeeFreshResults(t *testing.T) {
 func TestMarksOfOtherOwnersAreRemembered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := after(t, results(pass))
-		window := model.Mark{Kind: model.MarkDrain, Owner: model.OwnerWindow}
-		expect(t, "mark before", f.MarkOf(model.OwnerWindow), noMark)
+		window := model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerWindow}
+		expect(t, "mark before", f.AdminStateOf(model.OwnerWindow), noAdminState)
 
-		f.mark(maintenance)
-		f.SetOtherMarks([]model.Mark{window})
+		f.adminState(maintenance)
+		f.SetOtherAdminStates([]model.AdminState{window})
 
-		expect(t, "mark of the window", f.MarkOf(model.OwnerWindow), window)
+		expect(t, "mark of the window", f.AdminStateOf(model.OwnerWindow), window)
 		expect(t, "owners", f.View(nil).Owners(), []model.Owner{model.OwnerOperator, model.OwnerWindow})
-		expect(t, "saved marks", f.Saved(nil).OtherMarks, []model.Mark{window})
+		expect(t, "saved marks", f.Saved(nil).OtherAdminStates, []model.AdminState{window})
 	})
 }

@@ -32,7 +32,7 @@ type ruleInputs struct {
 
 // firstFailure returns the index of the first check that is down, or noCheck. It skips each part of the rule that is
 // meant for another role, with all of its checks.
-func (s ruleInputs) firstFailure(rule *model.Rule) int {
+func (s ruleInputs) firstFailure(rule *model.CheckGroup) int {
 	for _, part := range rule.Parts {
 		isForOtherRole := isDown(part, s.byRole)
 		if isForOtherRole || !isDown(part, s.actual) {
@@ -46,7 +46,7 @@ func (s ruleInputs) firstFailure(rule *model.Rule) int {
 	return noCheck
 }
 
-func isDown(part model.Part, stateOf func(check int) model.State) bool {
+func isDown(part model.CheckGroupItem, stateOf func(check int) model.State) bool {
 	if part.Rule == nil {
 		return stateOf(part.Check) == model.StateDown
 	}

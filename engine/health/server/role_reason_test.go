@@ -9,16 +9,18 @@ import (
 )
 
 func TestAServerGetsTheReasonOfTheCheckForItsOwnRole(t *testing.T) {
-	needing := func(least int, parts ...model.Part) *model.Rule { return &model.Rule{Least: least, Parts: parts} }
-	at := func(i int) model.Part { return model.Part{Check: i} }
+	needing := func(least int, parts ...model.CheckGroupItem) *model.CheckGroup {
+		return &model.CheckGroup{Least: least, Parts: parts}
+	}
+	at := func(i int) model.CheckGroupItem { return model.CheckGroupItem{Check: i} }
 	either := needing(1, at(0), at(1))
-	eitherPair := needing(1, model.Part{Rule: needing(2, at(0), at(1))}, model.Part{Rule: needing(2, at(2), at(3))})
+	eitherPair := needing(1, model.CheckGroupItem{Rule: needing(2, at(0), at(1))}, model.CheckGroupItem{Rule: needing(2, at(2), at(3))})
 	lags := checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: "lags"}
 	orphanedStandby := orphan
 	orphanedStandby.Standby = true
 
 	for name, tt := range map[string]struct {
-		rule    *model.Rule
+		rule    *model.CheckGroup
 		results []checks.Result
 		want    string
 	}{

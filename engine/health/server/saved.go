@@ -20,8 +20,8 @@ func Truncate(text string) string { return text[:min(len(text), maxSavedText)] }
 
 // Saved returns the state of the server that must survive a restart. To avoid an allocation, the result reuses
 // the memory of the slice spare if that is large enough.
-func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
-	saved := model.KeptServer{
+func (srv *Server) Saved(spare []model.SavedCheck) model.SavedServer {
+	saved := model.SavedServer{
 		Addr:     srv.Addr(),
 		State:    srv.state,
 		Health:   srv.health,
@@ -37,7 +37,7 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 		Checks:   slices.Grow(spare[:0], len(srv.checks)),
 	}
 	for _, m := range srv.checks {
-		check := m.Kept()
+		check := m.Saved()
 		check.Reason = Truncate(check.Reason)
 		check.Memory = Truncate(check.Memory)
 		saved.Checks = append(saved.Checks, check)
@@ -45,15 +45,15 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 
 	if srv.removed {
 		tags := cmp.Or(srv.decl.Tags, srv.service.DeclaredTags[saved.Addr])
-		member := model.Member{Addr: saved.Addr, Name: srv.Name(), Weight: saved.Declared, Tags: tags}
-		saved.Removed = &model.Added{Origin: srv.Origin(), Member: member}
+		member := model.DynamicServer{Addr: saved.Addr, Name: srv.Name(), Weight: saved.Declared, Tags: tags}
+		saved.Removed = &model.Added{Origin: srv.Origin(), DynamicServer: member}
 	}
 	if srv.combined != nil {
 		saved.Combined = srv.combined.saved()
 	}
 	if srv.marks != nil {
-		saved.Mark = new(srv.marks.inEffect)
-		saved.OtherMarks = srv.marks.others
+		saved.AdminState = new(srv.marks.inEffect)
+		saved.OtherAdminStates = srv.marks.others
 	}
 	if h := srv.history; h != nil {
 		saved.Startup = h.startup
@@ -73,9 +73,9 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 	return saved
 }
 
-func (c *combinerState) saved() *model.KeptCheck {
+func (c *combinerState) saved() *model.SavedCheck {
 	result := c.resultToSave()
-	return &model.KeptCheck{
+	return &model.SavedCheck{
 		State:   c.state,
 		Advice:  c.advice,
 		Reason:  Truncate(result.Reason),
@@ -88,7 +88,7 @@ func (c *combinerState) saved() *model.KeptCheck {
 
 // Former returns a server that the kernel still has after a restart, but that no longer belongs to its service. The
 // result has only what is needed to remove it properly: its health and its drain time. It is nil if saved is nil.
-func Former(service *model.Service, d ipvs.Destination, saved *model.KeptServer) *Server {
+func Former(service *model.Service, d ipvs.Destination, saved *model.SavedServer) *Server {
 	if saved == nil {
 		return nil
 	}
@@ -114,7 +114,7 @@ const WasInRotation = "in rotation when LuaVS started"
 //
 // The argument inRotation says whether the kernel sends the server clients, which is evidence that it is up. That does
 // not hold if postponed is true, which means that [model.Service.MaxChange] had only delayed its removal.
-func (srv *Server) Restore(saved *model.KeptServer, inRotation, postponed bool) {
+func (srv *Server) Restore(saved *model.SavedServer, inRotation, postponed bool) {
 	switch chooseHealthSource(saved, inRotation && !postponed) {
 	case fromKernel:
 		srv.Assume(model.StateUp, WasInRotation)
@@ -155,7 +155,7 @@ const (
 //	down           yes                             yes           saved
 //	down           no                              yes           kernel, because it has come up since, unless by force
 //	down           either                          no            saved
-func chooseHealthSource(saved *model.KeptServer, inRotation bool) healthSource {
+func chooseHealthSource(saved *model.SavedServer, inRotation bool) healthSource {
 	if saved == nil || saved.Health == model.StateUnknown {
 		if inRotation {
 			return fromKernel
@@ -177,16 +177,16 @@ func chooseHealthSource(saved *model.KeptServer, inRotation bool) healthSource {
 }
 
 // restoreHealth continues with the saved health of the server, its checks and its Combiner.
-func (srv *Server) restoreHealth(saved *model.KeptServer) {
+func (srv *Server) restoreHealth(saved *model.SavedServer) {
 	srv.state = saved.State
 	srv.health = saved.Health
 	srv.since = saved.Since
 	srv.reason = saved.Reason
 	srv.failed = saved.Failed
 
-	// The server's drain or maintenance may have ended while the process was down. It must then pass its checks before
-	// it returns. The zero time accepts any pass in this process, and Update clears it if the mark is still there.
-	if saved.State.IsMarked() {
+	// The server's drain or maintenance may have ended while the process was down. It must then pass its checks before it
+	// returns. The zero time accepts any pass in this process, and Update clears it if the admin state is still there.
+	if saved.State.IsTakenOut() {
 		srv.resumedAt = &time.Time{}
 	}
 
@@ -207,8 +207,8 @@ func (srv *Server) restoreHealth(saved *model.KeptServer) {
 
 // savedCheck returns the saved checks among which the check at index i looks for its ID. Checks that differ only in
 // their timing have the same ID, so the one at its own position has priority.
-func (srv *Server) savedCheck(i int, saved *model.KeptServer) []model.KeptCheck {
-	isAtSamePosition := i < len(saved.Checks) && saved.Checks[i].ID == srv.checks[i].KeptID()
+func (srv *Server) savedCheck(i int, saved *model.SavedServer) []model.SavedCheck {
+	isAtSamePosition := i < len(saved.Checks) && saved.Checks[i].ID == srv.checks[i].SavedID()
 	if isAtSamePosition {
 		return saved.Checks[i : i+1]
 	}
@@ -218,7 +218,7 @@ func (srv *Server) savedCheck(i int, saved *model.KeptServer) []model.KeptCheck 
 // checkToRestore is like [Server.savedCheck], but makes a report count as new, for a Combiner that looks at its age. No
 // report could arrive while the process was down, and the saved time may be that of a much earlier one. A server that
 // was down keeps the saved time, because the age of its report may be what keeps it out.
-func (srv *Server) checkToRestore(i int, saved *model.KeptServer) []model.KeptCheck {
+func (srv *Server) checkToRestore(i int, saved *model.SavedServer) []model.SavedCheck {
 	kept := srv.savedCheck(i, saved)
 	if saved.Health == model.StateDown || !isPassive(srv.checks[i]) {
 		return kept
@@ -228,7 +228,7 @@ func (srv *Server) checkToRestore(i int, saved *model.KeptServer) []model.KeptCh
 
 // restore continues with the saved state, unless the Combiner already has a newer one. If the server had no Combiner
 // when it was saved, the state starts from its health.
-func (c *combinerState) restore(saved *model.KeptServer) {
+func (c *combinerState) restore(saved *model.SavedServer) {
 	if c.hasResult {
 		return
 	}
@@ -250,15 +250,15 @@ func (srv *Server) AwaitPass() { srv.mustPass = true }
 // that a [model.Gate] suspends would then count as up without having run. If the server was saved as down, such a
 // check therefore continues from its saved state. So does the check of an agent that has taken the server out, because
 // the agent need not repeat that, and a report that has not expired, because a Combiner cannot be called without it.
-func (srv *Server) RestoreSuspended(saved *model.KeptServer, now time.Time) {
+func (srv *Server) RestoreSuspended(saved *model.SavedServer, now time.Time) {
 	if saved == nil {
 		return
 	}
 	for i, m := range srv.checks {
 		kept := srv.savedCheck(i, saved)
 		isSuspendedDown := saved.Health == model.StateDown && m.IsSuspended(now)
-		hasNeededReport := srv.combined != nil && hasCurrentReport(kept, m.KeptID(), srv.decl.Checks[i].ReportTimeout(), now)
-		if isSuspendedDown || hasNeededReport || agentKeepsOut(kept, m.KeptID()) {
+		hasNeededReport := srv.combined != nil && hasCurrentReport(kept, m.SavedID(), srv.decl.Checks[i].ReportTimeout(), now)
+		if isSuspendedDown || hasNeededReport || agentKeepsOut(kept, m.SavedID()) {
 			m.Restore(srv.checkToRestore(i, saved), saved.Health, saved.Reason)
 		}
 	}
@@ -266,7 +266,7 @@ func (srv *Server) RestoreSuspended(saved *model.KeptServer, now time.Time) {
 
 // RestoreMonitored keeps a restart from raising or ending the alert of a server that is only monitored. It does not
 // restore the server's health: handlers rely on a first event up or down, and policies on a result behind it.
-func (srv *Server) RestoreMonitored(saved *model.KeptServer, now time.Time) {
+func (srv *Server) RestoreMonitored(saved *model.SavedServer, now time.Time) {
 	if saved == nil {
 		return
 	}
@@ -287,7 +287,7 @@ func (srv *Server) RestoreMonitored(saved *model.KeptServer, now time.Time) {
 }
 
 // agentKeepsOut reports whether the saved check with an ID remembers a response that gives its server no clients.
-func agentKeepsOut(saved []model.KeptCheck, id string) bool {
+func agentKeepsOut(saved []model.SavedCheck, id string) bool {
 	for _, check := range saved {
 		if check.ID == id && check.Memory != "" {
 			isDrained := check.Advice.Kind != checks.NoAdvice && check.Advice.Value == 0
@@ -299,7 +299,7 @@ func agentKeepsOut(saved []model.KeptCheck, id string) bool {
 
 // RestoreSettings restores everything that does not depend on the kernel's table: the server's history, its hold-down
 // and slow start, whether it is full, and a weight that a command has set. It does nothing if saved is nil.
-func (srv *Server) RestoreSettings(saved *model.KeptServer, now time.Time) {
+func (srv *Server) RestoreSettings(saved *model.SavedServer, now time.Time) {
 	if saved == nil {
 		return
 	}
@@ -321,7 +321,7 @@ func (srv *Server) RestoreSettings(saved *model.KeptServer, now time.Time) {
 }
 
 // restoreRecovery continues the saved hold-down and slow start, as far as they are still declared.
-func (srv *Server) restoreRecovery(saved *model.KeptServer, now time.Time) {
+func (srv *Server) restoreRecovery(saved *model.SavedServer, now time.Time) {
 	hasRecovery := saved.Flaps > 0 || !saved.RampSince.IsZero() || saved.Cold
 	if !hasRecovery {
 		return

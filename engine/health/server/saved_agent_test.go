@@ -23,7 +23,7 @@ func TestAnAgentKeepsItsServerOutAfterAColdStart(t *testing.T) {
 
 			f.RestoreSuspended(&saved, time.Now())
 
-			got := f.Checks()[0].Kept()
+			got := f.Checks()[0].Saved()
 			expect(t, "the state after "+line, got.State, want)
 			if want != model.StateUnknown {
 				expect(t, "the memory", got.Memory, line)

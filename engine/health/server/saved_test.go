@@ -12,26 +12,26 @@ import (
 )
 
 func TestTheKernelWinsWhereItContradictsTheSavedHealth(t *testing.T) {
-	selectedUp := &model.KeptServer{Health: model.StateUp, Serves: true}
-	selectedDown := &model.KeptServer{Health: model.StateDown, Serves: true}
+	selectedUp := &model.SavedServer{Health: model.StateUp, Serves: true}
+	selectedDown := &model.SavedServer{Health: model.StateDown, Serves: true}
 
 	for _, tt := range []struct {
 		name       string
-		saved      *model.KeptServer
+		saved      *model.SavedServer
 		inRotation bool
 		want       healthSource
 	}{
 		{"nothing saved, in rotation", nil, true, fromKernel},
 		{"nothing saved, not in rotation", nil, false, fromNothing},
-		{"saved as unknown, in rotation", &model.KeptServer{Health: model.StateUnknown}, true, fromKernel},
-		{"saved as unknown, not in rotation", &model.KeptServer{Health: model.StateUnknown}, false, fromNothing},
+		{"saved as unknown, in rotation", &model.SavedServer{Health: model.StateUnknown}, true, fromKernel},
+		{"saved as unknown, not in rotation", &model.SavedServer{Health: model.StateUnknown}, false, fromNothing},
 		{"up and selected, in rotation", selectedUp, true, fromSaved},
-		{"up and not selected, in rotation", &model.KeptServer{Health: model.StateUp}, true, fromSaved},
+		{"up and not selected, in rotation", &model.SavedServer{Health: model.StateUp}, true, fromSaved},
 		{"up and selected, not in rotation", selectedUp, false, fromNothing},
-		{"up and not selected, not in rotation", &model.KeptServer{Health: model.StateUp}, false, fromSaved},
+		{"up and not selected, not in rotation", &model.SavedServer{Health: model.StateUp}, false, fromSaved},
 		{"down and selected, in rotation", selectedDown, true, fromSaved},
-		{"down and not selected, in rotation", &model.KeptServer{Health: model.StateDown}, true, fromKernel},
-		{"down and not selected, not in rotation", &model.KeptServer{Health: model.StateDown}, false, fromSaved},
+		{"down and not selected, in rotation", &model.SavedServer{Health: model.StateDown}, true, fromKernel},
+		{"down and not selected, not in rotation", &model.SavedServer{Health: model.StateDown}, false, fromSaved},
 		{"down and selected, not in rotation", selectedDown, false, fromSaved},
 	} {
 		if got := chooseHealthSource(tt.saved, tt.inRotation); got != tt.want {
@@ -44,7 +44,7 @@ func TestTheKernelWinsWhereItContradictsTheSavedHealth(t *testing.T) {
 type inKernel struct{ inRotation, postponed bool }
 
 // restart returns the server web1 as a new process would restore it.
-func restart(t *testing.T, saved *model.KeptServer, kernel inKernel, options ...option) *fixture {
+func restart(t *testing.T, saved *model.SavedServer, kernel inKernel, options ...option) *fixture {
 	f := newFixture(t, declare(1, options...))
 	f.RestoreSettings(saved, time.Now())
 	f.Restore(saved, kernel.inRotation, kernel.postponed)
@@ -56,11 +56,11 @@ func TestAServerContinuesAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		up := new(after(t, results(pass)).Saved(nil))
 		down := new(after(t, results(fail)).Saved(nil))
-		takenOut := &model.KeptServer{Health: model.StateUp, Serves: true}
-		drained := &model.KeptServer{Health: model.StateUp, State: model.StateDraining}
+		takenOut := &model.SavedServer{Health: model.StateUp, Serves: true}
+		drained := &model.SavedServer{Health: model.StateUp, State: model.StateDraining}
 
 		for name, tt := range map[string]struct {
-			saved      *model.KeptServer
+			saved      *model.SavedServer
 			kernel     inKernel
 			state      model.State
 			passedOver bool
@@ -99,7 +99,7 @@ func TestTheStateOfACombinerSurvivesARestart(t *testing.T) {
 
 func TestASetWeightSurvivesARestartUnlessThePolicyWasEdited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		saved := &model.KeptServer{Weight: 7, Declared: 100}
+		saved := &model.SavedServer{Weight: 7, Declared: 100}
 
 		expect(t, "same policy", restart(t, saved, inKernel{}).Weight(), 7)
 		expect(t, "edited policy", restart(t, saved, inKernel{}, withWeight(30)).Weight(), 30)
@@ -172,7 +172,7 @@ func TestAServerThatIsNoLongerDeclaredKeepsItsHealthAndDrainTime(t *testing.T) {
 	destination := declare(1).Destination
 	expect(t, "without saved state", Former(nil, destination, nil), nil)
 
-	srv := Former(nil, destination, &model.KeptServer{Health: model.StateUp, Drain: time.Minute})
+	srv := Former(nil, destination, &model.SavedServer{Health: model.StateUp, Drain: time.Minute})
 	expect(t, "health", srv.Health(), model.StateUp)
 	expect(t, "drain time", srv.Declared().Drain, time.Minute)
 }

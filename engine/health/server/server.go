@@ -35,16 +35,16 @@ type Server struct {
 	// recovery is nil unless the server declares a hold-down or a slow start.
 	recovery *recovery
 
-	// marks is nil unless the server is drained or in maintenance.
-	marks *currentMarks
+	// adminStates is nil unless the server is drained or in maintenance.
+	marks *currentAdminStates
 
-	// resumedAt is when the last mark ended. It is nil unless the server is resuming; see [Server.IsResuming].
+	// resumedAt is when the last admin state ended. It is nil unless the server is resuming; see [Server.IsResuming].
 	resumedAt *time.Time
 
 	// suspension is nil unless passive health checks suspect the server.
 	suspension *model.Suspension
 
-	// history is nil until the server is added at run time, gets a mark or a force, times out or fails.
+	// history is nil until the server is added at run time, gets an admin state or a force, times out or fails.
 	history *history
 
 	// registry is nil unless the server's registry lists it as failing, or did so recently.
@@ -111,10 +111,10 @@ type Declaration struct {
 	// Failing is true if the server fails the health check of its registry.
 	Failing bool
 
-	// Doubt is [model.Member.Doubt].
+	// Doubt is [model.DynamicServer.Doubt].
 	Doubt model.Doubt
 
-	// Abandoned is [model.Member.Abandoned].
+	// Abandoned is [model.DynamicServer.Abandoned].
 	Abandoned bool
 }
 

@@ -64,9 +64,9 @@ func (srv *Server) snapshot() snapshot {
 	}
 }
 
-// Update recomputes the server's state and weight. Call it whenever one of their inputs has changed. The argument mark
-// is the drain or maintenance that is in effect from now on, or the zero Mark if there is none.
-func (srv *Server) Update(mark model.Mark, now time.Time) Change {
+// Update recomputes the server's state and weight. Call it whenever one of their inputs has changed. The argument adminState
+// is the drain or maintenance that is in effect from now on, or the zero AdminState if there is none.
+func (srv *Server) Update(adminState model.AdminState, now time.Time) Change {
 	before := srv.snapshot()
 	hadFailed := srv.Failed()
 
@@ -75,7 +75,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	}
 	srv.updateHealth(now)
 	srv.updateForceEffect()
-	srv.updateState(mark, now)
+	srv.updateState(adminState, now)
 	srv.updateRoleReason()
 	srv.updateWasStandby()
 	srv.updateOverload(now)
@@ -165,17 +165,18 @@ func (srv *Server) requirePass() {
 	}
 }
 
-// updateState stores the mark that is now in effect, and computes the state from that mark and the health.
-func (srv *Server) updateState(mark model.Mark, now time.Time) {
-	// The first two calls compare the new mark with the old one, so they must precede SetMark.
-	srv.updateResuming(mark, now)
-	srv.recordMarkChange(mark, now)
-	srv.SetMark(mark)
+// updateState stores the admin state that is now in effect, and computes the state from that admin state and the
+// health.
+func (srv *Server) updateState(adminState model.AdminState, now time.Time) {
+	// The first two calls compare the new admin state with the old one, so they must precede SetAdminState.
+	srv.updateResuming(adminState, now)
+	srv.recordAdminStateChange(adminState, now)
+	srv.SetAdminState(adminState)
 
-	state := mark.State(srv.Health())
+	state := adminState.State(srv.Health())
 	switch {
-	case srv.IsMarked():
-		srv.reason = mark.Reason(srv.health, srv.reason)
+	case srv.IsTakenOut():
+		srv.reason = adminState.Reason(srv.health, srv.reason)
 	case srv.HasForce():
 		srv.updateForce(now)
 	case srv.IsResuming():
@@ -192,8 +193,8 @@ func (srv *Server) updateState(mark model.Mark, now time.Time) {
 	}
 }
 
-// State returns the state that policies and operators see. It is draining or maintenance while the server has a mark,
-// unknown while it is resuming, and otherwise the same as its health.
+// State returns the state that policies and operators see. It is draining or maintenance while the server has an admin
+// state, unknown while it is resuming, and otherwise the same as its health.
 func (srv *Server) State() model.State {
 	if srv.IsResuming() {
 		return model.StateUnknown
@@ -201,8 +202,8 @@ func (srv *Server) State() model.State {
 	return srv.state
 }
 
-// Health returns the state according to the server's checks, its registry and its hold-down, regardless of any mark.
-// For a forced server it returns up, which is what the rotation has to assume; its view has the real health.
+// Health returns the state according to the server's checks, its registry and its hold-down, regardless of any admin
+// state. For a forced server it returns up, which is what the rotation has to assume; its view has the real health.
 func (srv *Server) Health() model.State {
 	if srv.IsForced() {
 		return model.StateUp

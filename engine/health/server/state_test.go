@@ -23,7 +23,7 @@ func TestUpdateReportsOnlyChanges(t *testing.T) {
 		expect(t, "new weight", f.report(halfWeight), advised)
 		expect(t, "failure", f.report(fail), Change{Any: true, Turned: true, Old: model.StateUp})
 
-		f.mark(drain)
+		f.adminState(drain)
 		expect(t, "new health under a mark", f.report(pass), Change{Any: true, Old: model.StateDraining})
 	})
 }
@@ -65,7 +65,7 @@ func TestTheLatestResultExplainsAServerThatIsUp(t *testing.T) {
 
 func TestARuleCanKeepAServerUpDespiteAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		either := &model.Rule{Least: 1, Parts: []model.Part{{Check: 0}, {Check: 1}}}
+		either := &model.CheckGroup{Least: 1, Parts: []model.CheckGroupItem{{Check: 0}, {Check: 1}}}
 		f := after(t, nil, withChecks(2), func(d *Declaration) { d.Rule = either })
 
 		f.report(fail, pass)

@@ -45,7 +45,7 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		Doubt:       srv.Doubt(),
 		Replaced:    srv.isDistrusted,
 		Declared:    srv.decl.Destination.Weight,
-		Mark:        srv.Mark(),
+		AdminState:  srv.AdminState(),
 		Suspect:     srv.Suspension(),
 		PassedOver:  srv.passedOver,
 		Disputed:    srv.FailsOnlyInRegistry() && len(srv.checks) > 0,
@@ -71,7 +71,7 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		v.Force = srv.history.force.command
 	}
 	if srv.marks != nil {
-		v.OtherMarks = srv.marks.others
+		v.OtherAdminStates = srv.marks.others
 	}
 	if c := srv.combined; c != nil && c.hasResult {
 		v.Combined = new(c.result)

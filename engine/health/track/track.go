@@ -54,7 +54,7 @@ func (t *Track) assumeState() {
 
 // publish makes the state of the checks visible to the vrrp.
 func (t *Track) publish(now time.Time) {
-	t.server.Update(model.Mark{}, now)
+	t.server.Update(model.AdminState{}, now)
 	if t.decl.WeightAdvised && t.server.Health() == model.StateUnknown {
 		return
 	}

@@ -11,12 +11,12 @@ import (
 	"luavs/engine/model/history"
 )
 
-// A disk is a keeper that survives the job log.
+// A disk is a saver that survives the job log.
 type disk map[string][]byte
 
 func (d disk) Recall() map[string][]byte { return d }
 
-func (d disk) Keep(key string, value any) {
+func (d disk) Save(key string, value any) {
 	if value == nil {
 		delete(d, key)
 		return
@@ -27,7 +27,7 @@ func (d disk) Keep(key string, value any) {
 // boot starts a process with one job. The previous process has crashed.
 func (d disk) boot(now time.Time, job model.Job) *Record {
 	l := New(&history.Log{})
-	l.UseKeeper(d)
+	l.UseSaver(d)
 	return l.Acquire("p.lua", job, now)
 }
 

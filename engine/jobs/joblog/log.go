@@ -22,8 +22,8 @@ func recordKey(policy, id string) string { return policy + keySeparator + id }
 type Log struct {
 	history *history.Log
 
-	// keeper is nil if nothing is saved.
-	keeper history.Keeper
+	// saver is nil if nothing is saved.
+	saver history.Saver
 
 	// mu guards the maps, and the fields of every record.
 	mu       sync.Mutex
@@ -36,10 +36,10 @@ func New(history *history.Log) *Log {
 	return &Log{history: history, records: map[string]*Record{}, warnings: map[string]warning{}}
 }
 
-// UseKeeper restores the saved records, and deletes unreadable ones. Call it before any other method.
-func (l *Log) UseKeeper(keeper history.Keeper) {
-	l.keeper = keeper
-	for key, saved := range keeper.Recall() {
+// UseSaver restores the saved records, and deletes unreadable ones. Call it before any other method.
+func (l *Log) UseSaver(saver history.Saver) {
+	l.saver = saver
+	for key, saved := range saver.Recall() {
 		if strings.HasPrefix(key, warningPrefix) {
 			l.restoreWarning(key, saved)
 			continue
@@ -103,7 +103,7 @@ func (l *Log) add(key string) *Record {
 func (l *Log) remove(r *Record) {
 	r.reportAll()
 	delete(l.records, r.key)
-	if l.keeper != nil {
-		l.keeper.Keep(r.key, nil)
+	if l.saver != nil {
+		l.saver.Save(r.key, nil)
 	}
 }

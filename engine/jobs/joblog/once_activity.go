@@ -40,7 +40,7 @@ func activityOf(group *cluster.Group, job, director string) (a activity, isKnown
 }
 
 // others returns the activities of the other directors, by name.
-func (d *Duty) others() iter.Seq2[string, activity] {
+func (d *JobClaim) others() iter.Seq2[string, activity] {
 	return func(yield func(string, activity) bool) {
 		if !d.group.IsDeclared() {
 			return
@@ -55,7 +55,7 @@ func (d *Duty) others() iter.Seq2[string, activity] {
 }
 
 // announce changes the activity of this director. Any goroutine may call it.
-func (d *Duty) announce(change func(*activity)) {
+func (d *JobClaim) announce(change func(*activity)) {
 	d.announcing.Lock()
 	defer d.announcing.Unlock()
 	a, _ := activityOf(d.group, d.ID(), d.group.Name)
@@ -65,13 +65,13 @@ func (d *Duty) announce(change func(*activity)) {
 }
 
 // HasGroup reports whether the job has the option, and the director shares its state. The receiver may be nil.
-func (d *Duty) HasGroup() bool { return d != nil && d.group.IsDeclared() }
+func (d *JobClaim) HasGroup() bool { return d != nil && d.group.IsDeclared() }
 
 // IsShared reports whether this director takes turns with others that it can tell about the job. The receiver may be nil.
-func (d *Duty) IsShared() bool { return d.HasGroup() && !d.Charge().IsAlone }
+func (d *JobClaim) IsShared() bool { return d.HasGroup() && !d.Leadership().IsAlone }
 
 // BusyDirector names another director that is running the job, or returns "". The receiver may be nil.
-func (d *Duty) BusyDirector() string {
+func (d *JobClaim) BusyDirector() string {
 	if !d.IsShared() {
 		return ""
 	}
@@ -85,7 +85,7 @@ func (d *Duty) BusyDirector() string {
 
 // LastSuccessElsewhere returns when the last run began that has succeeded on another director, or the zero time. A time
 // in the future comes from a wrong clock, and is ignored. The receiver may be nil.
-func (d *Duty) LastSuccessElsewhere() (begun time.Time) {
+func (d *JobClaim) LastSuccessElsewhere() (begun time.Time) {
 	if !d.IsShared() {
 		return begun
 	}
@@ -99,7 +99,7 @@ func (d *Duty) LastSuccessElsewhere() (begun time.Time) {
 
 // Perform calls run, and returns its error. It keeps the other directors from beginning the job meanwhile, and tells them
 // the result. Any goroutine may call it, and the receiver may be nil.
-func (d *Duty) Perform(run func() error) error {
+func (d *JobClaim) Perform(run func() error) error {
 	if !d.IsShared() {
 		return run()
 	}
@@ -119,10 +119,10 @@ func (d *Duty) Perform(run func() error) error {
 	return err
 }
 
-// MayInherit reports whether the job with an ID has set a mark on another director, which has said that its work is
-// over. No lease applies here, because one that has fallen silent during a run may still be at work on the server.
-// The group and the mark may be nil, and the ID empty.
-func MayInherit(group *cluster.Group, job string, mark *model.CommandRecord) bool {
+// MayInherit reports whether the job with an ID has set an admin state on another director, which has said that its
+// work is over. No lease applies here, because one that has fallen silent during a run may still be at work on the
+// server. The group and the admin state may be nil, and the ID empty.
+func MayInherit(group *cluster.Group, job string, mark *model.OverrideRecord) bool {
 	if group == nil || mark == nil || job == "" || mark.Job != job {
 		return false
 	}

@@ -31,7 +31,7 @@ type claim struct {
 }
 
 // lastClaim returns the zero claim if there is none, or if it cannot be read.
-func (d *Duty) lastClaim() (last claim, isOwn bool) {
+func (d *JobClaim) lastClaim() (last claim, isOwn bool) {
 	record, _ := d.group.Values.Get(d.claimKey())
 	err := json.Unmarshal(record.Value, &last)
 	if err != nil || time.Until(last.Until) > maxSkew {
@@ -40,7 +40,7 @@ func (d *Duty) lastClaim() (last claim, isOwn bool) {
 	return last, record.By == d.group.Name
 }
 
-func (d *Duty) publish(c claim) {
+func (d *JobClaim) publish(c claim) {
 	text, _ := json.Marshal(c) // it cannot fail for times of this era
 	d.group.Values.Put(d.claimKey(), text, claimTTL)
 }
@@ -48,7 +48,7 @@ func (d *Duty) publish(c claim) {
 // ClaimRun tells the other directors that this one begins the run that is due, and reports whether it may. It waits
 // until they have the claim, so that a crash during the run cannot make them repeat it. A master gives up on a peer after
 // two seconds, because that may be dead, but a leader needs etcd. Any goroutine may call it.
-func (d *Duty) ClaimRun(ctx context.Context, due time.Time) (mayBegin bool) {
+func (d *JobClaim) ClaimRun(ctx context.Context, due time.Time) (mayBegin bool) {
 	if !d.group.IsDeclared() {
 		return true
 	}
@@ -61,14 +61,14 @@ func (d *Duty) ClaimRun(ctx context.Context, due time.Time) (mayBegin bool) {
 
 	// A claim cannot be taken back, and replaces that of another director. The answer to this first message brings any
 	// such claim, and leaves time to notice a failover, as after a stall or a flap of the link.
-	charge := d.Charge()
+	lead := d.Leadership()
 	now := time.Now()
 	d.announce(func(a *activity) { a.Claimed = now })
 	isAnswered := d.group.Values.Sync(ctx)
 	if needsAnswers && !isAnswered {
 		return false
 	}
-	if _, isTaken := d.claimOfOther(due); isTaken || !d.hasKept(charge) {
+	if _, isTaken := d.claimOfOther(due); isTaken || !d.hasKept(lead) {
 		return false
 	}
 
@@ -79,19 +79,19 @@ func (d *Duty) ClaimRun(ctx context.Context, due time.Time) (mayBegin bool) {
 
 // claimOfOther returns the last claim, and whether another director has dealt with a run by it. If this director has
 // claimed a run that is still due, a reload or a crash has come before its start.
-func (d *Duty) claimOfOther(due time.Time) (last claim, isTaken bool) {
+func (d *JobClaim) claimOfOther(due time.Time) (last claim, isTaken bool) {
 	last, isOwn := d.lastClaim()
 	return last, !isOwn && !last.Until.Before(due)
 }
 
 // hasKept reports whether this director was in charge at an earlier moment, and has been ever since.
-func (d *Duty) hasKept(earlier model.Charge) bool {
-	charge := d.Charge()
-	return earlier.IsHere && charge.IsHere && charge.Since.Equal(earlier.Since) && charge.IsOffline == earlier.IsOffline
+func (d *JobClaim) hasKept(earlier model.Leadership) bool {
+	lead := d.Leadership()
+	return earlier.IsHere && lead.IsHere && lead.Since.Equal(earlier.Since) && lead.IsOffline == earlier.IsOffline
 }
 
 // ClaimSkipped keeps the other directors from making up the runs that this one skips, for a pause or a run in progress.
-func (d *Duty) ClaimSkipped(due, now time.Time) {
+func (d *JobClaim) ClaimSkipped(due, now time.Time) {
 	if d.IsShared() {
 		last, _ := d.lastClaim()
 		d.publish(claim{Until: schedule.Latest(due, now), Begun: last.Begun})
@@ -99,7 +99,7 @@ func (d *Duty) ClaimSkipped(due, now time.Time) {
 }
 
 // claimKey names the shared record of the job's last claimed run.
-func (d *Duty) claimKey() cluster.Key {
+func (d *JobClaim) claimKey() cluster.Key {
 	topic, name := d.Key()
 	return cluster.Key{Topic: topic, Name: name}
 }

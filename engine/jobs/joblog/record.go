@@ -82,8 +82,8 @@ func (r *Record) restore(saved []byte) error {
 // save writes the state, unless the record has been deleted, as can happen during a run.
 func (r *Record) save() {
 	isListed := r.log.records[r.key] == r
-	if isListed && r.log.keeper != nil {
-		r.log.keeper.Keep(r.key, r.state)
+	if isListed && r.log.saver != nil {
+		r.log.saver.Save(r.key, r.state)
 	}
 	if r.isRunning() {
 		r.savedRun = r.state.RunningSince

@@ -79,7 +79,7 @@ func (s *Supervisor) log(title, progress, why string) {
 }
 
 func (s *Supervisor) addToHistory(title, progress, why string) {
-	s.Journal.Add(s.Policy, Subject(s.Policy, title), history.JobInterrupted, why+"; "+progress, "")
+	s.History.Add(s.Policy, Subject(s.Policy, title), history.JobInterrupted, why+"; "+progress, "")
 }
 
 func (s *Supervisor) remember(w model.Work, now time.Time) {

@@ -19,7 +19,7 @@ const maxInStatus = 1000
 type Supervisor struct {
 	Policy  string
 	Log     *slog.Logger
-	Journal *history.Log
+	History *history.Log
 	JobLog  *Log
 	Stop    *Stop
 

@@ -78,8 +78,8 @@ func (l *Log) warn(policy string, origin model.WorkOrigin, evidence string, now 
 	}
 	key := warningKey(policy, origin)
 	l.warnings[key] = warning{Policy: policy, ID: origin.ID, IsJob: origin.IsJob, Evidence: evidence, Since: now}
-	if l.keeper != nil {
-		l.keeper.Keep(key, l.warnings[key])
+	if l.saver != nil {
+		l.saver.Save(key, l.warnings[key])
 	}
 }
 
@@ -93,8 +93,8 @@ func (l *Log) EndWarning(policy string, origin model.WorkOrigin) {
 func (l *Log) removeWarning(key string) {
 	_, exists := l.warnings[key]
 	delete(l.warnings, key)
-	if exists && l.keeper != nil {
-		l.keeper.Keep(key, nil)
+	if exists && l.saver != nil {
+		l.saver.Save(key, nil)
 	}
 }
 
@@ -102,7 +102,7 @@ func (l *Log) removeWarning(key string) {
 func (l *Log) restoreWarning(key string, saved []byte) {
 	var w warning
 	if err := json.Unmarshal(saved, &w); err != nil {
-		l.keeper.Keep(key, nil)
+		l.saver.Save(key, nil)
 		return
 	}
 	l.warnings[key] = w

@@ -151,7 +151,7 @@ func (u batchUpdate) hasSettled(s server) bool {
 }
 
 func (s server) isUp() bool {
-	return s.State == model.StateUp && !s.Failed && s.Suspect == nil && s.Mark == nil
+	return s.State == model.StateUp && !s.Failed && s.Suspect == nil && s.AdminState == nil
 }
 
 // isIdle reports whether the server is healthy and without clients.

@@ -86,18 +86,18 @@ func (r *Roll) send(ctx context.Context, do override.LeaseVerb, service string) 
 // drain for the same reason, unless it hears of the other roll only later. The group is nil if the director shares
 // nothing.
 func (r *Roll) CheckAlone(group *cluster.Status) (err error) {
-	check := func(m model.Mark, server string, ip netip.Addr) {
+	check := func(m model.AdminState, server string, ip netip.Addr) {
 		if m.Owner != r.Owner {
 			err = cmp.Or(err, override.BlocksRolls(m, server, ip, group))
 		}
 	}
 	for _, s := range serversIn(r.snapshot.rolled) {
-		for _, m := range s.marks() {
+		for _, m := range s.adminStates() {
 			check(m, s.String(), s.ip())
 		}
 	}
 	for _, a := range r.snapshot.rolled.Absent {
-		check(a.Mark, a.Name, a.Addr.Addr())
+		check(a.AdminState, a.Name, a.Addr.Addr())
 	}
 	return err
 }

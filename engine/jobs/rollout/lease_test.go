@@ -59,7 +59,7 @@ func TestARollSeesTheDrainOfAnother(t *testing.T) {
 
 func TestARollSeesTheDrainOfAnotherOnADroppedServer(t *testing.T) {
 	states := services("up")
-	states[0].Absent = []model.Absent{{Name: "a2", Mark: *conditions["rival"].Mark}}
+	states[0].Absent = []model.Absent{{Name: "a2", AdminState: *conditions["rival"].AdminState}}
 
 	err := begin(Roll{}, states).CheckAlone(nil)
 

@@ -51,18 +51,18 @@ func (snap snapshot) soleServers() map[key]bool {
 }
 
 // isLeftover reports whether an earlier roll of the same kind has left a drain behind, which this one takes over.
-func (r *Roll) isLeftover(m model.Mark) bool {
+func (r *Roll) isLeftover(m model.AdminState) bool {
 	if r.isJob() {
 		return override.IsRollJob(m.Owner)
 	}
 	return m.Owner == model.OwnerOperator.Named(model.StoppedRoll)
 }
 
-func (r *Roll) isLeftOut(s server) bool { return slices.ContainsFunc(s.marks(), r.isLeftover) }
+func (r *Roll) isLeftOut(s server) bool { return slices.ContainsFunc(s.adminStates(), r.isLeftover) }
 
 // otherOwner returns who keeps a server out of rotation apart from an earlier roll, or "".
 func (r *Roll) otherOwner(s server) model.Owner {
-	for _, m := range s.marks() {
+	for _, m := range s.adminStates() {
 		if !r.isLeftover(m) {
 			return m.Owner
 		}

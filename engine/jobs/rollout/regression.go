@@ -36,7 +36,7 @@ func (b baseline) regression(now server) string {
 	case !now.service.Settled:
 		// The daemon has just restarted, and knows nothing yet.
 		return ""
-	case now.Mark != nil:
+	case now.AdminState != nil:
 		return "was taken out after its update, by " + now.describeOwners()
 	case now.Suspect != nil, now.IsForcedButDead(), now.State == model.StateDown && !now.Standby:
 		return "went down after its update: " + now.StateReason()
@@ -50,7 +50,7 @@ func (b baseline) regression(now server) string {
 
 func (s server) describeOwners() string {
 	var owners []string
-	for _, m := range s.marks() {
+	for _, m := range s.adminStates() {
 		owners = append(owners, fmt.Sprintf("%s (%s)", m.Owner, m.WhyText()))
 	}
 	return strings.Join(owners, ", ")

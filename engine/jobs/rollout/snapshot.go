@@ -43,12 +43,12 @@ func (s server) String() string {
 // isInRotation reports whether the server is healthy and gets clients.
 func (s server) isInRotation() bool { return s.Serving && s.State == model.StateUp && !s.Failed }
 
-// marks returns the drains and maintenance of all owners.
-func (s server) marks() []model.Mark {
-	if s.Mark == nil {
+// adminStates returns the drains and maintenance of all owners.
+func (s server) adminStates() []model.AdminState {
+	if s.AdminState == nil {
 		return nil
 	}
-	return append([]model.Mark{*s.Mark}, s.OtherMarks...)
+	return append([]model.AdminState{*s.AdminState}, s.OtherAdminStates...)
 }
 
 func (s server) hasTags(tags map[string]string) bool {

@@ -19,8 +19,8 @@ const (
 )
 
 func drainedBy(owner model.Owner) status.ServerStatus {
-	mark := model.Mark{Kind: model.MarkDrain, Owner: owner, Grace: time.Minute}
-	return status.ServerStatus{State: model.StateDraining, Mark: &mark}
+	adminState := model.AdminState{Kind: model.AdminDrain, Owner: owner, Grace: time.Minute}
+	return status.ServerStatus{State: model.StateDraining, AdminState: &adminState}
 }
 
 // conditions has the words with which the tests describe servers.

@@ -37,9 +37,9 @@ func closes(w *model.Window, server history.Subject) bool {
 	return err == nil && len(Maintenance{w}.Closing(key, server.Name)) > 0
 }
 
-// Marks returns the marks of a server with those of the windows that hold it, and without those of all other
-// windows, including ones that no longer exist. A mark that it already has stays as it is.
-func (m Maintenance) Marks(server history.Subject, all model.MarkSet, now time.Time) model.MarkSet {
+// AdminStates returns the admin states of a server with those of the windows that hold it, and without those of all
+// other windows, including ones that no longer exist. An admin state that it already has stays as it is.
+func (m Maintenance) AdminStates(server history.Subject, all model.AdminStateSet, now time.Time) model.AdminStateSet {
 	var holders []model.Owner
 	for _, w := range m {
 		if closes(w, server) || w.Holds(server.IsService, server.IsServer) {
@@ -48,7 +48,7 @@ func (m Maintenance) Marks(server history.Subject, all model.MarkSet, now time.T
 	}
 	for _, owner := range holders {
 		if all.Of(owner).Kind == "" {
-			all = all.With(model.Mark{Kind: model.MarkMaintenance, Owner: owner, By: string(owner), Why: "scheduled maintenance", Since: now})
+			all = all.With(model.AdminState{Kind: model.AdminMaintenance, Owner: owner, By: string(owner), Why: "scheduled maintenance", Since: now})
 		}
 	}
 	return all.Without(func(o model.Owner) bool { return o.Kind() == model.OwnerWindow && !slices.Contains(holders, o) })

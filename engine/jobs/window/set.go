@@ -1,4 +1,4 @@
-// Package window tracks which windows of a policy are active, and derives the marks that they put on servers.
+// Package window tracks which windows of a policy are active, and derives the admin states that they put on servers.
 //
 // That depends on the wall clock and on pauses alone, so nothing is saved here. A [Set] belongs to the loop of its
 // policy, which alone calls it.

@@ -79,25 +79,25 @@ func TestAnOutdatedCallIsCancelledAndRepeated(t *testing.T) {
 func TestMarks(t *testing.T) {
 	inShop := patching
 	inShop.Services = []string{"shop"}
-	own := model.Mark{Kind: model.MarkMaintenance, Owner: patching.Owner(), By: "window patching", Why: "scheduled maintenance", Since: noon}
+	own := model.AdminState{Kind: model.AdminMaintenance, Owner: patching.Owner(), By: "window patching", Why: "scheduled maintenance", Since: noon}
 	older, gone := own, own
 	older.Since, gone.Owner = noon.Add(-time.Hour), model.OwnerWindow.Named("deleted")
-	operator := model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator}
+	operator := model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator}
 	for _, tt := range []struct {
 		name, server string
 		active       Maintenance
-		before, want model.MarkSet
+		before, want model.AdminStateSet
 	}{
-		{"it begins", "web1", Maintenance{&patching}, nil, model.MarkSet{own}},
-		{"behind an operator's", "web1", Maintenance{&patching}, model.MarkSet{operator}, model.MarkSet{operator, own}},
-		{"it continues", "web1", Maintenance{&patching}, model.MarkSet{older}, model.MarkSet{older}},
-		{"it ends", "web1", nil, model.MarkSet{operator, own}, model.MarkSet{operator}},
-		{"its window is deleted", "web1", Maintenance{&patching}, model.MarkSet{gone}, model.MarkSet{own}},
+		{"it begins", "web1", Maintenance{&patching}, nil, model.AdminStateSet{own}},
+		{"behind an operator's", "web1", Maintenance{&patching}, model.AdminStateSet{operator}, model.AdminStateSet{operator, own}},
+		{"it continues", "web1", Maintenance{&patching}, model.AdminStateSet{older}, model.AdminStateSet{older}},
+		{"it ends", "web1", nil, model.AdminStateSet{operator, own}, model.AdminStateSet{operator}},
+		{"its window is deleted", "web1", Maintenance{&patching}, model.AdminStateSet{gone}, model.AdminStateSet{own}},
 		{"another server", "web2", Maintenance{&patching}, nil, nil},
 		{"another service", "web1", Maintenance{&inShop}, nil, nil},
 	} {
 		subject := history.Subject{Service: "tcp 10.0.0.1:80", Name: "blog", Server: tt.server, Addr: "192.168.0.1:80"}
-		if got := tt.active.Marks(subject, tt.before, noon); !slices.Equal(got, tt.want) {
+		if got := tt.active.AdminStates(subject, tt.before, noon); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %+v, want %+v", tt.name, got, tt.want)
 		}
 	}

@@ -18,7 +18,7 @@ type result struct {
 	Did     string `json:"did"`
 }
 
-// A record is an entry as the journal keeps and saves it.
+// A record is an entry as the history keeps and saves it.
 type record struct {
 	Entry
 	details

@@ -20,7 +20,7 @@ type detailIndex struct {
 	results map[string][]int
 }
 
-// indexOf returns the index of a record. The journal keeps it until [Log.Tidy].
+// indexOf returns the index of a record. The history keeps it until [Log.Tidy].
 func (j *Log) indexOf(r *record) *detailIndex {
 	index := j.indexes[r.ID]
 	if index != nil && index.revision == r.Revision && index.size == r.size() {

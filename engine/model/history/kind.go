@@ -78,7 +78,7 @@ const (
 	RemedyFailed  Kind = "remedy_failed"
 )
 
-// What only the journal records.
+// What only the history records.
 const (
 	Change    Kind = "change"    // of the kernel, if no other entry is its cause
 	Decided   Kind = "decided"   // a policy function gave a new reason
@@ -90,7 +90,7 @@ const (
 	Eval      Kind = "eval"      // an operator ran code in a policy
 )
 
-// kinds says how the journal treats each kind.
+// kinds says how the history treats each kind.
 var kinds = map[Kind]struct {
 	text          string // follows the subject in a sentence
 	plural        string // replaces text after several subjects, if it differs

@@ -22,16 +22,16 @@ const (
 	window = 10 * time.Second
 )
 
-// A Keeper saves values by key without waiting for a disk. Nil deletes one.
-type Keeper interface {
-	Keep(key string, value any)
+// A Saver saves values by key without waiting for a disk. Nil deletes one.
+type Saver interface {
+	Save(key string, value any)
 	Recall() map[string][]byte // as JSON, what the last process saved
 }
 
 // A Log is a list of entries. The zero Log is empty, and saves nothing.
 type Log struct {
 	mu       sync.Mutex
-	keeper   Keeper
+	saver    Saver
 	entries  []*record    // by ID
 	counts   [classes]int // of the entries
 	details  int          // the size of those of all entries
@@ -55,10 +55,10 @@ type cause struct {
 	isRoutine  bool // see [Log.AddRoutine]
 }
 
-// UseKeeper goes on with what a keeper has saved. Call it before any other method. Records that cannot be
-// read are deleted.
-func (j *Log) UseKeeper(k Keeper) {
-	j.keeper, j.outages = k, map[string][]Outage{}
+// UseSaver goes on with what a saver has saved. Call it before any other method. Records that cannot be read are
+// deleted.
+func (j *Log) UseSaver(k Saver) {
+	j.saver, j.outages = k, map[string][]Outage{}
 	for key, text := range k.Recall() {
 		var e record
 		var outages []Outage
@@ -70,7 +70,7 @@ func (j *Log) UseKeeper(k Keeper) {
 			j.counts[e.class()]++
 			j.details += e.size()
 		default:
-			k.Keep(key, nil)
+			k.Save(key, nil)
 		}
 	}
 	slices.SortFunc(j.entries, func(a, b *record) int { return cmp.Compare(a.ID, b.ID) })
@@ -224,7 +224,7 @@ func (j *Log) save(e *record) {
 }
 
 func (j *Log) keep(key string, value any) {
-	if j.keeper != nil {
-		j.keeper.Keep(key, value)
+	if j.saver != nil {
+		j.saver.Save(key, value)
 	}
 }

@@ -21,7 +21,7 @@ func (d disk) Recall() map[string][]byte {
 	return all
 }
 
-func (d disk) Keep(key string, value any) {
+func (d disk) Save(key string, value any) {
 	d[key] = value
 	if value == nil {
 		delete(d, key)
@@ -66,7 +66,7 @@ func TestEachServerOfALargeEntryIsFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		blog := Subject{Service: "tcp 10.0.0.2:80", Name: "blog"}
 		before, d := &Log{}, disk{}
-		before.UseKeeper(d)
+		before.UseSaver(d)
 		for n := range 30 {
 			before.Add("p", web(n), Down, "refused", "")
 			before.Did(time.Now(), "p", shop, fmt.Sprint("shop has ", 29-n))
@@ -74,7 +74,7 @@ func TestEachServerOfALargeEntryIsFound(t *testing.T) {
 		before.Add("p", Subject{blog.Service, blog.Name, "db", "192.168.9.9:80"}, Down, "refused", "")
 		before.Did(time.Now(), "p", blog, "blog has 0")
 		j := &Log{}
-		j.UseKeeper(d)
+		j.UseSaver(d)
 		expect(t, j, Query{}, "web0 in shop, web1 in shop, web2 in shop and 28 more went down: refused|31 changes of the IPVS table, the last: blog has 0")
 		expect(t, j, Query{Server: "web25"}, "web25 in shop, web0 in shop, web1 in shop and 28 more went down: refused|30 changes of the IPVS table, the last: shop has 0")
 		expect(t, j, Query{Service: "blog"}, "db in blog went down: refused|blog has 0")
@@ -114,7 +114,7 @@ func testTheOldestDetailsMakeRoom(t *testing.T) {
 func TestNeitherAStormNorRestlessWeightsPushTheNightOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j, d := &Log{}, disk{}
-		j.UseKeeper(d)
+		j.UseSaver(d)
 		j.Add("p", web(0), "draining", "disk", "maria")
 		time.Sleep(time.Minute)
 		for n := range 10_000 {
@@ -145,7 +145,7 @@ func TestARestartLosesNothing(t *testing.T) {
 		for _, kind := range []Kind{Down, "up", Down, Down, "up"} {
 			time.Sleep(3 * 24 * time.Hour)
 			j = &Log{}
-			j.UseKeeper(d)
+			j.UseSaver(d)
 			j.Add("p", web(1), kind, "", "")
 		}
 		found := j.Find(Query{Service: shop.Service, Server: web(1).Addr})
@@ -185,7 +185,7 @@ func TestEvalsNeitherDisplaceOtherEntriesNorAreDisplaced(t *testing.T) {
 
 func TestCommandsOutlastFlappingAndRestarts(t *testing.T) {
 	j, d := &Log{}, disk{}
-	j.UseKeeper(d)
+	j.UseSaver(d)
 	j.Add("p", web(0), Maintenance, "disk", "maria")
 	j.Add("p", web(0), Weight, "", "")
 	j.Add("p", web(0), JobStarted, "", "maria")
@@ -194,7 +194,7 @@ func TestCommandsOutlastFlappingAndRestarts(t *testing.T) {
 		{kind: Draining, by: "serf event"}, {kind: Resume, by: "the policy on lb2"}, {kind: Maintenance, by: "window backup"},
 	} {
 		j = &Log{}
-		j.UseKeeper(d)
+		j.UseSaver(d)
 		for range maxEntries {
 			j.Add("p", web(1), noise.kind, "", noise.by)
 		}

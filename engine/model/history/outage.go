@@ -31,7 +31,7 @@ func (j *Log) countOutage(s Subject, kind Kind) {
 		return
 	}
 	key := outageKey(s)
-	all := slices.Clone(j.outages[key]) // the keeper has the last one
+	all := slices.Clone(j.outages[key]) // the saver has the last one
 	hasRoom := all != nil || len(j.outages) < maxServers
 	switch down := len(all) > 0 && all[len(all)-1].Until.IsZero(); {
 	case kind == Down && !down && hasRoom:

@@ -64,7 +64,7 @@ func (d DNS) List(ctx context.Context) (model.Listing, error) {
 	if d.Type == "SRV" {
 		listing, err = resolveTargets(ctx, answer, names)
 	} else {
-		entry := Entry{Member: model.Member{Weight: 1}}
+		entry := Entry{DynamicServer: model.DynamicServer{Weight: 1}}
 		entry.SetPort(d.Port)
 		listing.Members = entry.serversAt(addresses(answer))
 	}
@@ -72,7 +72,7 @@ func (d DNS) List(ctx context.Context) (model.Listing, error) {
 		listing.WhyEmpty = d.whyEmpty()
 	}
 	if answer.TTL > 0 || len(answer.Records) > 0 {
-		listing.Keep = shorter(listing.Keep, answer.TTL)
+		listing.TTL = shorter(listing.TTL, answer.TTL)
 	}
 	return listing, err
 }

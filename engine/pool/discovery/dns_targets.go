@@ -34,7 +34,7 @@ func targetEntries(records []dns.Record) []Entry {
 		}
 		// A weight of 0 means "no preference" here, but "no connections" in IPVS.
 		weight := max(1, int(srv.Weight))
-		entry := Entry{Host: string(srv.Host), Member: model.Member{Weight: weight, Tags: tags}}
+		entry := Entry{Host: string(srv.Host), DynamicServer: model.DynamicServer{Weight: weight, Tags: tags}}
 		entry.SetPort(srv.Port)
 		entries = append(entries, entry)
 	}
@@ -42,9 +42,9 @@ func targetEntries(records []dns.Record) []Entry {
 }
 
 // firstAtEachAddr deletes the servers that have the address of an earlier one.
-func firstAtEachAddr(servers []model.Member) []model.Member {
+func firstAtEachAddr(servers []model.DynamicServer) []model.DynamicServer {
 	seen := map[netip.AddrPort]bool{}
-	return slices.DeleteFunc(servers, func(m model.Member) bool {
+	return slices.DeleteFunc(servers, func(m model.DynamicServer) bool {
 		isRepeated := seen[m.Addr]
 		seen[m.Addr] = true
 		return isRepeated

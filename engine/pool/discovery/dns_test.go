@@ -87,7 +87,7 @@ func TestDNSWithNSD(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.dns.Resolver = resolver
-			if got := listed(t, tt.dns, tt.want); got.Keep != tt.keep || got.Renew != nil {
+			if got := listed(t, tt.dns, tt.want); got.TTL != tt.keep || got.Renew != nil {
 				t.Errorf("got %+v, want a new poll after %v", got, tt.keep)
 			}
 		})

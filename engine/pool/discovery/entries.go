@@ -23,7 +23,7 @@ var errTooManyEntries = fmt.Errorf("more than %d servers", model.MaxMembers)
 
 // An Entry is an item of a list: a server, or a host name that stands for a server at each of its addresses.
 type Entry struct {
-	model.Member
+	model.DynamicServer
 
 	// Host is the host name. If there is one, Addr has only the port.
 	Host string
@@ -66,7 +66,7 @@ var hostName = regexp.MustCompile(`^([\w-]+\.)*[A-Za-z][\w-]*\.?$`)
 
 // ParseEntry returns an entry of weight 1 for an address or a host name, with a port or without one.
 func ParseEntry(text string) (Entry, error) {
-	entry := Entry{Member: model.Member{Weight: 1}}
+	entry := Entry{DynamicServer: model.DynamicServer{Weight: 1}}
 	if addr, err := ParseAddr(text); err == nil {
 		entry.Addr = addr
 		return entry, nil
@@ -114,11 +114,11 @@ func ParseAddr(text string) (netip.AddrPort, error) {
 }
 
 // ParseState parses the state of an entry. Without one, or with "active", the server may be in rotation.
-func ParseState(text string) (model.MarkKind, error) {
-	switch kind := model.MarkKind(strings.ToLower(text)); kind {
+func ParseState(text string) (model.AdminKind, error) {
+	switch kind := model.AdminKind(strings.ToLower(text)); kind {
 	case "", "active":
 		return "", nil
-	case model.MarkDrain, model.MarkMaintenance:
+	case model.AdminDrain, model.AdminMaintenance:
 		return kind, nil
 	}
 	return "", fmt.Errorf(`want "active", "drain" or "maintenance", got %.20q`, text)

@@ -94,8 +94,8 @@ func (e *Etcd) follow(ctx context.Context, changes *etcdChanges, publish func(mo
 		}
 		publish(listing, err)
 		var expired <-chan time.Time
-		if listing.Keep > 0 || err != nil {
-			expired = time.After(max(listing.Keep, time.Second))
+		if listing.TTL > 0 || err != nil {
+			expired = time.After(max(listing.TTL, time.Second))
 		}
 		select {
 		case <-changes.arrived:

@@ -20,15 +20,15 @@ import (
 )
 
 // brief formats members as "192.168.0.1:80*1 192.168.0.2:80*3(web2)/drain", each followed by its tags.
-func brief(members []model.Member) string {
+func brief(members []model.DynamicServer) string {
 	var all []string
 	for _, m := range members {
 		text := fmt.Sprintf("%v*%d", m.Addr, m.Weight)
 		if m.Name != "" {
 			text += "(" + m.Name + ")"
 		}
-		if m.Mark != "" {
-			text += "/" + string(m.Mark)
+		if m.AdminState != "" {
+			text += "/" + string(m.AdminState)
 		}
 		all = append(all, text+string(m.Tags))
 	}

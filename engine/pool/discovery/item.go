@@ -111,7 +111,7 @@ func (e *Entry) readState(value any) error {
 	if err != nil {
 		return err
 	}
-	e.Mark, err = ParseState(text)
+	e.AdminState, err = ParseState(text)
 	return err
 }
 

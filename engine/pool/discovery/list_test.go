@@ -137,7 +137,7 @@ func expect(t *testing.T, parse func([]byte) ([]Entry, error), text, want string
 	var got []string
 	for _, e := range entries {
 		hostAndPort := fmt.Sprint(e.Host, ":", e.Addr.Port())
-		got = append(got, strings.Replace(brief([]model.Member{e.Member}), "invalid AddrPort", hostAndPort, 1))
+		got = append(got, strings.Replace(brief([]model.DynamicServer{e.DynamicServer}), "invalid AddrPort", hostAndPort, 1))
 	}
 	compare(t, strings.Join(got, " "), err, want)
 }

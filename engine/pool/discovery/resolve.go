@@ -48,7 +48,7 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 	if err != nil {
 		return model.Listing{}, err
 	}
-	listing := model.Listing{Members: make([]model.Member, 0, len(e.List))}
+	listing := model.Listing{Members: make([]model.DynamicServer, 0, len(e.List))}
 	if len(hosts) > 0 {
 		// This copies e, before the failures of the present lookups are added to it.
 		listing.Renew = e.resolve
@@ -58,7 +58,7 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 	e.Skipped = slices.Clone(e.Skipped)
 	for _, entry := range e.List {
 		if entry.Host == "" {
-			listing.Members = append(listing.Members, entry.Member)
+			listing.Members = append(listing.Members, entry.DynamicServer)
 			continue
 		}
 		h := hosts[entry.Host]
@@ -72,7 +72,7 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 		if !h.isAnswer() && len(h.addrs) == 0 {
 			listing.Unresolved[entry.serverName()] = true
 		}
-		listing.Keep = shorter(listing.Keep, h.expires.Sub(now))
+		listing.TTL = shorter(listing.TTL, h.expires.Sub(now))
 		listing.Members = append(listing.Members, entry.serversAt(h.addrs)...)
 		if len(listing.Members) > model.MaxMembers {
 			return model.Listing{}, errTooManyEntries
@@ -87,8 +87,8 @@ func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 func (e Entry) serverName() string { return cmp.Or(e.Name, strings.TrimSuffix(e.Host, ".")) }
 
 // serversAt returns a server like the entry at each address.
-func (e Entry) serversAt(addrs []netip.Addr) (all []model.Member) {
-	m := e.Member
+func (e Entry) serversAt(addrs []netip.Addr) (all []model.DynamicServer) {
+	m := e.DynamicServer
 	m.Name = e.serverName()
 	for _, ip := range addrs {
 		m.Addr = netip.AddrPortFrom(ip, e.Addr.Port())

@@ -67,7 +67,7 @@ const twoAddresses = "192.0.2.1:80*1(web.example) 192.0.2.2:80*1(web.example)"
 func TestHostNamesAreCachedForTenSecondsAtMost(t *testing.T) {
 	server := &nameServer{ttl: 600}
 	file := fileWith(t, `["web.example:80"]`, server.start(t))
-	if keep := listed(t, file, twoAddresses).Keep; keep != 10*time.Second {
+	if keep := listed(t, file, twoAddresses).TTL; keep != 10*time.Second {
 		t.Errorf("the list is valid for %v, want 10s", keep)
 	}
 	listed(t, file, twoAddresses)
@@ -144,7 +144,7 @@ func TestAListFromDNSIsValidForItsTTL(t *testing.T) {
 
 		listing := listed(t, source, "192.0.2.1:80*1 192.0.2.2:80*1")
 
-		compare(t, listing.Keep.String(), nil, want)
+		compare(t, listing.TTL.String(), nil, want)
 	}
 }
 

@@ -18,7 +18,7 @@ func (o SerfOptions) listing(members []client.Member) model.Listing {
 	slices.SortFunc(members, func(a, b client.Member) int {
 		return cmp.Or(cmp.Compare(a.Status, b.Status), cmp.Compare(a.Name, b.Name))
 	})
-	var servers []model.Member
+	var servers []model.DynamicServer
 	var invalid Entries
 	for _, m := range members {
 		if !o.selects(m) {
@@ -51,23 +51,23 @@ func (o SerfOptions) selects(m client.Member) bool {
 }
 
 // server converts a member, whose tags have its port, weight and state.
-func (o SerfOptions) server(m client.Member) (model.Member, error) {
+func (o SerfOptions) server(m client.Member) (model.DynamicServer, error) {
 	ip, _ := netip.AddrFromSlice(m.Addr)
 	ip = ip.Unmap()
 	isAllowed := slices.ContainsFunc(o.From, func(network netip.Prefix) bool { return network.Contains(ip) })
 	if !isAllowed {
-		return model.Member{}, fmt.Errorf("%v is not in from", ip)
+		return model.DynamicServer{}, fmt.Errorf("%v is not in from", ip)
 	}
 
 	port, isPort := integerUpTo(math.MaxUint16, cmp.Or(m.Tags[fieldPort], "0"))
 	weight, isWeight := integerUpTo(math.MaxInt32, cmp.Or(m.Tags[fieldWeight], "1"))
 	if !isPort || !isWeight {
-		return model.Member{}, fmt.Errorf("tags port and weight: want integers, got %.20q and %.20q",
+		return model.DynamicServer{}, fmt.Errorf("tags port and weight: want integers, got %.20q and %.20q",
 			m.Tags[fieldPort], m.Tags[fieldWeight])
 	}
-	mark := model.MarkKind(m.Tags[fieldState])
-	if mark != "" && mark != model.MarkDrain && mark != model.MarkMaintenance {
-		return model.Member{}, fmt.Errorf("tag state: want drain, maintenance or no such tag, got %.20q", mark)
+	adminState := model.AdminKind(m.Tags[fieldState])
+	if adminState != "" && adminState != model.AdminDrain && adminState != model.AdminMaintenance {
+		return model.DynamicServer{}, fmt.Errorf("tag state: want drain, maintenance or no such tag, got %.20q", adminState)
 	}
 
 	values := map[string]any{}
@@ -76,5 +76,5 @@ func (o SerfOptions) server(m client.Member) (model.Member, error) {
 	}
 	tags, err := ParseTags(values)
 	addr := netip.AddrPortFrom(ip, uint16(port))
-	return model.Member{Name: m.Name, Addr: addr, Weight: weight, Mark: mark, Tags: tags}, err
+	return model.DynamicServer{Name: m.Name, Addr: addr, Weight: weight, AdminState: adminState, Tags: tags}, err
 }

@@ -9,13 +9,13 @@ import (
 
 // joined is the declaration that was made of a member.
 type joined struct {
-	member model.Member
+	member model.DynamicServer
 	decl   *model.Server
 }
 
 // joining is [model.Service.Joining] for a member of the source. It remembers the result, because most members
 // of a large list are the same as in the one before.
-func (s *Source) joining(m model.Member) (*model.Server, error) {
+func (s *Source) joining(m model.DynamicServer) (*model.Server, error) {
 	if known, ok := s.joined[m.Addr]; ok && known.member == m {
 		return known.decl, nil
 	}
@@ -38,7 +38,7 @@ func (s *Source) forgetJoined(listed map[netip.AddrPort]int) {
 	})
 }
 
-func declare(service *model.Service, m model.Member) (*model.Server, error) {
+func declare(service *model.Service, m model.DynamicServer) (*model.Server, error) {
 	decl, err := service.Joining(m)
 	return &decl, err
 }

@@ -20,10 +20,10 @@ type List struct {
 }
 
 // members are servers that the policy's text does not declare.
-type members []model.Member
+type members []model.DynamicServer
 
 func (all members) find(addr netip.AddrPort) int {
-	return slices.IndexFunc(all, func(m model.Member) bool { return m.Addr == addr })
+	return slices.IndexFunc(all, func(m model.DynamicServer) bool { return m.Addr == addr })
 }
 
 func (all members) tagBytes() (sum int) {
@@ -46,7 +46,7 @@ func (all members) asStale() members {
 
 // Add adds a server, or changes one that was added, and reports whether anything changed. It is an
 // error if the server does not fit the service, or if there are too many.
-func (l *List) Add(m model.Member) (changed bool, err error) {
+func (l *List) Add(m model.DynamicServer) (changed bool, err error) {
 	m = m.Named()
 	if _, err := l.service.Joining(m); err != nil {
 		return false, err
@@ -66,7 +66,7 @@ func (l *List) Add(m model.Member) (changed bool, err error) {
 }
 
 // Added returns a server that was added.
-func (l *List) Added(addr netip.AddrPort) (m model.Member, ok bool) {
+func (l *List) Added(addr netip.AddrPort) (m model.DynamicServer, ok bool) {
 	if at := l.added.find(addr); at >= 0 {
 		return l.added[at], true
 	}
@@ -74,7 +74,7 @@ func (l *List) Added(addr netip.AddrPort) (m model.Member, ok bool) {
 }
 
 // AllAdded returns the servers that were added. The list must not be changed.
-func (l *List) AllAdded() []model.Member { return l.added }
+func (l *List) AllAdded() []model.DynamicServer { return l.added }
 
 // Remove removes a server that was added, and reports whether there was one.
 func (l *List) Remove(addr netip.AddrPort) bool {
@@ -106,7 +106,7 @@ func (l *List) Resolve() (all []server.Declaration, rejected []error) {
 	for _, d := range all {
 		known[d.Destination.Addr] = true
 	}
-	add := func(origin string, listed members, join func(model.Member) (*model.Server, error)) {
+	add := func(origin string, listed members, join func(model.DynamicServer) (*model.Server, error)) {
 		for _, m := range listed {
 			if known[m.Addr] {
 				continue
@@ -118,12 +118,12 @@ func (l *List) Resolve() (all []server.Declaration, rejected []error) {
 			}
 			known[m.Addr] = true
 			all = append(all, server.Declaration{
-				Server: decl, Origin: origin, AtOnce: m.AtOnce, Failing: m.Failing && m.Mark != "", Doubt: m.Doubt,
+				Server: decl, Origin: origin, AtOnce: m.AtOnce, Failing: m.Failing && m.AdminState != "", Doubt: m.Doubt,
 				Abandoned: m.Abandoned,
 			})
 		}
 	}
-	add(model.OriginAdded, l.added, func(m model.Member) (*model.Server, error) { return declare(l.service, m) })
+	add(model.OriginAdded, l.added, func(m model.DynamicServer) (*model.Server, error) { return declare(l.service, m) })
 	for _, s := range l.sources {
 		add(s.decl.ID, s.servers, s.joining)
 	}
@@ -133,11 +133,11 @@ func (l *List) Resolve() (all []server.Declaration, rejected []error) {
 // Saved returns the servers that are saved because no text declares them.
 func (l *List) Saved() (all []model.Added) {
 	for _, m := range l.added {
-		all = append(all, model.Added{Origin: model.OriginAdded, Member: m})
+		all = append(all, model.Added{Origin: model.OriginAdded, DynamicServer: m})
 	}
 	for _, s := range l.sources {
 		for _, m := range s.servers {
-			all = append(all, model.Added{Origin: s.decl.ID, Member: m})
+			all = append(all, model.Added{Origin: s.decl.ID, DynamicServer: m})
 		}
 	}
 	return all
@@ -149,10 +149,10 @@ func (l *List) redeclare(service *model.Service, restored []model.Added) {
 	l.service = service
 	for _, a := range restored {
 		if a.Origin == model.OriginAdded {
-			l.added = append(l.added, a.Member)
+			l.added = append(l.added, a.DynamicServer)
 		}
 	}
-	l.added = slices.DeleteFunc(l.added, func(m model.Member) bool { return service.Declares(m.Addr) })
+	l.added = slices.DeleteFunc(l.added, func(m model.DynamicServer) bool { return service.Declares(m.Addr) })
 }
 
 // Sources returns the sources of the service, in the order of their declarations.
@@ -162,7 +162,7 @@ func (l *List) Sources() []*Source { return l.sources }
 func (s *Source) ID() string { return s.decl.ID }
 
 // Members returns the last valid list. It must not be changed.
-func (s *Source) Members() []model.Member { return s.servers }
+func (s *Source) Members() []model.DynamicServer { return s.servers }
 
 // Polled reports whether each source has run once, whatever came of it.
 func (l *List) Polled() bool {
@@ -187,7 +187,7 @@ func (l *List) IsOutdated(lastLoad, lastDeletion time.Time) bool {
 
 // SkipsBeside reports whether a source both skips entries and lists one of some machines.
 func (l *List) SkipsBeside(machines map[netip.Addr]bool) bool {
-	isAmongThem := func(m model.Member) bool { return machines[m.Addr.Addr()] }
+	isAmongThem := func(m model.DynamicServer) bool { return machines[m.Addr.Addr()] }
 	return slices.ContainsFunc(l.sources, func(s *Source) bool { return s.skipped != "" && slices.ContainsFunc(s.servers, isAmongThem) })
 }
 

@@ -11,7 +11,7 @@ import (
 func TestAddingAServerReportsOnlyAChange(t *testing.T) {
 	tests := []struct {
 		name       string
-		added      model.Member
+		added      model.DynamicServer
 		wantChange bool
 		want       members
 	}{

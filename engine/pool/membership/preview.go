@@ -13,7 +13,7 @@ import (
 // PreviewList returns the list that a service would have: its declared servers and those that its sources
 // list. With poll, each source runs once, and has a view. A source that does not run, or fails, counts as
 // listing the known servers, and all others that the kernel has in rotation.
-func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, known []model.Member, poll bool) (l List, sources []model.SourceView) {
+func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, known []model.DynamicServer, poll bool) (l List, sources []model.SourceView) {
 	l = List{service: service}
 	for _, decl := range service.Sources {
 		s := &Source{decl: decl, service: service}

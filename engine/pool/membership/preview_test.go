@@ -16,7 +16,7 @@ func (l fixedList) List(context.Context) (model.Listing, error) { return model.L
 
 func TestAWarningLeavesAPreviewCompleteUnlessTheListIsPartial(t *testing.T) {
 	for _, partial := range []bool{false, true} {
-		list := fixedList{Members: []model.Member{{Addr: ipvstest.RIP(1), Weight: 1}}, Warning: "no leader", Partial: partial}
+		list := fixedList{Members: []model.DynamicServer{{Addr: ipvstest.RIP(1), Weight: 1}}, Warning: "no leader", Partial: partial}
 		service := &model.Service{
 			Spec:    ipvs.Service{ServiceKey: ipvstest.VIP(1)},
 			Sources: []model.Discovery{{ID: "consul", Source: list, Timeout: time.Minute}},

@@ -27,7 +27,7 @@ func (h *movingHost) renew(context.Context) (model.Listing, error) { return h.an
 func (h *movingHost) answer(call string) (model.Listing, error) {
 	h.calls = append(h.calls, call+" "+time.Since(h.began).String())
 	found := members{member(len(h.calls), 1)}
-	return model.Listing{Members: found, Skipped: h.skipped, Keep: 25 * time.Second, Renew: h.renew}, h.err
+	return model.Listing{Members: found, Skipped: h.skipped, TTL: 25 * time.Second, Renew: h.renew}, h.err
 }
 
 func TestHostNamesAreRenewedBetweenPolls(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 func TestAListedDrainIsAFailureOnlyIfTheRegistrySaysSo(t *testing.T) {
 	for _, isFailing := range []bool{true, false} {
 		l, _ := listOf(model.Discovery{})
-		m := model.Member{Addr: ipvstest.RIP(1), Weight: 1, Mark: model.MarkDrain, Failing: isFailing}
+		m := model.DynamicServer{Addr: ipvstest.RIP(1), Weight: 1, AdminState: model.AdminDrain, Failing: isFailing}
 		l.sources[0].Receive(model.Listing{Members: members{m}}, nil, time.Now())
 
 		all, _ := l.Resolve()

@@ -15,18 +15,18 @@ func previous(servers server.List, restored []model.Added) members {
 	all := make(members, 0, len(servers)+len(restored))
 	for _, srv := range servers {
 		decl := srv.Declared()
-		m := model.Member{
-			Addr: srv.Addr(), Name: decl.Name, Weight: decl.Destination.Weight, Tags: decl.Tags, Mark: srv.MarkOf(model.OwnerSource).Kind,
+		m := model.DynamicServer{
+			Addr: srv.Addr(), Name: decl.Name, Weight: decl.Destination.Weight, Tags: decl.Tags, AdminState: srv.AdminStateOf(model.OwnerSource).Kind,
 		}
 		if srv.FailsInRegistry() {
-			m.Mark, m.Failing = model.MarkDrain, true
+			m.AdminState, m.Failing = model.AdminDrain, true
 			m.Doubt, m.Abandoned = srv.RegistryDoubt(), srv.IsAbandoned()
 		}
 		all = append(all, m)
 	}
 	for _, a := range restored {
 		if a.Origin != model.OriginAdded {
-			all = append(all, a.Member)
+			all = append(all, a.DynamicServer)
 		}
 	}
 	return all
@@ -59,7 +59,7 @@ func (l *List) retain(servers members) bool {
 			retained = append(retained, m)
 		}
 	}
-	slices.SortFunc(retained, func(a, b model.Member) int { return a.Addr.Compare(b.Addr) })
+	slices.SortFunc(retained, func(a, b model.DynamicServer) int { return a.Addr.Compare(b.Addr) })
 	for _, s := range open {
 		s.servers = retained
 	}
@@ -81,7 +81,7 @@ func (l *List) Abandon(addrs map[netip.AddrPort]bool) {
 		for i := range s.servers {
 			m := &s.servers[i]
 			if addrs[m.Addr] {
-				m.Mark, m.Failing, m.Doubt, m.LastResort, m.Abandoned = model.MarkDrain, true, "", false, true
+				m.AdminState, m.Failing, m.Doubt, m.LastResort, m.Abandoned = model.AdminDrain, true, "", false, true
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func (l *List) inRotation(e *ipvs.Entry) (all members) {
 	}
 	for _, d := range e.Destinations {
 		if d.Weight > 0 && !l.service.IsDeclaredSorry(d.Addr) {
-			all = append(all, model.Member{Addr: d.Addr, Weight: d.Weight})
+			all = append(all, model.DynamicServer{Addr: d.Addr, Weight: d.Weight})
 		}
 	}
 	return all

@@ -148,7 +148,7 @@ func (s *Source) inherit(old []*Source, restored []model.Added) {
 	}
 	for _, a := range restored {
 		if a.Origin == s.decl.ID {
-			s.servers, s.hasList = append(s.servers, a.Member), true
+			s.servers, s.hasList = append(s.servers, a.DynamicServer), true
 		}
 	}
 }
@@ -263,7 +263,7 @@ func (s *Source) Receive(listing model.Listing, err error, now time.Time) {
 
 // scheduleNext schedules the run that follows a result. It is a renewal if host names expire before the next poll.
 func (s *Source) scheduleNext(listing model.Listing, now time.Time) {
-	s.latest = now.Add(s.pause(listing.Keep))
+	s.latest = now.Add(s.pause(listing.TTL))
 	s.renew, s.resume = nil, listing.Resume
 	if s.resume != nil {
 		s.latest = now

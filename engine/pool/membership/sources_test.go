@@ -14,10 +14,10 @@ import (
 )
 
 func TestWhichSavedServersReturnAfterARestart(t *testing.T) {
-	added := model.Added{Origin: model.OriginAdded, Member: member(1, 1)}
-	listed := model.Added{Origin: "registry", Member: member(2, 1)}
-	ofOldSource := model.Added{Origin: "file", Member: member(3, 1)}
-	retained := model.Added{Origin: "registry", Member: member(3, 1)}
+	added := model.Added{Origin: model.OriginAdded, DynamicServer: member(1, 1)}
+	listed := model.Added{Origin: "registry", DynamicServer: member(2, 1)}
+	ofOldSource := model.Added{Origin: "file", DynamicServer: member(3, 1)}
+	retained := model.Added{Origin: "registry", DynamicServer: member(3, 1)}
 	tests := map[string]struct{ saved, want []model.Added }{
 		"a known source": {[]model.Added{added, listed, ofOldSource}, []model.Added{added, listed}},
 		"a new source":   {[]model.Added{added, ofOldSource}, []model.Added{added, retained}},
@@ -36,7 +36,7 @@ func TestWhichSavedServersReturnAfterARestart(t *testing.T) {
 
 func TestAServerKeepsFailingUntilAnEditedSourceResponds(t *testing.T) {
 	l, _ := listOf(model.Discovery{})
-	failing := model.Member{Addr: ipvstest.RIP(1), Weight: 1, Mark: model.MarkDrain, Failing: true}
+	failing := model.DynamicServer{Addr: ipvstest.RIP(1), Weight: 1, AdminState: model.AdminDrain, Failing: true}
 	l.sources[0].Receive(model.Listing{Members: members{failing}}, nil, time.Now())
 	declared, _ := l.Resolve()
 	edited := *l.service
@@ -58,7 +58,7 @@ func TestOnlyASourceThatHasAlwaysFailedRetainsTheKernelsServers(t *testing.T) {
 	}}
 	tests := map[string]struct {
 		runs []error
-		want []model.Member
+		want []model.DynamicServer
 	}{
 		"no run":                 {nil, nil},
 		"a failure":              {[]error{failure}, members{member(2, 1)}},
@@ -87,7 +87,7 @@ func TestOnlyADifferentResultIsNews(t *testing.T) {
 		wantPause time.Duration
 	}{
 		{"the same list", model.Listing{Members: same}, false, time.Minute},
-		{"a short lifetime", model.Listing{Members: same, Keep: time.Millisecond}, false, minInterval},
+		{"a short lifetime", model.Listing{Members: same, TTL: time.Millisecond}, false, minInterval},
 		{"another list", model.Listing{Members: members{member(2, 1)}}, true, time.Minute},
 		{"a warning", model.Listing{Members: same, Warning: "stale"}, true, time.Minute},
 		{"a skipped entry", model.Listing{Members: same, Skipped: []string{"no port"}}, true, time.Minute},
@@ -112,7 +112,7 @@ func TestOnlyADifferentResultIsNews(t *testing.T) {
 func TestASorryServerInRotationIsNotRetainedForAFailedSource(t *testing.T) {
 	l, _ := listOf(model.Discovery{})
 	sorryServer := ipvs.Destination{Addr: ipvstest.RIP(9), Weight: 1}
-	l.service.Adds = []ipvs.Destination{sorryServer}
+	l.service.SorryServers = []ipvs.Destination{sorryServer}
 	l.service.SorryPage = &sorrypage.Page{}
 	kernel := &ipvs.Entry{Destinations: []ipvs.DestinationEntry{
 		{Destination: ipvs.Destination{Addr: ipvstest.RIP(2), Weight: 1}},

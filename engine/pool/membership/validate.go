@@ -68,14 +68,14 @@ func (s *Source) validate(listing model.Listing) (all members, skipped string, e
 	if all.tagBytes() > model.MaxListedTagBytes {
 		return nil, "", model.ErrTooManyTags
 	}
-	slices.SortFunc(all, func(a, b model.Member) int { return a.Addr.Compare(b.Addr) })
+	slices.SortFunc(all, func(a, b model.DynamicServer) int { return a.Addr.Compare(b.Addr) })
 	return all, describeSkipped(odd), nil
 }
 
 // validateEntry returns an error if a listed server does not fit the service. A registry lists a dual-stack machine
 // with both of its addresses, so even the proxy takes only those of the service's family, or the machine would be in
 // rotation twice.
-func (s *Source) validateEntry(m model.Member) error {
+func (s *Source) validateEntry(m model.DynamicServer) error {
 	decl, err := s.joining(m)
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (s *Source) missedBy(listing model.Listing, places map[netip.AddrPort]int) 
 }
 
 // complete returns an entry with the settings that come from the source and the service.
-func (s *Source) complete(m model.Member) model.Member {
+func (s *Source) complete(m model.DynamicServer) model.DynamicServer {
 	m = m.Named()
 	m.AtOnce = s.decl.AtOnce
 	if m.Addr.Port() == 0 {
@@ -111,7 +111,7 @@ func (s *Source) complete(m model.Member) model.Member {
 
 // contradiction says how a duplicate that also asks for clients differs from the entry in use. It is empty for
 // duplicates that are routine in registries, such as a pod in two EndpointSlices.
-func contradiction(used, duplicate model.Member) string {
+func contradiction(used, duplicate model.DynamicServer) string {
 	switch {
 	case idleness(duplicate) != 0 || duplicate.Tags.Tier() != used.Tags.Tier():
 		return ""
@@ -125,29 +125,29 @@ func contradiction(used, duplicate model.Member) string {
 
 // byPreference orders the entries for one address, with the one that serves most first. The order is total, so
 // that a registry that shuffles its list changes nothing.
-func byPreference(a, b model.Member) int {
+func byPreference(a, b model.DynamicServer) int {
 	return cmp.Or(
 		cmp.Compare(idleness(a), idleness(b)),
 		cmp.Compare(a.Tags.Tier(), b.Tags.Tier()),
 		cmp.Compare(b.Weight, a.Weight),
 		cmp.Compare(a.Name, b.Name),
 		cmp.Compare(a.Tags, b.Tags),
-		cmp.Compare(a.Mark, b.Mark),
+		cmp.Compare(a.AdminState, b.AdminState),
 		cmp.Compare(a.Doubt, b.Doubt),
 	)
 }
 
 // idleness ranks how far an entry is from getting clients; zero if it gets them.
-func idleness(m model.Member) int {
+func idleness(m model.DynamicServer) int {
 	const serving, weightless, lastResort, failing, draining, inMaintenance = 0, 1, 2, 3, 4, 5
 	switch {
-	case m.Mark != "" && m.Failing:
+	case m.AdminState != "" && m.Failing:
 		return failing
-	case m.Mark != "" && m.LastResort:
+	case m.AdminState != "" && m.LastResort:
 		return lastResort
-	case m.Mark == model.MarkMaintenance:
+	case m.AdminState == model.AdminMaintenance:
 		return inMaintenance
-	case m.Mark == model.MarkDrain:
+	case m.AdminState == model.AdminDrain:
 		return draining
 	case m.Weight == 0:
 		return weightless

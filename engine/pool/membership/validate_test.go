@@ -28,15 +28,17 @@ func listOf(decl model.Discovery) (l *List, failures *[]string) {
 	return l, failures
 }
 
-func member(n, weight int) model.Member { return model.Member{Addr: ipvstest.RIP(n), Weight: weight} }
+func member(n, weight int) model.DynamicServer {
+	return model.DynamicServer{Addr: ipvstest.RIP(n), Weight: weight}
+}
 
 func TestOddEntries(t *testing.T) {
-	type list = []model.Member
+	type list = []model.DynamicServer
 	last, one, two := member(9, 1), member(1, 1), member(2, 1)
-	unfit := model.Member{Addr: netip.MustParseAddrPort("[2001:db8::1]:80"), Weight: 1}
-	portless := model.Member{Addr: netip.AddrPortFrom(one.Addr.Addr(), 0), Weight: 1}
+	unfit := model.DynamicServer{Addr: netip.MustParseAddrPort("[2001:db8::1]:80"), Weight: 1}
+	portless := model.DynamicServer{Addr: netip.AddrPortFrom(one.Addr.Addr(), 0), Weight: 1}
 	draining, inMaintenance, backup := member(1, 5), member(1, 5), member(1, 5)
-	draining.Mark, inMaintenance.Mark, backup.Tags = model.MarkDrain, model.MarkMaintenance, `{"tier":1}`
+	draining.AdminState, inMaintenance.AdminState, backup.Tags = model.AdminDrain, model.AdminMaintenance, `{"tier":1}`
 	lightBackup, web1, alias, oldPod := backup, one, one, draining
 	lightBackup.Weight, web1.Name, alias.Name, oldPod.Name = 1, "web1", "www", "old"
 	lenient, strict := model.Discovery{Lenient: true}, model.Discovery{}
@@ -89,7 +91,7 @@ func TestOddEntries(t *testing.T) {
 func TestSkippedEntriesAreReportedOnceUntilTheyAreGone(t *testing.T) {
 	l, failures := listOf(model.Discovery{Lenient: true})
 	source := l.Sources()[0]
-	odd := model.Listing{Members: []model.Member{member(1, 1)}, Skipped: []string{"entry 2: no address"}}
+	odd := model.Listing{Members: []model.DynamicServer{member(1, 1)}, Skipped: []string{"entry 2: no address"}}
 	source.Receive(odd, nil, time.Now())
 	source.Receive(model.Listing{}, errors.New("away"), time.Now())
 	source.Receive(odd, nil, time.Now())
@@ -120,7 +122,7 @@ func TestAListWithTooManyTagsIsRefused(t *testing.T) {
 		l, failures := listOf(model.Discovery{})
 		var listing model.Listing
 		for n := range servers {
-			listing.Members = append(listing.Members, model.Member{Addr: ipvstest.RIP(n + 1), Weight: 1, Tags: tags})
+			listing.Members = append(listing.Members, model.DynamicServer{Addr: ipvstest.RIP(n + 1), Weight: 1, Tags: tags})
 		}
 
 		l.sources[0].Receive(listing, nil, time.Now())

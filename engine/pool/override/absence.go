@@ -20,7 +20,7 @@ func canWait(r *Record) bool {
 }
 
 // waiters returns the commands for a server that outlast its absence.
-func (sc *ServiceCommands) waiters(server netip.AddrPort) (all []*Record) {
+func (sc *Service) waiters(server netip.AddrPort) (all []*Record) {
 	for _, r := range sc.recordsOf(server) {
 		if isActive(r) && canWait(r) {
 			all = append(all, r)
@@ -30,15 +30,15 @@ func (sc *ServiceCommands) waiters(server netip.AddrPort) (all []*Record) {
 }
 
 // BeginAbsence makes the operators' commands wait for a server that its source has dropped.
-func (sc *ServiceCommands) BeginAbsence(server netip.AddrPort, a model.Absence) {
+func (sc *Service) BeginAbsence(server netip.AddrPort, a model.Absence) {
 	for _, r := range sc.waiters(server) {
 		sc.setAbsence(*r, a)
 	}
 }
 
-// EndAbsence notes that a server has appeared, and returns the marks that have waited for it. Addresses are reused, so
-// the commands that have waited for a server with another name are discarded.
-func (sc *ServiceCommands) EndAbsence(server netip.AddrPort, name string) (waited model.MarkSet, discarded []*Record) {
+// EndAbsence notes that a server has appeared, and returns the admin states that have waited for it. Addresses are
+// reused, so the commands that have waited for a server with another name are discarded.
+func (sc *Service) EndAbsence(server netip.AddrPort, name string) (waited model.AdminStateSet, discarded []*Record) {
 	absence := sc.absenceOf(server)
 	if absence.Since.IsZero() {
 		return nil, nil
@@ -52,16 +52,16 @@ func (sc *ServiceCommands) EndAbsence(server netip.AddrPort, name string) (waite
 		sc.set(KeyOf(r), nil)
 		sc.publish(KeyOf(r), automatic, endBy(Author{Why: "another server has the address now"}))
 	}
-	return sc.Marks(server, nil).Drained(absence.Out), discarded
+	return sc.AdminStates(server, nil).Drained(absence.Out), discarded
 }
 
-func (sc *ServiceCommands) setAbsence(r Record, a model.Absence) {
+func (sc *Service) setAbsence(r Record, a model.Absence) {
 	r.Absence = a
 	sc.set(KeyOf(&r), &r)
 }
 
 // absenceOf returns the zero Absence unless commands wait for a server.
-func (sc *ServiceCommands) absenceOf(server netip.AddrPort) model.Absence {
+func (sc *Service) absenceOf(server netip.AddrPort) model.Absence {
 	for _, r := range sc.waiters(server) {
 		if isAbsent(r) {
 			return r.Absence
@@ -71,7 +71,7 @@ func (sc *ServiceCommands) absenceOf(server netip.AddrPort) model.Absence {
 }
 
 // absenceFor returns the absence of the server of a new command if that can wait for it, or else the zero Absence.
-func (sc *ServiceCommands) absenceFor(r *Record) model.Absence {
+func (sc *Service) absenceFor(r *Record) model.Absence {
 	if !canWait(r) {
 		return model.Absence{}
 	}
@@ -80,18 +80,18 @@ func (sc *ServiceCommands) absenceFor(r *Record) model.Absence {
 
 // SettableWhileAbsent returns what an operator can change of a server, if commands wait for it. A weight is relative to
 // the declared one, which only a waiting weight remembers.
-func (sc *ServiceCommands) SettableWhileAbsent(server netip.AddrPort) []Setting {
+func (sc *Service) SettableWhileAbsent(server netip.AddrPort) []Setting {
 	switch {
 	case sc.absenceOf(server).Since.IsZero():
 		return nil
 	case sc.Get(Key{Server: server, Setting: Weight}) == nil:
-		return []Setting{Marks}
+		return []Setting{AdminStates}
 	}
-	return []Setting{Marks, Weight}
+	return []Setting{AdminStates, Weight}
 }
 
 // Awaited returns one waiting command for each absent server, by address. The receiver may be nil.
-func (sc *ServiceCommands) Awaited() (all []*Record) {
+func (sc *Service) Awaited() (all []*Record) {
 	if sc == nil {
 		return nil
 	}
@@ -105,11 +105,11 @@ func (sc *ServiceCommands) Awaited() (all []*Record) {
 	return all
 }
 
-// Absent returns the marks that wait for servers, by address and with the one in effect first.
-func (sc *ServiceCommands) Absent() (all []model.Absent) {
+// Absent returns the admin states that wait for servers, by address and with the one in effect first.
+func (sc *Service) Absent() (all []model.Absent) {
 	for _, r := range sc.Awaited() {
-		for _, m := range sc.ownMarks(r.Server).Drained(r.Absence.Out) {
-			all = append(all, model.Absent{Addr: r.Server, Name: r.Absence.Name, Since: r.Absence.Since, Mark: m})
+		for _, m := range sc.ownAdminStates(r.Server).Drained(r.Absence.Out) {
+			all = append(all, model.Absent{Addr: r.Server, Name: r.Absence.Name, Since: r.Absence.Since, AdminState: m})
 		}
 	}
 	return all

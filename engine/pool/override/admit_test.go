@@ -9,8 +9,8 @@ import (
 	"luavs/engine/model"
 )
 
-func rollDrain(owner model.Owner) model.Mark {
-	return model.Mark{Kind: model.MarkDrain, Owner: owner, Grace: time.Minute}
+func rollDrain(owner model.Owner) model.AdminState {
+	return model.AdminState{Kind: model.AdminDrain, Owner: owner, Grace: time.Minute}
 }
 
 func bothDirectors() *cluster.Status {
@@ -19,9 +19,9 @@ func bothDirectors() *cluster.Status {
 
 func TestOnlyOneRollIsAdmitted(t *testing.T) {
 	command, job := rollDrain("operator roll-1"), rollDrain("policy roll on b")
-	script := model.Mark{Kind: model.MarkDrain, Owner: "operator roll-out"}
+	script := model.AdminState{Kind: model.AdminDrain, Owner: "operator roll-out"}
 	for _, tt := range []struct {
-		first, second model.Mark
+		first, second model.AdminState
 		isAdmitted    bool
 	}{
 		{command, rollDrain("operator roll-2"), false},
@@ -35,7 +35,7 @@ func TestOnlyOneRollIsAdmitted(t *testing.T) {
 		{script, job, true},
 	} {
 		withPair(t, func(a, b *director) {
-			a.service.Put(OfMark(web1, tt.first))
+			a.service.Put(OfAdminState(web1, tt.first))
 			b.update()
 			b.service.Lease(DoAcquire, tt.second.Owner, bothDirectors())
 
@@ -49,8 +49,8 @@ func TestOnlyOneRollIsAdmitted(t *testing.T) {
 func TestOfTwoRollsThatBeginTogetherExactlyOneContinues(t *testing.T) {
 	withPair(t, func(a, b *director) {
 		onA, onB := rollDrain("policy roll on a"), rollDrain("policy roll on b")
-		a.service.Put(OfMark(web1, onA))
-		b.service.Put(OfMark(web1, onB))
+		a.service.Put(OfAdminState(web1, onA))
+		b.service.Put(OfAdminState(web1, onB))
 		settle(a, b)
 
 		errA, errB := a.service.Admit(web1, onA, bothDirectors), b.service.Admit(web1, onB, bothDirectors)
@@ -63,7 +63,7 @@ func TestOfTwoRollsThatBeginTogetherExactlyOneContinues(t *testing.T) {
 func TestRollsShareAnUnleasedVirtualServerButNoServer(t *testing.T) {
 	for server, isAdmitted := range map[netip.AddrPort]bool{web1: false, web2: true} {
 		withPair(t, func(a, b *director) {
-			a.service.Put(OfMark(web1, rollDrain("operator roll-1")))
+			a.service.Put(OfAdminState(web1, rollDrain("operator roll-1")))
 			b.update()
 
 			err := b.service.Admit(server, rollDrain("operator roll-2"), bothDirectors)

@@ -7,7 +7,7 @@ import (
 )
 
 func (d *director) close() {
-	d.put(AllServers, model.Command{Do: DoMaintenance, Owner: model.OwnerClosure})
+	d.put(AllServers, model.Override{Do: DoMaintenance, Owner: model.OwnerClosure})
 }
 
 func TestAClosureAppliesWhateverServersADirectorHas(t *testing.T) {
@@ -17,7 +17,7 @@ func TestAClosureAppliesWhateverServersADirectorHas(t *testing.T) {
 		b.restart()
 		expectCommands("maintenance by closure", a, b)
 
-		if got := b.service.Marks(web9, nil).InEffect().Owner; got != model.OwnerClosure {
+		if got := b.service.AdminStates(web9, nil).InEffect().Owner; got != model.OwnerClosure {
 			t.Errorf("a new server is kept out by %q", got)
 		}
 	})

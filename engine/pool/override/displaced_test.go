@@ -11,8 +11,8 @@ import (
 
 var subjectOfWeb1 = history.Subject{Service: "web", Addr: "web1"}
 
-func drainBy(owner model.Owner, by, why string) model.MarkSet {
-	return model.MarkSet{{Kind: model.MarkDrain, Owner: owner, By: by, Why: why}}
+func drainBy(owner model.Owner, by, why string) model.AdminStateSet {
+	return model.AdminStateSet{{Kind: model.AdminDrain, Owner: owner, By: by, Why: why}}
 }
 
 func TestAnOperatorIsWarnedOfDisplacingAMark(t *testing.T) {
@@ -24,7 +24,7 @@ func TestAnOperatorIsWarnedOfDisplacingAMark(t *testing.T) {
 	expiring[0].Expires = time.Now().Add(time.Hour)
 	for name, tt := range map[string]struct {
 		author        Author
-		before, after model.MarkSet
+		before, after model.AdminStateSet
 		want          string
 	}{
 		"untouched":     {bob, byAlice, byAlice, ""},
@@ -46,7 +46,7 @@ func TestAnOperatorIsWarnedOfDisplacingAMark(t *testing.T) {
 
 func TestTheCommandThatRestoresAMark(t *testing.T) {
 	now := time.Now()
-	for flags, m := range map[string]model.Mark{
+	for flags, m := range map[string]model.AdminState{
 		"":                   {Owner: model.OwnerPolicy.Named("roll")},
 		" --owner deploy":    {Owner: deploy},
 		" --deadline 1m0s":   {Since: now.Add(-time.Hour), Until: now.Add(time.Minute)},
@@ -56,7 +56,7 @@ func TestTheCommandThatRestoresAMark(t *testing.T) {
 		" --for 1s":          {Expires: now},
 		" --why 'bad disk'":  {Why: "bad disk"},
 	} {
-		m.Kind = model.MarkDrain
+		m.Kind = model.AdminDrain
 
 		expect(t, "command", restoringCommand(subjectOfWeb1, m, now), "luavs drain web1 --service web"+flags)
 	}

@@ -1,12 +1,12 @@
 // Package commands stores what operators and policies have set for servers: drains, maintenance, weights and added
 // servers.
 //
-//	operators, Lua ──Put, End──▶ ServiceCommands ──▶ the loop of the service, and the saved state
+//	operators, Lua ──Put, End──▶ Service ──▶ the loop of the service, and the saved state
 //	                                  ▲  │
 //	                           Update │  ▼ every change, including those of Update
 //	                             cluster.Records
 //
-// The engine has one [Store], with the [ServiceCommands] of each virtual server. Only the loop that owns a virtual
+// The engine has one [Store], with the [Service] of each virtual server. Only the loop that owns a virtual
 // server uses them. They outlive policies and their files, and for a while the virtual server too. With share, they are
 // reconciled with the replicated records in both directions; see merge.go.
 //

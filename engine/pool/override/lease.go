@@ -48,7 +48,7 @@ type localRolls struct {
 	interruptions map[Key]interruption
 }
 
-func (sc *ServiceCommands) local() *localRolls {
+func (sc *Service) local() *localRolls {
 	if sc.rolls == nil {
 		sc.rolls = &localRolls{interruptions: map[Key]interruption{}}
 	}
@@ -56,7 +56,7 @@ func (sc *ServiceCommands) local() *localRolls {
 }
 
 // Lease changes the lease of a roll, unless another roll has one. The group is nil if this director shares nothing.
-func (sc *ServiceCommands) Lease(do LeaseVerb, owner model.Owner, group *cluster.Status) error {
+func (sc *Service) Lease(do LeaseVerb, owner model.Owner, group *cluster.Status) error {
 	if sc.lastLease().Owner != owner {
 		err := sc.checkLease(Key{Owner: owner}, group)
 		if err != nil || do == DoRelease {
@@ -76,20 +76,20 @@ func (sc *ServiceCommands) Lease(do LeaseVerb, owner model.Owner, group *cluster
 
 // checkLease returns an error if another roll has drained the same server, or has the lease. Two directors may each
 // have admitted a roll before they heard of the other. If those repeat their drains, all admit the older one.
-func (sc *ServiceCommands) checkLease(drain Key, group *cluster.Status) error {
+func (sc *Service) checkLease(drain Key, group *cluster.Status) error {
 	holder := sc.leaseHolder(group)
-	contested := sc.markRecords(drain.Server)
+	contested := sc.adminStateRecords(drain.Server)
 	if holder != "" {
-		contested = activeRecords(sc.records, Marks)
+		contested = activeRecords(sc.records, AdminStates)
 	}
 	for _, r := range contested {
 		if KeyOf(r) == drain {
 			return nil
 		}
-		if r.Owner == drain.Owner || !IsOfRoll(markOf(r)) {
+		if r.Owner == drain.Owner || !IsOfRoll(adminStateOf(r)) {
 			continue
 		}
-		if err := BlocksRolls(markOf(r), r.Server.String(), r.Server.Addr(), group); err != nil {
+		if err := BlocksRolls(adminStateOf(r), r.Server.String(), r.Server.Addr(), group); err != nil {
 			return err
 		}
 	}
@@ -101,7 +101,7 @@ func (sc *ServiceCommands) checkLease(drain Key, group *cluster.Status) error {
 }
 
 // leaseHolder returns the roll that has the lease and may still be running, or "".
-func (sc *ServiceCommands) leaseHolder(group *cluster.Status) model.Owner {
+func (sc *Service) leaseHolder(group *cluster.Status) model.Owner {
 	l := sc.lastLease()
 	isRenewed := !l.EndsWithDrain && time.Since(l.since) < LeaseTime
 	isOver := !isRenewed && len(sc.drainsOf(l.Owner)) == 0
@@ -112,14 +112,14 @@ func (sc *ServiceCommands) leaseHolder(group *cluster.Status) model.Owner {
 	return l.Owner
 }
 
-func (sc *ServiceCommands) drainsOf(roll model.Owner) []*Record {
-	return slices.DeleteFunc(activeRecords(sc.records, Marks), func(r *Record) bool { return r.Owner != roll })
+func (sc *Service) drainsOf(roll model.Owner) []*Record {
+	return slices.DeleteFunc(activeRecords(sc.records, AdminStates), func(r *Record) bool { return r.Owner != roll })
 }
 
 // leaseKey returns a key without an address, so no version takes the shared record for the command of a server.
 func (t *topic) leaseKey() cluster.Key { return cluster.Key{Topic: t.name, Name: "roll"} }
 
-func (sc *ServiceCommands) setLease(l lease) {
+func (sc *Service) setLease(l lease) {
 	sc.local().lease = l
 	if shared := sc.shared(); shared != nil {
 		// A lease is plain data, which always encodes.
@@ -129,7 +129,7 @@ func (sc *ServiceCommands) setLease(l lease) {
 }
 
 // lastLease returns the zero lease if there has been none, or its shared record is invalid.
-func (sc *ServiceCommands) lastLease() lease {
+func (sc *Service) lastLease() lease {
 	shared := sc.shared()
 	if shared == nil {
 		return sc.local().lease

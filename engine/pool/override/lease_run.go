@@ -43,13 +43,13 @@ func (r Run) hasEnded() bool {
 }
 
 // BeginRun leases the machines of a run until it ends, unless another run has one of them, or was interrupted there.
-func (sc *ServiceCommands) BeginRun(run Run, group *cluster.Status) error {
+func (sc *Service) BeginRun(run Run, group *cluster.Status) error {
 	for machine := range run.Machines {
 		if sc.isInRun(machine) {
 			return ErrJobRunning
 		}
 	}
-	for _, drain := range activeRecords(sc.records, Marks) {
+	for _, drain := range activeRecords(sc.records, AdminStates) {
 		err := sc.checkTakeover(run, drain, group)
 		if err != nil {
 			return err
@@ -61,10 +61,10 @@ func (sc *ServiceCommands) BeginRun(run Run, group *cluster.Status) error {
 }
 
 // checkTakeover returns an error if an earlier job has left a drain that a run must not take over.
-func (sc *ServiceCommands) checkTakeover(run Run, drain *Record, group *cluster.Status) error {
+func (sc *Service) checkTakeover(run Run, drain *Record, group *cluster.Status) error {
 	const format = "%w on %v; check that server, and then run: luavs resume %v"
 	machine := drain.Server.Addr()
-	if !run.Machines[machine] || !IsOfRoll(markOf(drain)) || !IsRollJob(drain.Owner) {
+	if !run.Machines[machine] || !IsOfRoll(adminStateOf(drain)) || !IsRollJob(drain.Owner) {
 		return nil
 	}
 	wasInterrupted := drain.RollStopped != "" || !isJobOfLiveDirector(drain.Owner, group)
@@ -90,7 +90,7 @@ type interruption struct {
 }
 
 // NoteInterruption notes that an existing drain has lost its run, and returns when that was first noted.
-func (sc *ServiceCommands) NoteInterruption(drain Key) time.Time {
+func (sc *Service) NoteInterruption(drain Key) time.Time {
 	noted, stamp := sc.local().interruptions, sc.Get(drain).Stamp
 	if noted[drain].stamp != stamp {
 		noted[drain] = interruption{stamp, time.Now()}
@@ -98,12 +98,12 @@ func (sc *ServiceCommands) NoteInterruption(drain Key) time.Time {
 	return noted[drain].since
 }
 
-func (sc *ServiceCommands) isInRun(machine netip.Addr) bool {
+func (sc *Service) isInRun(machine netip.Addr) bool {
 	return slices.ContainsFunc(sc.local().runs, func(r Run) bool { return !r.hasEnded() && r.Machines[machine] })
 }
 
 // rollOf returns the running roll job to which a drain belongs, or nil.
-func (sc *ServiceCommands) rollOf(drain Key) *model.Run {
+func (sc *Service) rollOf(drain Key) *model.Run {
 	if sc.rolls == nil {
 		return nil
 	}
@@ -117,6 +117,6 @@ func (sc *ServiceCommands) rollOf(drain Key) *model.Run {
 }
 
 // Leftovers returns the drains of this director's roll jobs that belong to no run.
-func (sc *ServiceCommands) Leftovers(job model.Owner) []*Record {
+func (sc *Service) Leftovers(job model.Owner) []*Record {
 	return slices.DeleteFunc(sc.drainsOf(job), func(r *Record) bool { return sc.rollOf(KeyOf(r)) != nil })
 }

@@ -66,7 +66,7 @@ func TestTheSharedLeaseIsThatOfRelease06(t *testing.T) {
 		withPair(t, func(a, b *director) {
 			a.service.Lease("claim", holder, bothDirectors())
 			if tt.hasDrain {
-				a.service.Put(OfMark(web1, rollDrain(holder)))
+				a.service.Put(OfAdminState(web1, rollDrain(holder)))
 			}
 			a.service.Lease(tt.last, holder, bothDirectors())
 			if got := string(a.records[key].Value); got != tt.record {
@@ -91,9 +91,9 @@ func (outdatedDirector) Offer(cluster.Key, []byte, time.Duration) {}
 func TestAmendingALeftoverDoesNotUndoAResumeElsewhere(t *testing.T) {
 	const job model.Owner = "policy roll on a"
 	withPair(t, func(a, b *director) {
-		a.service.Put(OfMark(web1, rollDrain(job)))
+		a.service.Put(OfAdminState(web1, rollDrain(job)))
 		settle(a, b)
-		b.service.End(Key{web1, Marks, job}, Author{})
+		b.service.End(Key{web1, AdminStates, job}, Author{})
 		a.store.Share(outdatedDirector{a})
 
 		a.service.Amend(*a.service.Leftovers(job)[0])
@@ -127,13 +127,13 @@ func TestALeaseEndsWithTheDrainOfItsRoll(t *testing.T) {
 	for _, age := range []time.Duration{0, time.Hour} {
 		withPair(t, func(a, b *director) {
 			a.service.Lease(DoAcquire, first, bothDirectors())
-			a.service.Put(OfMark(web1, rollDrain(first)))
+			a.service.Put(OfAdminState(web1, rollDrain(first)))
 			a.service.Lease(DoRelease, first, bothDirectors())
 			time.Sleep(age)
 			b.update()
 
 			before := b.service.Admit(web2, rollDrain(second), bothDirectors)
-			b.service.End(Key{web1, Marks, first}, Author{})
+			b.service.End(Key{web1, AdminStates, first}, Author{})
 			after := b.service.Admit(web2, rollDrain(second), bothDirectors)
 
 			if !errors.Is(before, ErrAnotherRoll) || after != nil {

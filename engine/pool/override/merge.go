@@ -86,7 +86,7 @@ func (u *update) receiveEnd(k Key, theirs entry) {
 		u.set(k, nil)
 		return
 	}
-	u.change(k, nil, Received, theirs.Command)
+	u.change(k, nil, Received, theirs.Override)
 }
 
 // receive stores the command of another director. It is idle as long as it does not apply here.
@@ -102,9 +102,9 @@ func (u *update) receive(k Key, theirs *Record) {
 			theirs.Run = ours.Run
 		}
 		theirs.Absence = u.absenceFor(theirs)
-		u.change(k, theirs, cause, theirs.Command)
+		u.change(k, theirs, cause, theirs.Override)
 	case !isKnown && !u.mayApplyLater(theirs):
-		u.change(k, idle(*theirs), Ignored, theirs.Command)
+		u.change(k, idle(*theirs), Ignored, theirs.Override)
 	}
 }
 

@@ -21,11 +21,11 @@ func TestTheLastCommandIsInEffectEverywhere(t *testing.T) {
 			settle(a, b)
 
 			for _, d := range []*director{a, b, a.join(bothServers)} {
-				if got := d.service.Marks(web1, nil); len(got) != 2 || got.InEffect().Owner != owners[1] {
+				if got := d.service.AdminStates(web1, nil); len(got) != 2 || got.InEffect().Owner != owners[1] {
 					d.Errorf("got %+v, want the mark of %s in effect, and one more", got, owners[1])
 				}
 			}
-			b.service.End(Key{web1, Marks, deploy}, Author{})
+			b.service.End(Key{web1, AdminStates, deploy}, Author{})
 			expectCommands("drain by operator", a, b)
 		})
 	}
@@ -83,7 +83,7 @@ func TestWhatAnEarlierVersionHasEndedStaysEnded(t *testing.T) {
 		a.putOneOfEach()
 		settle(a, b)
 
-		a.start(&model.Kept{Servers: []model.KeptServer{{Addr: web1, Weight: 5, Declared: 1}}})
+		a.start(&model.SavedService{Servers: []model.SavedServer{{Addr: web1, Weight: 5, Declared: 1}}})
 		expectCommands("weight by operator", a, b)
 	})
 }
@@ -93,8 +93,8 @@ func TestAResumeWithoutShareEndsOnlyWhatItsDirectorHadSeen(t *testing.T) {
 		a.drain(operator)
 		settle(a, b)
 		a.store.Share(nil)
-		b.put(web1, model.Command{Do: DoMaintenance, Owner: operator})
-		a.service.End(Key{web1, Marks, operator}, Author{})
+		b.put(web1, model.Override{Do: DoMaintenance, Owner: operator})
+		a.service.End(Key{web1, AdminStates, operator}, Author{})
 
 		a.store.Share(a)
 		expectCommands("maintenance by operator", a, b)
@@ -116,7 +116,7 @@ func TestRemovingAServerWithoutShareEndsNothingElsewhere(t *testing.T) {
 func TestAWeightHoldsOnlyWhereTheSameOneIsDeclared(t *testing.T) {
 	withPair(t, func(a, b *director) {
 		b.declare("1=2")
-		a.put(web1, model.Command{Do: DoWeight, Owner: operator, Weight: 5, Declared: 1})
+		a.put(web1, model.Override{Do: DoWeight, Owner: operator, Weight: 5, Declared: 1})
 
 		expectCommands("", b)
 		if !slices.Equal(b.causes, []Cause{Ignored}) {
@@ -129,7 +129,7 @@ func TestAWeightHoldsOnlyWhereTheSameOneIsDeclared(t *testing.T) {
 
 func TestAResetEndsAWeightThatAppliesOnlyElsewhere(t *testing.T) {
 	withPair(t, func(a, b *director) {
-		a.put(web1, model.Command{Do: DoWeight, Owner: operator, Weight: 5, Declared: 1})
+		a.put(web1, model.Override{Do: DoWeight, Owner: operator, Weight: 5, Declared: 1})
 		b.declare("1=2")
 
 		b.service.End(Key{Server: web1, Setting: Weight}, Author{Owner: operator})
@@ -147,7 +147,7 @@ func TestOnlyAPolicysWeightThatKeepsClientsMayWait(t *testing.T) {
 			mayWait bool
 		}{{5, policy, true}, {6, operator, false}, {0, policy, false}, {3, policy, false}, {4, policy, true}} {
 			a.batched = 0
-			a.put(web1, model.Command{Do: DoWeight, Owner: step.owner, Weight: step.weight, Declared: 1})
+			a.put(web1, model.Override{Do: DoWeight, Owner: step.owner, Weight: step.weight, Declared: 1})
 			if (a.batched > 0) != step.mayWait {
 				a.Errorf("%+v: %d writes may wait", step, a.batched)
 			}
@@ -157,8 +157,8 @@ func TestOnlyAPolicysWeightThatKeepsClientsMayWait(t *testing.T) {
 
 func TestAnExpiryDoesNotEndALaterCommand(t *testing.T) {
 	withPair(t, func(a, b *director) {
-		a.put(web1, model.Command{Do: DoDrain, Owner: deploy, For: time.Minute})
-		a.put(web1, model.Command{Do: DoWeight, Declared: 1, For: time.Minute})
+		a.put(web1, model.Override{Do: DoDrain, Owner: deploy, For: time.Minute})
+		a.put(web1, model.Override{Do: DoWeight, Declared: 1, For: time.Minute})
 		settle(a, b)
 		b.drain(deploy)
 
@@ -212,7 +212,7 @@ func TestDrainedReportsOnlyWhatWasMergedAndHasFinished(t *testing.T) {
 	never := func(netip.AddrPort) bool { return false }
 	withPair(t, func(a, b *director) {
 		a.drain(deploy)
-		b.servers[0].SetMark(model.Mark{Kind: model.MarkDrain})
+		b.servers[0].SetAdminState(model.AdminState{Kind: model.AdminDrain})
 		if got := b.service.Drained(b.servers, always); got[web1.String()] != 0 {
 			a.Errorf("before the command has arrived: %v", got)
 		}

@@ -13,19 +13,19 @@ import (
 
 // A message is the value of a shared record. It is stored and replicated, so fields are never renamed.
 type message struct {
-	model.Command
+	model.Override
 
 	// Summary is true if the message only repeats another; see ownerless.go.
 	Summary bool `json:"summary,omitempty"`
 
 	// Was is the command that was invalidated. Versions before 0.6.0 leave it out.
-	Was *model.Command `json:"was,omitempty"`
+	Was *model.Override `json:"was,omitempty"`
 }
 
 // These verbs occur only in messages.
 const (
-	doEnd        model.CommandVerb = ""
-	doInvalidate model.CommandVerb = "ended"
+	doEnd        model.OverrideVerb = ""
+	doInvalidate model.OverrideVerb = "ended"
 )
 
 const (
@@ -37,12 +37,14 @@ const (
 
 // messageOf returns the message for a command, whose times count from now.
 func messageOf(r *Record) message {
-	now, m := time.Now(), message{Command: r.Command}
+	now, m := time.Now(), message{Override: r.Override}
 	m.Deadline, m.For = span(now, r.Until()), span(now, r.Expires())
 	return m
 }
 
-func endBy(a Author) message { return message{Command: model.Command{Do: doEnd, By: a.By, Why: a.Why}} }
+func endBy(a Author) message {
+	return message{Override: model.Override{Do: doEnd, By: a.By, Why: a.Why}}
+}
 
 func expiryOf(r *Record) message {
 	what := string(r.Do)
@@ -53,7 +55,7 @@ func expiryOf(r *Record) message {
 }
 
 func invalidationOf(r *Record) message {
-	return message{Command: model.Command{Do: doInvalidate, Declared: r.Declared}, Was: new(messageOf(r).Command)}
+	return message{Override: model.Override{Do: doInvalidate, Declared: r.Declared}, Was: new(messageOf(r).Override)}
 }
 
 // ttl returns how long a message is kept. It is zero for a command, which stays until it is replaced.
@@ -94,7 +96,7 @@ type entry struct {
 }
 
 // typicalVerbs stand in for the verb of a command that an earlier version reports as invalidated.
-var typicalVerbs = map[Setting]model.CommandVerb{Membership: DoAdd, Marks: DoMaintenance, Weight: DoWeight}
+var typicalVerbs = map[Setting]model.OverrideVerb{Membership: DoAdd, AdminStates: DoMaintenance, Weight: DoWeight}
 
 func parseEntry(k Key, shared cluster.Record) entry {
 	e := entry{at: shared.At, isDeleted: shared.Value == nil}
@@ -103,9 +105,9 @@ func parseEntry(k Key, shared cluster.Record) entry {
 			return entry{}
 		}
 	}
-	e.Command = printable(e.Command)
+	e.Override = printable(e.Override)
 
-	c := e.Command
+	c := e.Override
 	switch {
 	case c.Do == doEnd:
 		e.state = ended
@@ -128,19 +130,19 @@ func parseEntry(k Key, shared cluster.Record) entry {
 		c.Stamp, c.Owner = shared.Stamp, model.OwnerBy(c.By)
 	}
 	c.Owner = cmp.Or(k.Owner, c.Owner)
-	e.record = &Record{Command: c, Server: k.Server, Since: shared.At}
+	e.record = &Record{Override: c, Server: k.Server, Since: shared.At}
 	return e
 }
 
-func printable(c model.Command) model.Command {
+func printable(c model.Override) model.Override {
 	c.By, c.Why, c.Name = checks.OneLine(c.By), checks.OneLine(c.Why), checks.OneLine(c.Name)
 	c.RollStopped = checks.OneLine(c.RollStopped)
 	return c
 }
 
-func isValid(c model.Command, wanted Setting) bool {
+func isValid(c model.Override, wanted Setting) bool {
 	setting, isVerb := settings[c.Do]
 	isWeight := c.Weight >= 0 && c.Weight <= math.MaxInt32
-	isState := c.State == "" || c.State == model.MarkDrain || c.State == model.MarkMaintenance
+	isState := c.State == "" || c.State == model.AdminDrain || c.State == model.AdminMaintenance
 	return isVerb && setting == wanted && isWeight && isState
 }

@@ -11,8 +11,8 @@ import (
 
 func TestHowLongAMessageIsKept(t *testing.T) {
 	const day = 24 * time.Hour
-	ofOperator := &Record{Command: model.Command{Do: DoDrain, Owner: deploy}}
-	ofPolicy := &Record{Command: model.Command{Do: DoDrain, Owner: model.OwnerPolicy}}
+	ofOperator := &Record{Override: model.Override{Do: DoDrain, Owner: deploy}}
+	ofPolicy := &Record{Override: model.Override{Do: DoDrain, Owner: model.OwnerPolicy}}
 
 	expect(t, "a command", messageOf(ofOperator).ttl(), 0)
 	expect(t, "an end", endBy(Author{}).ttl(), day)
@@ -22,7 +22,7 @@ func TestHowLongAMessageIsKept(t *testing.T) {
 
 func TestAMessageSaysThatADeadlineHasJustPassed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &Record{Since: time.Now(), Command: model.Command{Deadline: time.Minute}}
+		r := &Record{Since: time.Now(), Override: model.Override{Deadline: time.Minute}}
 
 		time.Sleep(time.Minute)
 

@@ -2,13 +2,13 @@ package override
 
 import "luavs/engine/model"
 
-// A shared record of marks without an owner is never a current command. Version 0.2.0 has stored its only drain or
-// maintenance of a server there. A director of 0.18.0 repeats the mark in effect there as a summary, which becomes
-// stale when a later version changes the marks.
+// A shared record of admin states without an owner is never a current command. Version 0.2.0 has stored its only drain
+// or maintenance of a server there. A director of 0.18.0 repeats the admin state in effect there as a summary, which
+// becomes stale when a later version changes the admin states.
 
-func (k Key) isOwnerless() bool { return k.Setting == Marks && k.Owner == "" }
+func (k Key) isOwnerless() bool { return k.Setting == AdminStates && k.Owner == "" }
 
-// adoptOwnerless moves a mark that 0.2.0 has stored to the key of its owner, unless that key is already in use.
+// adoptOwnerless moves an admin state that 0.2.0 has stored to the key of its owner, unless that key is already in use.
 func (u *update) adoptOwnerless(ownerless Key) {
 	stored := u.others.read(ownerless)
 	if stored.Summary || stored.state != live || u.servers.Find(ownerless.Server) == nil {
@@ -24,6 +24,7 @@ func (u *update) adoptOwnerless(ownerless Key) {
 		u.publishMissing(k)
 	}
 
-	// The mark would otherwise return after a resume. A director of 0.18.0 takes an end for a resume unless it is a summary.
-	u.others.write(ownerless, automatic, message{Command: model.Command{Do: doEnd}, Summary: true})
+	// The admin state would otherwise return after a resume. A director of 0.18.0 takes an end for a resume unless it is a
+	// summary.
+	u.others.write(ownerless, automatic, message{Override: model.Override{Do: doEnd}, Summary: true})
 }

@@ -27,7 +27,7 @@ func TestAnAdoptedDrainDoesNotReturnAfterAResume(t *testing.T) {
 		a.writeRaw("mark", ownerlessDrain)
 		expectCommands("drain by operator", a, b)
 
-		b.service.End(Key{web1, Marks, operator}, Author{})
+		b.service.End(Key{web1, AdminStates, operator}, Author{})
 		expectCommands("", a, b)
 
 		time.Sleep(endTTL)
@@ -42,7 +42,7 @@ func TestAnAdoptionIsNoResumeForAPeerThatReadsSummaries(t *testing.T) {
 		a.writeRaw("mark", ownerlessDrain)
 		a.update()
 
-		expect(a, "is a summary", a.service.shared().read(Key{Server: web1, Setting: Marks}).Summary, true)
+		expect(a, "is a summary", a.service.shared().read(Key{Server: web1, Setting: AdminStates}).Summary, true)
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // A Record is a command as this director holds it. Once it is stored, it is replaced and never changed.
-type Record = model.CommandRecord
+type Record = model.OverrideRecord
 
 // AllServers is the address of a maintenance that closes a whole virtual server. No server has it.
 var AllServers = netip.AddrPortFrom(netip.IPv4Unspecified(), 0)
@@ -20,11 +20,11 @@ var ErrUnknownServer = errors.New("unknown server")
 
 // The verbs of commands.
 const (
-	DoDrain                         = model.CommandVerb(model.MarkDrain)
-	DoMaintenance                   = model.CommandVerb(model.MarkMaintenance)
-	DoWeight      model.CommandVerb = "weight"
-	DoAdd         model.CommandVerb = "add"
-	DoForce       model.CommandVerb = "force"
+	DoDrain                          = model.OverrideVerb(model.AdminDrain)
+	DoMaintenance                    = model.OverrideVerb(model.AdminMaintenance)
+	DoWeight      model.OverrideVerb = "weight"
+	DoAdd         model.OverrideVerb = "add"
+	DoForce       model.OverrideVerb = "force"
 )
 
 // A Setting is what a command sets.
@@ -32,14 +32,14 @@ type Setting string
 
 // The values are parts of shared keys. Membership sorts first, because the other settings need a server.
 const (
-	Membership Setting = "add"
-	Force      Setting = "force"
-	Marks      Setting = "mark"
-	Weight     Setting = "weight"
+	Membership  Setting = "add"
+	Force       Setting = "force"
+	AdminStates Setting = "mark"
+	Weight      Setting = "weight"
 )
 
-var settings = map[model.CommandVerb]Setting{
-	DoDrain: Marks, DoMaintenance: Marks, DoWeight: Weight, DoAdd: Membership, DoForce: Force,
+var settings = map[model.OverrideVerb]Setting{
+	DoDrain: AdminStates, DoMaintenance: AdminStates, DoWeight: Weight, DoAdd: Membership, DoForce: Force,
 }
 
 // A Key identifies what a command sets. A later command with the same key replaces it.
@@ -47,14 +47,14 @@ type Key struct {
 	Server  netip.AddrPort
 	Setting Setting
 
-	// Owner is set only for Marks, so that owners never replace each other's drain or maintenance.
+	// Owner is set only for AdminStates, so that owners never replace each other's drain or maintenance.
 	Owner model.Owner
 }
 
 // KeyOf returns the key of a record.
 func KeyOf(r *Record) Key {
 	k := Key{Server: r.Server, Setting: settings[r.Do]}
-	if k.Setting == Marks {
+	if k.Setting == AdminStates {
 		k.Owner = r.Owner
 	}
 	return k
@@ -77,9 +77,9 @@ func isSameCommand(a, b *Record) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	other := b.Command
+	other := b.Override
 	other.Deadline, other.For = a.Deadline, a.For
-	return a.Command == other
+	return a.Override == other
 }
 
 // isEquivalent reports whether two records agree in the fields that the stored records of every version have.
@@ -107,33 +107,33 @@ func span(start, end time.Time) time.Duration {
 	return cmp.Or(end.Sub(start), -time.Nanosecond)
 }
 
-// OfMark returns the record of a drain or maintenance.
-func OfMark(server netip.AddrPort, m model.Mark) Record {
-	return Record{Server: server, Since: m.Since, Command: model.Command{
-		Do: model.CommandVerb(m.Kind), Owner: m.Owner, By: m.By, Why: m.Why, Grace: m.Grace, Sessions: m.Sessions,
+// OfAdminState returns the record of a drain or maintenance.
+func OfAdminState(server netip.AddrPort, m model.AdminState) Record {
+	return Record{Server: server, Since: m.Since, Override: model.Override{
+		Do: model.OverrideVerb(m.Kind), Owner: m.Owner, By: m.By, Why: m.Why, Grace: m.Grace, Sessions: m.Sessions,
 		Deadline: span(m.Since, m.Until), For: span(m.Since, m.Expires), RollStopped: m.RollStopped, Job: m.Job,
 	}}
 }
 
-func markOf(r *Record) model.Mark {
-	return model.Mark{
-		Kind: model.MarkKind(r.Do), Owner: r.Owner, By: r.By, Why: r.Why, Grace: r.Grace, Sessions: r.Sessions,
+func adminStateOf(r *Record) model.AdminState {
+	return model.AdminState{
+		Kind: model.AdminKind(r.Do), Owner: r.Owner, By: r.By, Why: r.Why, Grace: r.Grace, Sessions: r.Sessions,
 		Since: r.Since, Until: r.Until(), Expires: r.Expires(), RollStopped: r.RollStopped, Job: r.Job,
 	}
 }
 
 // OfMember returns the record that adds a server.
-func OfMember(m model.Member) Record {
-	return Record{Server: m.Addr, Command: model.Command{
+func OfMember(m model.DynamicServer) Record {
+	return Record{Server: m.Addr, Override: model.Override{
 		Do: DoAdd, Name: m.Name, Weight: m.Weight, AtOnce: m.AtOnce, Tags: m.Tags,
-		State: m.Mark, Failing: m.Failing, Doubt: m.Doubt, LastResort: m.LastResort,
+		State: m.AdminState, Failing: m.Failing, Doubt: m.Doubt, LastResort: m.LastResort,
 	}}
 }
 
 // MemberOf returns the server that a record adds.
-func MemberOf(r *Record) model.Member {
-	return model.Member{
+func MemberOf(r *Record) model.DynamicServer {
+	return model.DynamicServer{
 		Addr: r.Server, Name: r.Name, Weight: r.Weight, AtOnce: r.AtOnce, Tags: r.Tags,
-		Mark: r.State, Failing: r.Failing, Doubt: r.Doubt, LastResort: r.LastResort,
+		AdminState: r.State, Failing: r.Failing, Doubt: r.Doubt, LastResort: r.LastResort,
 	}
 }

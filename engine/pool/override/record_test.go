@@ -22,10 +22,10 @@ func fill(v reflect.Value) {
 		*field = time.Now()
 	case *netip.AddrPort:
 		*field = web9
-	case *model.CommandVerb:
+	case *model.OverrideVerb:
 		*field = DoAdd
-	case *model.MarkKind:
-		*field = model.MarkDrain
+	case *model.AdminKind:
+		*field = model.AdminDrain
 	case *model.Tags:
 		*field = `{"rack":"a"}`
 	case *bool:
@@ -65,28 +65,28 @@ func TestEveryFieldOfARecordIsSaved(t *testing.T) {
 
 func TestEveryFieldOfACommandIsReplicated(t *testing.T) {
 	withPair(t, func(a, b *director) {
-		want := filled[model.Command]()
+		want := filled[model.Override]()
 		want.Stamp = time.Now().UnixMicro()
 
 		a.put(web9, want)
 		b.update()
 
-		if got := b.service.Get(Key{Server: web9, Setting: Membership}); got == nil || got.Command != want {
+		if got := b.service.Get(Key{Server: web9, Setting: Membership}); got == nil || got.Override != want {
 			a.Errorf("got %+v, want %+v", got, want)
 		}
 	})
 }
 
 func TestARecordHoldsEveryFieldOfAMarkAndOfAMember(t *testing.T) {
-	mark := filled[model.Mark]()
-	mark.Until, mark.Expires = mark.Since.Add(time.Minute), mark.Since.Add(time.Hour)
+	adminState := filled[model.AdminState]()
+	adminState.Until, adminState.Expires = adminState.Since.Add(time.Minute), adminState.Since.Add(time.Hour)
 	// No command sets these.
-	mark.Failing, mark.Out = false, time.Time{}
-	if got := markOf(new(OfMark(web1, mark))); got != mark {
-		t.Errorf("got %+v, want %+v", got, mark)
+	adminState.Failing, adminState.Out = false, time.Time{}
+	if got := adminStateOf(new(OfAdminState(web1, adminState))); got != adminState {
+		t.Errorf("got %+v, want %+v", got, adminState)
 	}
 
-	member := filled[model.Member]()
+	member := filled[model.DynamicServer]()
 	member.Abandoned = false // Only a source's server can be, and those are not commands.
 	if got := MemberOf(new(OfMember(member))); got != member {
 		t.Errorf("got %+v, want %+v", got, member)
@@ -102,7 +102,7 @@ func FuzzASharedCommandFitsItsKey(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		for _, k := range []Key{{web1, Marks, deploy}, {web1, Weight, ""}, {web1, Membership, ""}, {web1, "later", ""}} {
+		for _, k := range []Key{{web1, AdminStates, deploy}, {web1, Weight, ""}, {web1, Membership, ""}, {web1, "later", ""}} {
 			e := parseEntry(k, cluster.Record{Value: text})
 			if e.state == unknown || e.state == ended {
 				continue

@@ -23,9 +23,9 @@ func IsRollJob(o model.Owner) bool {
 	return o == ownerRollJob || strings.HasPrefix(string(o), ownerRollJobOnPrefix)
 }
 
-// IsOfRoll reports whether "luavs roll" or a roll job has set a mark to update its server. Unlike scripts that only
-// have a similar name, rolls always set a grace.
-func IsOfRoll(m model.Mark) bool {
+// IsOfRoll reports whether "luavs roll" or a roll job has set an admin state to update its server. Unlike scripts that
+// only have a similar name, rolls always set a grace.
+func IsOfRoll(m model.AdminState) bool {
 	hasNameOfRoll := IsRollJob(m.Owner) || m.Owner.IsRunningRoll()
 	return hasNameOfRoll && m.Grace > 0
 }
@@ -33,9 +33,9 @@ func IsOfRoll(m model.Mark) bool {
 // ErrAnotherRoll is wrapped by each refusal that is due to another roll, and begins its sentence.
 var ErrAnotherRoll = errors.New("another roll")
 
-// BlocksRolls returns the refusal for other rolls if a mark is that of a roll that may still be running. The group is
-// nil if this director shares nothing.
-func BlocksRolls(m model.Mark, server string, ip netip.Addr, group *cluster.Status) error {
+// BlocksRolls returns the refusal for other rolls if an admin state is that of a roll that may still be running. The
+// group is nil if this director shares nothing.
+func BlocksRolls(m model.AdminState, server string, ip netip.Addr, group *cluster.Status) error {
 	const format = "%w has drained %v; wait until it has finished, or if it was killed, run: %s %v"
 	switch {
 	case m.Owner.IsRunningRoll():

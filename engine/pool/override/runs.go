@@ -14,9 +14,10 @@ import (
 // A drain, a maintenance or a closure knows the run that has set it. Its record names the run and is saved, whereas the
 // run itself is only in memory. A record without its run therefore means that a crash or a stop has ended that run.
 
-// Attribute makes a run responsible for the mark that it has just set, in place of the record before. Both may be nil.
-// A run that only repeats a mark does not become responsible, unless an earlier one has left that with a warning.
-func (sc *ServiceCommands) Attribute(k Key, before *Record, caller *model.Run) {
+// Attribute makes a run responsible for the admin state that it has just set, in place of the record before. Both may
+// be nil. A run that only repeats an admin state does not become responsible, unless an earlier one has left that with
+// a warning.
+func (sc *Service) Attribute(k Key, before *Record, caller *model.Run) {
 	r := sc.Get(k)
 	run := cmp.Or(sc.rollOf(k), caller)
 	if r == nil || run == nil {
@@ -38,9 +39,10 @@ func (sc *ServiceCommands) Attribute(k Key, before *Record, caller *model.Run) {
 	sc.setRun(*r, run, before.Run.Warning)
 }
 
-// OtherHolder names who has set an existing mark and may still be at work under it, unless that is the caller: another
-// job or handler that is running, or the policy on another director. The caller may be nil, and signs its marks with by.
-func (sc *ServiceCommands) OtherHolder(k Key, caller *model.Run, by string) string {
+// OtherHolder names who has set an existing admin state and may still be at work under it, unless that is the caller:
+// another job or handler that is running, or the policy on another director. The caller may be nil, and signs its admin
+// states with by.
+func (sc *Service) OtherHolder(k Key, caller *model.Run, by string) string {
 	r, holder := sc.Get(k), outermost(sc.runs[k])
 	switch {
 	case r == nil:
@@ -54,7 +56,7 @@ func (sc *ServiceCommands) OtherHolder(k Key, caller *model.Run, by string) stri
 }
 
 // setRun stores a record with the run that is responsible for it, which may be nil.
-func (sc *ServiceCommands) setRun(r Record, run *model.Run, warning string) {
+func (sc *Service) setRun(r Record, run *model.Run, warning string) {
 	k := KeyOf(&r)
 	r.Run = model.RunRecord{Warning: warning}
 	if run != nil {
@@ -64,7 +66,7 @@ func (sc *ServiceCommands) setRun(r Record, run *model.Run, warning string) {
 	sc.set(k, &r)
 }
 
-func (sc *ServiceCommands) watchRun(k Key, run *model.Run) {
+func (sc *Service) watchRun(k Key, run *model.Run) {
 	if sc.runs[k] == run {
 		return
 	}
@@ -75,16 +77,16 @@ func (sc *ServiceCommands) watchRun(k Key, run *model.Run) {
 	run.AfterEnd(func() { sc.store.OnRunEnd(sc.service) })
 }
 
-// An Unfinished is the mark of a repair, a roll or a wait that the loop has to end or amend.
+// An Unfinished is the admin state of a repair, a roll or a wait that the loop has to end or amend.
 type Unfinished struct {
 	*Record
 	// End is nil if the run was lost with an earlier process.
 	End *model.RunEnd
 }
 
-// SettleRuns updates the marks whose runs have ended, and reports whether that has changed a record. It changes no
-// server, and returns the marks for which that is necessary.
-func (sc *ServiceCommands) SettleRuns() (unfinished []Unfinished, hasChanged bool) {
+// SettleRuns updates the admin states whose runs have ended, and reports whether that has changed a record. It changes
+// no server, and returns the admin states for which that is necessary.
+func (sc *Service) SettleRuns() (unfinished []Unfinished, hasChanged bool) {
 	maps.DeleteFunc(sc.runs, func(k Key, _ *model.Run) bool { return !hasRun(sc.Get(k)) })
 	maps.DeleteFunc(sc.holds, func(k Key, _ *hold) bool { return sc.runs[k] == nil })
 	for i, before := range sc.records {
@@ -101,7 +103,7 @@ func (sc *ServiceCommands) SettleRuns() (unfinished []Unfinished, hasChanged boo
 
 func hasRun(r *Record) bool { return isActive(r) && r.Run.Title != "" }
 
-func (sc *ServiceCommands) settleRun(k Key) *Unfinished {
+func (sc *Service) settleRun(k Key) *Unfinished {
 	r, run := sc.Get(k), sc.runs[k]
 	if run == nil {
 		if slices.Contains([]model.RunKind{model.RunRepair, model.RunRoll, model.RunWait}, r.Run.Kind) {
@@ -125,14 +127,14 @@ func (sc *ServiceCommands) settleRun(k Key) *Unfinished {
 	return nil
 }
 
-func (sc *ServiceCommands) warn(r Record, failure string) {
+func (sc *Service) warn(r Record, failure string) {
 	warning := r.Run.Title + " did not finish: " + checks.OneLine(server.Truncate(failure))
 	sc.setRun(r, nil, warning)
 }
 
-// Warnings returns a problem for each mark that an unfinished run has left behind, or that a stuck job holds. The
-// receiver may be nil.
-func (sc *ServiceCommands) Warnings() (all []problem.Problem) {
+// Warnings returns a problem for each admin state that an unfinished run has left behind, or that a stuck job holds.
+// The receiver may be nil.
+func (sc *Service) Warnings() (all []problem.Problem) {
 	if sc == nil {
 		return nil
 	}
@@ -147,7 +149,8 @@ func (sc *ServiceCommands) Warnings() (all []problem.Problem) {
 	return all
 }
 
-// leftOut returns the warning about a mark. Its subject is the server, or the virtual server if the mark is a closure.
+// leftOut returns the warning about an admin state. Its subject is the server, or the virtual server if the admin state
+// is a closure.
 func leftOut(r *Record, evidence string) problem.Problem {
 	p := problem.New(problem.ServerLeftOut, evidence).About(string(r.Owner))
 	if r.Server != AllServers {
@@ -161,8 +164,8 @@ func leftOut(r *Record, evidence string) problem.Problem {
 
 func hasWarning(r *Record) bool { return isActive(r) && r.Run.Warning != "" }
 
-// Dismiss ends the problems of [ServiceCommands.Warnings], and describes them. The marks stay.
-func (sc *ServiceCommands) Dismiss() (dismissed []string) {
+// Dismiss ends the problems of [Service.Warnings], and describes them. The admin states stay.
+func (sc *Service) Dismiss() (dismissed []string) {
 	for _, p := range sc.Warnings() {
 		dismissed = append(dismissed, dismissalOf(p))
 	}

@@ -14,7 +14,7 @@ func TestACrashEndsOnlyTheRunsOfItsOwnDirector(t *testing.T) {
 	} {
 		withPair(t, func(a, b *director) {
 			a.drain(model.OwnerPolicy)
-			a.service.Attribute(Key{web1, Marks, model.OwnerPolicy}, nil, model.NewRun("job backup", kind, nil))
+			a.service.Attribute(Key{web1, AdminStates, model.OwnerPolicy}, nil, model.NewRun("job backup", kind, nil))
 			settle(a, b)
 
 			b.restart()
@@ -23,7 +23,7 @@ func TestACrashEndsOnlyTheRunsOfItsOwnDirector(t *testing.T) {
 			a.restart()
 			a.expectLeftBehind(want.warnings, want.unfinished)
 
-			b.service.End(Key{web1, Marks, model.OwnerPolicy}, Author{Owner: operator})
+			b.service.End(Key{web1, AdminStates, model.OwnerPolicy}, Author{Owner: operator})
 			a.expectLeftBehind(0, 0)
 		})
 	}

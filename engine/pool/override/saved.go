@@ -11,12 +11,12 @@ import (
 )
 
 // Saved returns the commands in their saved form.
-func (sc *ServiceCommands) Saved() *model.KeptCommands {
-	return &model.KeptCommands{Records: slices.Clone(sc.records), Shared: sc.isShared}
+func (sc *Service) Saved() *model.SavedOverrides {
+	return &model.SavedOverrides{Records: slices.Clone(sc.records), Shared: sc.isShared}
 }
 
 // restore loads the commands from the saved state of their service, which may be nil.
-func (sc *ServiceCommands) restore(saved *model.Kept, now time.Time) {
+func (sc *Service) restore(saved *model.SavedService, now time.Time) {
 	if saved == nil {
 		// Nothing has been ended here, so there is nothing to pass on.
 		sc.isShared = true
@@ -28,7 +28,7 @@ func (sc *ServiceCommands) restore(saved *model.Kept, now time.Time) {
 	}
 	sc.isShared = kept.Shared
 	for _, stored := range kept.Records {
-		if stored == nil || !isValid(stored.Command, settings[stored.Do]) {
+		if stored == nil || !isValid(stored.Override, settings[stored.Do]) {
 			continue
 		}
 		r := *stored
@@ -48,15 +48,15 @@ func restoredTime(t, now time.Time) time.Time {
 
 // commandsOfEarlierVersion derives the commands from the state of the servers, which is all that versions before 0.6.0
 // save. They also drop the commands that a later version has saved, so what changes during a rollback is not undone.
-func commandsOfEarlierVersion(saved *model.Kept) *model.KeptCommands {
+func commandsOfEarlierVersion(saved *model.SavedService) *model.SavedOverrides {
 	var all []*Record
 	add := func(r Record) {
 		r.Stamp = int64(len(all) + 1)
 		all = append(all, &r)
 	}
-	addMark := func(server netip.AddrPort, m model.Mark, absence model.Absence) {
+	addAdminState := func(server netip.AddrPort, m model.AdminState, absence model.Absence) {
 		m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
-		r := OfMark(server, m)
+		r := OfAdminState(server, m)
 		r.Absence = absence
 		if !m.Owner.IsDerived() && !m.Failing {
 			add(r)
@@ -65,23 +65,23 @@ func commandsOfEarlierVersion(saved *model.Kept) *model.KeptCommands {
 
 	for _, a := range saved.Added {
 		if a.Origin == model.OriginAdded {
-			add(OfMember(a.Member))
+			add(OfMember(a.DynamicServer))
 		}
 	}
-	// Marks are saved with the newest first.
+	// Admin states are saved with the newest first.
 	for _, a := range slices.Backward(saved.Absent) {
-		addMark(a.Addr, a.Mark, model.Absence{Name: a.Name, Since: a.Since, Out: a.Mark.Out})
+		addAdminState(a.Addr, a.AdminState, model.Absence{Name: a.Name, Since: a.Since, Out: a.AdminState.Out})
 	}
 	for _, srv := range saved.Servers {
-		for _, m := range slices.Backward(srv.OtherMarks) {
-			addMark(srv.Addr, m, model.Absence{})
+		for _, m := range slices.Backward(srv.OtherAdminStates) {
+			addAdminState(srv.Addr, m, model.Absence{})
 		}
-		if srv.Mark != nil {
-			addMark(srv.Addr, *srv.Mark, model.Absence{})
+		if srv.AdminState != nil {
+			addAdminState(srv.Addr, *srv.AdminState, model.Absence{})
 		}
 		if srv.Weight != srv.Declared {
-			add(Record{Server: srv.Addr, Command: model.Command{Do: DoWeight, Weight: srv.Weight, Declared: srv.Declared}})
+			add(Record{Server: srv.Addr, Override: model.Override{Do: DoWeight, Weight: srv.Weight, Declared: srv.Declared}})
 		}
 	}
-	return &model.KeptCommands{Records: all}
+	return &model.SavedOverrides{Records: all}
 }

@@ -9,17 +9,17 @@ import (
 
 func TestCommandsAreDerivedFromTheStateOfAnEarlierVersion(t *testing.T) {
 	withPair(t, func(a, b *director) {
-		saved := &model.Kept{
+		saved := &model.SavedService{
 			Added: []model.Added{
-				{Member: model.Member{Addr: web9}, Origin: model.OriginAdded},
-				{Member: model.Member{Addr: web2}},
+				{DynamicServer: model.DynamicServer{Addr: web9}, Origin: model.OriginAdded},
+				{DynamicServer: model.DynamicServer{Addr: web2}},
 			},
-			Servers: []model.KeptServer{{
-				Addr: web1,
-				Mark: &model.Mark{Kind: model.MarkMaintenance, By: "alice", Since: time.Now()},
-				OtherMarks: []model.Mark{
-					{Kind: model.MarkDrain, Owner: deploy},
-					{Kind: model.MarkDrain, Owner: model.OwnerSource},
+			Servers: []model.SavedServer{{
+				Addr:       web1,
+				AdminState: &model.AdminState{Kind: model.AdminMaintenance, By: "alice", Since: time.Now()},
+				OtherAdminStates: []model.AdminState{
+					{Kind: model.AdminDrain, Owner: deploy},
+					{Kind: model.AdminDrain, Owner: model.OwnerSource},
 				},
 			}},
 		}
@@ -32,8 +32,8 @@ func TestCommandsAreDerivedFromTheStateOfAnEarlierVersion(t *testing.T) {
 
 func TestAClockThatWasSetBackProlongsNoCommand(t *testing.T) {
 	withPair(t, func(a, _ *director) {
-		drain := model.Command{Do: DoDrain, Owner: operator, For: time.Minute}
-		a.service.Put(Record{Server: web1, Command: drain, Since: time.Now().Add(time.Hour)})
+		drain := model.Override{Do: DoDrain, Owner: operator, For: time.Minute}
+		a.service.Put(Record{Server: web1, Override: drain, Since: time.Now().Add(time.Hour)})
 
 		a.restart()
 
@@ -43,8 +43,8 @@ func TestAClockThatWasSetBackProlongsNoCommand(t *testing.T) {
 
 func TestATombstoneIsSavedOnlyIfSomethingRemains(t *testing.T) {
 	withPair(t, func(a, b *director) {
-		a.store.Close(a.service, &model.Kept{})
-		b.store.Close(b.service, &model.Kept{Decision: &model.DecisionRecord{}})
+		a.store.Close(a.service, &model.SavedService{})
+		b.store.Close(b.service, &model.SavedService{Decision: &model.DecisionRecord{}})
 
 		expect(a, "tombstones without a decision", len(a.disk), 0)
 		expect(b, "tombstones with a decision", len(b.disk), 1)

@@ -11,8 +11,8 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-// ServiceCommands holds the commands for the servers of one virtual server. It is not safe for concurrent use.
-type ServiceCommands struct {
+// Service holds the commands for the servers of one virtual server. It is not safe for concurrent use.
+type Service struct {
 	store *Store
 	// service is the formatted key of the virtual server.
 	service string
@@ -21,14 +21,14 @@ type ServiceCommands struct {
 	records   []*Record
 	lastStamp int64
 
-	// isShared is [model.KeptCommands.Shared].
+	// isShared is [model.SavedOverrides.Shared].
 	isShared bool
 	// merged holds the revisions that the shared commands had before the last update.
 	merged cluster.Revisions
 
 	// rolls is nil until the first roll, which most virtual servers never have.
 	rolls *localRolls
-	// runs has the run that is responsible for each mark; see runs.go. It is nil until there is one.
+	// runs has the run that is responsible for each admin state; see runs.go. It is nil until there is one.
 	runs map[Key]*model.Run
 
 	// holds says for how long those runs have kept their servers out.
@@ -48,7 +48,7 @@ func (a Author) Sign(r Record) Record {
 }
 
 // Put records a command that was issued on this director, and publishes it to the others.
-func (sc *ServiceCommands) Put(r Record) {
+func (sc *Service) Put(r Record) {
 	now, k := time.Now(), KeyOf(&r)
 	r.Since = cmp.Or(r.Since, now)
 	r.Stamp = max(now.UnixMicro(), sc.lastStamp+1)
@@ -62,14 +62,14 @@ func (sc *ServiceCommands) Put(r Record) {
 
 // Amend replaces a command on behalf of LuaVS itself. A change on another director takes precedence, because this one
 // may not have received it yet after a restart.
-func (sc *ServiceCommands) Amend(r Record) {
+func (sc *Service) Amend(r Record) {
 	r.Stamp = sc.lastStamp + 1
 	sc.set(KeyOf(&r), &r)
 	sc.publish(KeyOf(&r), automatic, messageOf(&r))
 }
 
 // End ends a command for an operator or a policy on this director, even one that applies only on other directors.
-func (sc *ServiceCommands) End(k Key, by Author) {
+func (sc *Service) End(k Key, by Author) {
 	r := sc.find(k)
 	if r == nil {
 		return
@@ -81,7 +81,7 @@ func (sc *ServiceCommands) End(k Key, by Author) {
 
 // priorityOf returns how to publish a change, given the weight that results from it. A policy may compute weights all
 // the time, so those can wait unless they move the server into or out of rotation.
-func (sc *ServiceCommands) priorityOf(k Key, owner model.Owner, weight int) priority {
+func (sc *Service) priorityOf(k Key, owner model.Owner, weight int) priority {
 	before := sc.Get(k)
 	hadWeight := before == nil || before.Weight > 0
 	isComputed := k.Setting == Weight && owner == model.OwnerPolicy
@@ -92,7 +92,7 @@ func (sc *ServiceCommands) priorityOf(k Key, owner model.Owner, weight int) prio
 }
 
 // publish tells the other directors of a change.
-func (sc *ServiceCommands) publish(k Key, p priority, m message) {
+func (sc *Service) publish(k Key, p priority, m message) {
 	shared := sc.shared()
 	if shared == nil {
 		sc.isShared = false
@@ -102,43 +102,43 @@ func (sc *ServiceCommands) publish(k Key, p priority, m message) {
 }
 
 // Get returns the command that applies for a key, or nil.
-func (sc *ServiceCommands) Get(k Key) *Record {
+func (sc *Service) Get(k Key) *Record {
 	if r := sc.find(k); isActive(r) {
 		return r
 	}
 	return nil
 }
 
-// Marks returns the marks of a server: those that commands set for it or for [AllServers], and those of current that no
-// command has set. They keep the progress of the drain in current.
-func (sc *ServiceCommands) Marks(server netip.AddrPort, current model.MarkSet) model.MarkSet {
-	records := activeRecords(slices.Concat(sc.recordsOf(server), sc.recordsOf(AllServers)), Marks)
+// AdminStates returns the admin states of a server: those that commands set for it or for [AllServers], and those of
+// current that no command has set. They keep the progress of the drain in current.
+func (sc *Service) AdminStates(server netip.AddrPort, current model.AdminStateSet) model.AdminStateSet {
+	records := activeRecords(slices.Concat(sc.recordsOf(server), sc.recordsOf(AllServers)), AdminStates)
 	derived := current.Without(func(o model.Owner) bool { return !o.IsDerived() })
-	return withMarksOf(records, derived).Drained(current.InEffect().Out)
+	return withAdminStatesOf(records, derived).Drained(current.InEffect().Out)
 }
 
-// Closures returns the marks of the commands that close the virtual server. The receiver may be nil.
-func (sc *ServiceCommands) Closures() model.MarkSet {
+// Closures returns the admin states of the commands that close the virtual server. The receiver may be nil.
+func (sc *Service) Closures() model.AdminStateSet {
 	if sc == nil {
 		return nil
 	}
-	return sc.ownMarks(AllServers)
+	return sc.ownAdminStates(AllServers)
 }
 
-// ownMarks returns only the marks of the commands that name an address.
-func (sc *ServiceCommands) ownMarks(server netip.AddrPort) model.MarkSet {
-	return withMarksOf(sc.markRecords(server), nil)
+// ownAdminStates returns only the admin states of the commands that name an address.
+func (sc *Service) ownAdminStates(server netip.AddrPort) model.AdminStateSet {
+	return withAdminStatesOf(sc.adminStateRecords(server), nil)
 }
 
-func withMarksOf(records []*Record, all model.MarkSet) model.MarkSet {
+func withAdminStatesOf(records []*Record, all model.AdminStateSet) model.AdminStateSet {
 	for _, r := range records {
-		all = all.With(markOf(r))
+		all = all.With(adminStateOf(r))
 	}
 	return all
 }
 
 // Weight returns the command that replaces the declared weight of a server, or nil.
-func (sc *ServiceCommands) Weight(server netip.AddrPort, declared int) *Record {
+func (sc *Service) Weight(server netip.AddrPort, declared int) *Record {
 	r := sc.Get(Key{Server: server, Setting: Weight})
 	if r == nil || r.Declared != declared {
 		return nil
@@ -148,7 +148,7 @@ func (sc *ServiceCommands) Weight(server netip.AddrPort, declared int) *Record {
 
 // Force returns the command that makes a server count as up, or nil. It leaves out one that has expired while the daemon
 // was stopped, so that a failed server is not up until the first update.
-func (sc *ServiceCommands) Force(server netip.AddrPort) *Record {
+func (sc *Service) Force(server netip.AddrPort) *Record {
 	r := sc.Get(Key{Server: server, Setting: Force})
 	if r == nil || hasExpired(r, time.Now()) {
 		return nil
@@ -157,7 +157,7 @@ func (sc *ServiceCommands) Force(server netip.AddrPort) *Record {
 }
 
 // Weights returns all commands that set a weight. The receiver may be nil.
-func (sc *ServiceCommands) Weights() (all []*Record) {
+func (sc *Service) Weights() (all []*Record) {
 	if sc == nil {
 		return nil
 	}
@@ -170,15 +170,15 @@ func (sc *ServiceCommands) Weights() (all []*Record) {
 }
 
 // Added returns the addresses of the added servers, oldest first.
-func (sc *ServiceCommands) Added() (all []netip.AddrPort) {
+func (sc *Service) Added() (all []netip.AddrPort) {
 	for _, r := range activeRecords(sc.records, Membership) {
 		all = append(all, r.Server)
 	}
 	return all
 }
 
-// NextUpdate returns when the passing of time requires [ServiceCommands.Update], or the zero time.
-func (sc *ServiceCommands) NextUpdate() (next time.Time) {
+// NextUpdate returns when the passing of time requires [Service.Update], or the zero time.
+func (sc *Service) NextUpdate() (next time.Time) {
 	for _, r := range sc.records {
 		if !isActive(r) {
 			continue
@@ -193,13 +193,13 @@ func (sc *ServiceCommands) NextUpdate() (next time.Time) {
 	return next
 }
 
-// markRecords returns the drains and maintenance of a server, oldest first.
-func (sc *ServiceCommands) markRecords(server netip.AddrPort) []*Record {
-	return activeRecords(sc.recordsOf(server), Marks)
+// adminStateRecords returns the drains and maintenance of a server, oldest first.
+func (sc *Service) adminStateRecords(server netip.AddrPort) []*Record {
+	return activeRecords(sc.recordsOf(server), AdminStates)
 }
 
 // recordsOf returns the records of a server. The slice is valid only until the next change.
-func (sc *ServiceCommands) recordsOf(server netip.AddrPort) []*Record {
+func (sc *Service) recordsOf(server netip.AddrPort) []*Record {
 	first, _ := sc.search(Key{Server: server})
 	end := first
 	for end < len(sc.records) && sc.records[end].Server == server {
@@ -219,7 +219,7 @@ func activeRecords(all []*Record, setting Setting) (found []*Record) {
 	return found
 }
 
-func (sc *ServiceCommands) search(k Key) (position int, found bool) {
+func (sc *Service) search(k Key) (position int, found bool) {
 	return slices.BinarySearchFunc(sc.records, k, func(r *Record, k Key) int {
 		if r.Server != k.Server {
 			return r.Server.Compare(k.Server)
@@ -229,7 +229,7 @@ func (sc *ServiceCommands) search(k Key) (position int, found bool) {
 }
 
 // find is like Get, but also returns an idle record.
-func (sc *ServiceCommands) find(k Key) *Record {
+func (sc *Service) find(k Key) *Record {
 	if i, found := sc.search(k); found {
 		return sc.records[i]
 	}
@@ -237,7 +237,7 @@ func (sc *ServiceCommands) find(k Key) *Record {
 }
 
 // set replaces the record of a key. Nil deletes it.
-func (sc *ServiceCommands) set(k Key, r *Record) {
+func (sc *Service) set(k Key, r *Record) {
 	if r != nil {
 		sc.lastStamp = max(sc.lastStamp, r.Stamp)
 	}

@@ -34,13 +34,13 @@ func TestServiceCommandsListEachWaitingMarkOnce(t *testing.T) {
 	withPair(t, func(a, _ *director) {
 		a.drain(operator)
 		a.drain(deploy)
-		a.put(web2, model.Command{Do: DoDrain, Owner: operator})
+		a.put(web2, model.Override{Do: DoDrain, Owner: operator})
 
 		a.service.BeginAbsence(web1, model.Absence{Name: "web1", Since: time.Now()})
 
 		var got []string
 		for _, absent := range a.service.Absent() {
-			got = append(got, absent.Name+" by "+string(absent.Mark.Owner))
+			got = append(got, absent.Name+" by "+string(absent.AdminState.Owner))
 		}
 		expect(a, "waiting marks", got, []string{"web1 by operator deploy", "web1 by operator"})
 		expect(a, "time until the next update", time.Until(a.service.NextUpdate()), time.Hour)
@@ -49,7 +49,7 @@ func TestServiceCommandsListEachWaitingMarkOnce(t *testing.T) {
 
 func TestACommandIsUnsharedUntilItsDirectorShares(t *testing.T) {
 	withPair(t, func(a, _ *director) {
-		k := Key{web1, Marks, operator}
+		k := Key{web1, AdminStates, operator}
 		a.store.Share(nil)
 
 		a.drain(operator)
@@ -77,7 +77,7 @@ func TestOnlyNewNamedOwnersAreLimited(t *testing.T) {
 				a.drain(operator.Named(fmt.Sprint(n)))
 			}
 
-			err := a.service.Admit(web1, model.Mark{Kind: model.MarkDrain, Owner: tt.next}, bothDirectors)
+			err := a.service.Admit(web1, model.AdminState{Kind: model.AdminDrain, Owner: tt.next}, bothDirectors)
 
 			expect(a, fmt.Sprintf("%s is admitted after %d owners", tt.next, tt.owners), err == nil, tt.isAdmitted)
 		})

@@ -12,8 +12,9 @@ import (
 	"luavs/engine/model/problem"
 )
 
-// A mark is replicated, but its run is known only to the director that has set it. If that director dies, the others
-// must still warn of a server that nobody will resume. Each director therefore publishes the runs of its marks.
+// An admin state is replicated, but its run is known only to the director that has set it. If that director dies, the
+// others must still warn of a server that nobody will resume. Each director therefore publishes the runs of its admin
+// states.
 
 const (
 	// runsTopic is followed by the virtual server. The name of a value is DIRECTOR/SERVER/OWNER.
@@ -23,9 +24,10 @@ const (
 	runTTL = 400 * 24 * time.Hour
 )
 
-// A sharedRun says that the run of a mark has not finished. Other versions read it, so fields are never renamed.
+// A sharedRun says that the run of an admin state has not finished. Other versions read it, so fields are never
+// renamed.
 type sharedRun struct {
-	// Stamp is that of the mark, so that the value says nothing about a later one.
+	// Stamp is that of the admin state, so that the value says nothing about a later one.
 	Stamp int64 `json:"stamp"`
 
 	// Title and Warning are as in [model.RunRecord].
@@ -36,9 +38,9 @@ type sharedRun struct {
 	IsDismissed bool `json:"dismissed,omitempty"`
 }
 
-// SharedRuns are the runs of all directors that are responsible for the marks of one virtual server.
+// SharedRuns are the runs of all directors that are responsible for the admin states of one virtual server.
 type SharedRuns struct {
-	Commands *ServiceCommands
+	Commands *Service
 
 	// Group is nil if this director shares nothing.
 	Group *cluster.Group
@@ -52,10 +54,10 @@ func (s SharedRuns) isShared() bool { return s.Commands != nil && s.Group != nil
 
 func (s SharedRuns) topic() string { return runsTopic + s.Commands.service }
 
-// directorOf returns the director whose policy has set a mark, or "" for any other record.
+// directorOf returns the director whose policy has set an admin state, or "" for any other record.
 func directorOf(r *Record) string {
 	director, isPolicy := strings.CutPrefix(r.By, model.ByPolicyOn)
-	if !isPolicy || !isActive(r) || KeyOf(r).Setting != Marks {
+	if !isPolicy || !isActive(r) || KeyOf(r).Setting != AdminStates {
 		return ""
 	}
 	return director
@@ -65,7 +67,7 @@ func (s SharedRuns) keyOf(r *Record) cluster.Key {
 	return cluster.Key{Topic: s.topic(), Name: directorOf(r) + "/" + r.Server.String() + "/" + string(r.Owner)}
 }
 
-// read returns the published run of a mark, and false if there is none.
+// read returns the published run of an admin state, and false if there is none.
 func (s SharedRuns) read(r *Record) (run sharedRun, exists bool) {
 	if directorOf(r) == "" {
 		return sharedRun{}, false
@@ -112,7 +114,7 @@ func (s SharedRuns) Publish() {
 	}
 }
 
-// Warnings is like [ServiceCommands.Warnings], but also has the marks that other directors have left behind, and lacks
+// Warnings is like [Service.Warnings], but also has the admin states that other directors have left behind, and lacks
 // those that were dismissed there.
 func (s SharedRuns) Warnings() []problem.Problem {
 	all := s.Commands.Warnings()
@@ -134,7 +136,7 @@ func (s SharedRuns) Warnings() []problem.Problem {
 	return all
 }
 
-// evidence says why a mark of another director needs a warning. It is empty if it needs none.
+// evidence says why an admin state of another director needs a warning. It is empty if it needs none.
 func (s SharedRuns) evidence(r *Record, run sharedRun) string {
 	director := directorOf(r)
 	switch {
@@ -160,7 +162,7 @@ func (s SharedRuns) isGone(director string) bool {
 	return isPresent(s.Group.Name) && !isPresent(director)
 }
 
-// Dismiss is like [ServiceCommands.Dismiss], but ends the warnings on all directors.
+// Dismiss is like [Service.Dismiss], but ends the warnings on all directors.
 func (s SharedRuns) Dismiss() []string {
 	dismissed := s.Commands.Dismiss()
 	if !s.isShared() {

@@ -40,7 +40,7 @@ type site struct {
 type director struct {
 	*site
 	store   *Store
-	service *ServiceCommands
+	service *Service
 	servers server.List
 	disk    disk
 
@@ -50,12 +50,12 @@ type director struct {
 	causes  []Cause
 }
 
-// disk implements [history.Keeper].
+// disk implements [history.Saver].
 type disk map[string][]byte
 
 func (d disk) Recall() map[string][]byte { return d }
 
-func (d disk) Keep(key string, value any) {
+func (d disk) Save(key string, value any) {
 	delete(d, key)
 	if value != nil {
 		d[key], _ = json.Marshal(value)
@@ -77,9 +77,9 @@ func (s *site) join(servers string) *director {
 	return d
 }
 
-func (d *director) start(saved *model.Kept) (remains model.Kept) {
+func (d *director) start(saved *model.SavedService) (remains model.SavedService) {
 	d.store = NewStore()
-	d.store.UseKeeper(d.disk)
+	d.store.UseSaver(d.disk)
 	d.store.Share(d)
 	d.service, remains = d.store.Open(web, saved)
 	return remains
@@ -87,8 +87,8 @@ func (d *director) start(saved *model.Kept) (remains model.Kept) {
 
 // restart starts the director from what it has saved as JSON.
 func (d *director) restart() {
-	text, _ := json.Marshal(model.Kept{Commands: d.service.Saved()})
-	var saved model.Kept
+	text, _ := json.Marshal(model.SavedService{Commands: d.service.Saved()})
+	var saved model.SavedService
 	if err := json.Unmarshal(text, &saved); err != nil {
 		d.Fatal(err)
 	}
@@ -158,17 +158,17 @@ func (s *site) writeRaw(setting, text string) {
 	s.Put(cluster.Key{Topic: web.String(), Name: web1.String() + "/" + setting}, []byte(text), 0)
 }
 
-func (d *director) put(server netip.AddrPort, c model.Command) {
-	d.service.Put(Record{Server: server, Command: c})
+func (d *director) put(server netip.AddrPort, c model.Override) {
+	d.service.Put(Record{Server: server, Override: c})
 }
 
-func (d *director) drain(owner model.Owner) { d.put(web1, model.Command{Do: DoDrain, Owner: owner}) }
+func (d *director) drain(owner model.Owner) { d.put(web1, model.Override{Do: DoDrain, Owner: owner}) }
 
 // putOneOfEach records the commands that oneOfEach describes.
 func (d *director) putOneOfEach() {
 	d.drain(operator)
-	d.put(web1, model.Command{Do: DoWeight, Owner: operator, Weight: 5, Declared: 1})
-	d.put(web9, model.Command{Do: DoAdd, Owner: operator, Weight: 1})
+	d.put(web1, model.Override{Do: DoWeight, Owner: operator, Weight: 5, Declared: 1})
+	d.put(web9, model.Override{Do: DoAdd, Owner: operator, Weight: 1})
 }
 
 const oneOfEach = "drain by operator, weight by operator, add by operator"

@@ -19,7 +19,7 @@ const ReturnTime = 10 * time.Minute
 
 // A Store holds the commands of all virtual servers. Any goroutine may use it.
 type Store struct {
-	// OnRunEnd is called, in any goroutine, when a virtual server needs [ServiceCommands.SettleRuns]. Set it before
+	// OnRunEnd is called, in any goroutine, when a virtual server needs [Service.SettleRuns]. Set it before
 	// the store is used.
 	OnRunEnd func(service string)
 	// started is when this process created the store.
@@ -30,18 +30,18 @@ type Store struct {
 
 	// mu guards the remaining fields, and the commands of virtual servers that have a tombstone.
 	mu         sync.Mutex
-	services   map[string]*ServiceCommands
+	services   map[string]*Service
 	tombstones map[string]tombstone
-	// keeper saves the tombstones, and may be nil. The commands of a declared virtual server are saved with it instead.
-	keeper history.Keeper
+	// saver saves the tombstones, and may be nil. The commands of a declared virtual server are saved with it instead.
+	saver history.Saver
 }
 
 // A tombstone is what remains of a virtual server that was removed.
 type tombstone struct {
 	Since time.Time `json:"since"`
 
-	// Remains has only the commands, the added and listed servers with their listed marks, and the last decision.
-	Remains model.Kept `json:"remains"`
+	// Remains has only the commands, the added and listed servers with their listed admin states, and the last decision.
+	Remains model.SavedService `json:"remains"`
 }
 
 // NewStore returns a store without commands.
@@ -49,19 +49,19 @@ func NewStore() *Store {
 	return &Store{
 		OnRunEnd:   func(string) {},
 		started:    time.Now(),
-		services:   map[string]*ServiceCommands{},
+		services:   map[string]*Service{},
 		tombstones: map[string]tombstone{},
 	}
 }
 
-// UseKeeper restores the tombstones that were saved, and deletes unreadable ones. Call it before any other method.
-func (s *Store) UseKeeper(k history.Keeper) {
-	s.keeper = k
+// UseSaver restores the tombstones that were saved, and deletes unreadable ones. Call it before any other method.
+func (s *Store) UseSaver(k history.Saver) {
+	s.saver = k
 	now := time.Now()
 	for key, text := range k.Recall() {
 		var t tombstone
 		if err := json.Unmarshal(text, &t); err != nil {
-			k.Keep(key, nil)
+			k.Save(key, nil)
 			continue
 		}
 		t.Since = restoredTime(t.Since, now)
@@ -81,7 +81,7 @@ func (s *Store) Share(records Records) {
 
 // Open returns the commands of a virtual server to the loop that now owns it. Its saved state may be nil. If the
 // virtual server returns within [ReturnTime], remains has its added and listed servers and its last decision.
-func (s *Store) Open(service ipvs.ServiceKey, saved *model.Kept) (sc *ServiceCommands, remains model.Kept) {
+func (s *Store) Open(service ipvs.ServiceKey, saved *model.SavedService) (sc *Service, remains model.SavedService) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key, now := service.String(), time.Now()
@@ -99,29 +99,30 @@ func (s *Store) Open(service ipvs.ServiceKey, saved *model.Kept) (sc *ServiceCom
 }
 
 // Close takes back the commands of a virtual server that has been removed. Its last state may be nil.
-func (s *Store) Close(sc *ServiceCommands, last *model.Kept) {
+func (s *Store) Close(sc *Service, last *model.SavedService) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t := tombstone{Since: time.Now(), Remains: model.Kept{Commands: sc.Saved()}}
+	t := tombstone{Since: time.Now(), Remains: model.SavedService{Commands: sc.Saved()}}
 	if last != nil {
 		t.Remains.Added, t.Remains.Decision = last.Added, last.Decision
-		t.Remains.Servers = listedMarks(last.Servers)
+		t.Remains.Servers = listedAdminStates(last.Servers)
 	}
 	s.setTombstone(sc.service, t)
 }
 
-// listedMarks returns only the marks that came with the entries of added or discovered servers, which are no commands.
-func listedMarks(servers []model.KeptServer) (marked []model.KeptServer) {
+// listedAdminStates returns only the admin states that came with the entries of added or discovered servers, which are
+// no commands.
+func listedAdminStates(servers []model.SavedServer) (takenOut []model.SavedServer) {
 	for _, k := range servers {
-		if k.Mark == nil {
+		if k.AdminState == nil {
 			continue
 		}
-		all := append(model.MarkSet{*k.Mark}, k.OtherMarks...)
+		all := append(model.AdminStateSet{*k.AdminState}, k.OtherAdminStates...)
 		if m := all.Of(model.OwnerSource); m.Kind != "" {
-			marked = append(marked, model.KeptServer{Addr: k.Addr, Mark: &m})
+			takenOut = append(takenOut, model.SavedServer{Addr: k.Addr, AdminState: &m})
 		}
 	}
-	return marked
+	return takenOut
 }
 
 // GC invalidates the commands whose virtual server has not returned in time.
@@ -141,7 +142,7 @@ func (s *Store) collect(key string, now time.Time) {
 	}
 	sc := s.services[key]
 	sc.Update(Servers{Find: func(netip.AddrPort) *server.Server { return nil }, areGone: true}, now)
-	remains := model.Kept{Commands: sc.Saved()}
+	remains := model.SavedService{Commands: sc.Saved()}
 	switch {
 	case !sc.isShared:
 		s.forget(key)
@@ -150,8 +151,8 @@ func (s *Store) collect(key string, now time.Time) {
 	}
 }
 
-func (s *Store) restore(key string, saved *model.Kept, now time.Time) {
-	s.services[key] = &ServiceCommands{store: s, service: key}
+func (s *Store) restore(key string, saved *model.SavedService, now time.Time) {
+	s.services[key] = &Service{store: s, service: key}
 	s.services[key].restore(saved, now)
 }
 
@@ -162,14 +163,14 @@ func (s *Store) setTombstone(key string, t tombstone) {
 		return
 	}
 	s.tombstones[key] = t
-	if s.keeper != nil {
-		s.keeper.Keep(key, t)
+	if s.saver != nil {
+		s.saver.Save(key, t)
 	}
 }
 
 func (s *Store) deleteTombstone(key string) {
-	if _, hasTombstone := s.tombstones[key]; hasTombstone && s.keeper != nil {
-		s.keeper.Keep(key, nil)
+	if _, hasTombstone := s.tombstones[key]; hasTombstone && s.saver != nil {
+		s.saver.Save(key, nil)
 	}
 	delete(s.tombstones, key)
 }

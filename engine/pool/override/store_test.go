@@ -11,7 +11,7 @@ func TestAVirtualServerHasItsCommandsAndItsDecisionOnlyIfItReturnsInTime(t *test
 	for away, want := range map[time.Duration]string{ReturnTime - time.Second: oneOfEach, ReturnTime: ""} {
 		withPair(t, func(a, _ *director) {
 			a.putOneOfEach()
-			a.store.Close(a.service, &model.Kept{Decision: &model.DecisionRecord{}})
+			a.store.Close(a.service, &model.SavedService{Decision: &model.DecisionRecord{}})
 			time.Sleep(away)
 
 			remains := a.start(nil)

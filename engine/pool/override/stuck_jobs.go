@@ -20,8 +20,8 @@ type hold struct {
 	isDismissed bool
 }
 
-// beginHold notes the run that has set a mark, which may be nil.
-func (sc *ServiceCommands) beginHold(k Key, run *model.Run) {
+// beginHold notes the run that has set an admin state, which may be nil.
+func (sc *Service) beginHold(k Key, run *model.Run) {
 	if run == nil {
 		return
 	}
@@ -31,8 +31,8 @@ func (sc *ServiceCommands) beginHold(k Key, run *model.Run) {
 	sc.holds[k] = &hold{run: outermost(run), since: time.Now()}
 }
 
-// renewHold restarts the time if a run repeats its own mark, which shows that it is not stuck.
-func (sc *ServiceCommands) renewHold(k Key, run *model.Run) {
+// renewHold restarts the time if a run repeats its own admin state, which shows that it is not stuck.
+func (sc *Service) renewHold(k Key, run *model.Run) {
 	h := sc.holds[k]
 	if h != nil && h.run == outermost(run) {
 		sc.beginHold(k, run)
@@ -48,7 +48,7 @@ func outermost(run *model.Run) *model.Run {
 }
 
 // stuckHold returns the hold of a record if that needs a warning, and otherwise nil.
-func (sc *ServiceCommands) stuckHold(r *Record) *hold {
+func (sc *Service) stuckHold(r *Record) *hold {
 	h := sc.holds[KeyOf(r)]
 	if h == nil || h.isDismissed || !hasRun(r) {
 		return nil

@@ -41,7 +41,7 @@ type topic struct {
 }
 
 // shared returns nil if this director shares nothing.
-func (sc *ServiceCommands) shared() *topic {
+func (sc *Service) shared() *topic {
 	records := sc.store.records.Load()
 	if records == nil {
 		return nil
@@ -65,7 +65,7 @@ func (t *topic) keys() (all []Key) {
 		setting, owner, _ := strings.Cut(rest, "/")
 		addr, err := netip.ParseAddrPort(server)
 		k := Key{addr, Setting(setting), model.Owner(owner)}
-		hasStrayOwner := k.Owner != "" && k.Setting != Marks
+		hasStrayOwner := k.Owner != "" && k.Setting != AdminStates
 		if err == nil && !hasStrayOwner && !k.Owner.IsDerived() {
 			all = append(all, k)
 		}

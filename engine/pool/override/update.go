@@ -37,7 +37,7 @@ const (
 	Ignored
 )
 
-// A Change is a result of [ServiceCommands.Update].
+// A Change is a result of [Service.Update].
 type Change struct {
 	Key
 	Cause Cause
@@ -45,12 +45,12 @@ type Change struct {
 	// Before is the command that applied until now, or nil.
 	Before *Record
 	// After is the new command. For the end of one, it only says who has ended it and why.
-	After model.Command
+	After model.Override
 }
 
-// An update is one call of [ServiceCommands.Update].
+// An update is one call of [Service.Update].
 type update struct {
-	*ServiceCommands
+	*Service
 	servers Servers
 	now     time.Time
 	changes []Change
@@ -61,8 +61,8 @@ type update struct {
 
 // Update reconciles the commands with other directors, and ends those that have expired or no longer apply. It returns
 // the changes in their order. A command may be for a server that an earlier change adds.
-func (sc *ServiceCommands) Update(servers Servers, now time.Time) []Change {
-	u := update{ServiceCommands: sc, servers: servers, now: now, others: sc.shared()}
+func (sc *Service) Update(servers Servers, now time.Time) []Change {
+	u := update{Service: sc, servers: servers, now: now, others: sc.shared()}
 	if u.others == nil {
 		sc.isShared = false
 		u.endOutdated()
@@ -81,8 +81,8 @@ func (sc *ServiceCommands) Update(servers Servers, now time.Time) []Change {
 
 // EndAtRemoval ends the commands for a removed server that [Servers.Find] still finds, except those that wait for its
 // return.
-func (sc *ServiceCommands) EndAtRemoval(addr netip.AddrPort, now time.Time) {
-	u := update{ServiceCommands: sc, now: now, others: sc.shared()}
+func (sc *Service) EndAtRemoval(addr netip.AddrPort, now time.Time) {
+	u := update{Service: sc, now: now, others: sc.shared()}
 	for _, r := range slices.Clone(sc.recordsOf(addr)) {
 		if isActive(r) && !isAbsent(r) {
 			u.invalidate(r)
@@ -106,7 +106,7 @@ func (u *update) endOutdated() {
 // than this process, a wrong wall clock may have shortened it, so the others decide; see [update.mergeExpiry].
 func (u *update) expire(r *Record) {
 	end := expiryOf(r)
-	u.change(KeyOf(r), nil, Expired, end.Command)
+	u.change(KeyOf(r), nil, Expired, end.Override)
 	switch {
 	case u.others == nil:
 	case r.Since.Before(u.store.started):
@@ -121,7 +121,7 @@ func hasExpired(r *Record, now time.Time) bool { return r.For != 0 && !r.Expires
 // invalidate ends a command on this director only; see [update.mergeInvalidation].
 func (u *update) invalidate(r *Record) {
 	k := KeyOf(r)
-	u.change(k, nil, Invalidated, model.Command{})
+	u.change(k, nil, Invalidated, model.Override{})
 	if u.others != nil {
 		u.set(k, idle(*r))
 		u.others.write(k, automatic, invalidationOf(r))
@@ -133,7 +133,7 @@ func idle(r Record) *Record {
 	return &r
 }
 
-func (u *update) change(k Key, next *Record, cause Cause, after model.Command) {
+func (u *update) change(k Key, next *Record, cause Cause, after model.Override) {
 	u.changes = append(u.changes, Change{Key: k, Cause: cause, Before: u.Get(k), After: after})
 	u.set(k, next)
 }

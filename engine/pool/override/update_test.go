@@ -8,23 +8,23 @@ import (
 )
 
 func TestACommandWithTheSameEffectIsOnlyRestated(t *testing.T) {
-	drain := model.Command{Do: DoDrain, For: time.Minute}
-	weight := model.Command{Do: DoWeight, Weight: 5, Declared: 1}
+	drain := model.Override{Do: DoDrain, For: time.Minute}
+	weight := model.Override{Do: DoWeight, Weight: 5, Declared: 1}
 	for name, tt := range map[string]struct {
-		first, second model.Command
+		first, second model.Override
 		want          Cause
 	}{
 		"the same drain":        {drain, drain, Restated},
-		"under a second longer": {drain, model.Command{Do: DoDrain, For: time.Minute + time.Second - 1}, Restated},
-		"a second longer":       {drain, model.Command{Do: DoDrain, For: time.Minute + time.Second}, Received},
-		"another author":        {drain, model.Command{Do: DoDrain, For: time.Minute, By: "bob"}, Received},
-		"another reason":        {drain, model.Command{Do: DoDrain, For: time.Minute, Why: "disk"}, Received},
-		"another verb":          {drain, model.Command{Do: DoMaintenance, For: time.Minute}, Received},
+		"under a second longer": {drain, model.Override{Do: DoDrain, For: time.Minute + time.Second - 1}, Restated},
+		"a second longer":       {drain, model.Override{Do: DoDrain, For: time.Minute + time.Second}, Received},
+		"another author":        {drain, model.Override{Do: DoDrain, For: time.Minute, By: "bob"}, Received},
+		"another reason":        {drain, model.Override{Do: DoDrain, For: time.Minute, Why: "disk"}, Received},
+		"another verb":          {drain, model.Override{Do: DoMaintenance, For: time.Minute}, Received},
 		"the same weight":       {weight, weight, Restated},
-		"another weight":        {weight, model.Command{Do: DoWeight, Weight: 6, Declared: 1}, Received},
+		"another weight":        {weight, model.Override{Do: DoWeight, Weight: 6, Declared: 1}, Received},
 	} {
 		withPair(t, func(a, b *director) {
-			for _, c := range []model.Command{tt.first, tt.second} {
+			for _, c := range []model.Override{tt.first, tt.second} {
 				c.Owner = operator
 				a.put(web1, c)
 				b.update()
@@ -40,7 +40,7 @@ func TestOnlyAnEndOfACommandThatAppliesIsAChange(t *testing.T) {
 		a.drain(operator)
 		b.update()
 
-		a.service.End(Key{web1, Marks, operator}, Author{})
+		a.service.End(Key{web1, AdminStates, operator}, Author{})
 		settle(a, b)
 
 		expect(a, "changes where it was given", a.causes, nil)
@@ -50,8 +50,8 @@ func TestOnlyAnEndOfACommandThatAppliesIsAChange(t *testing.T) {
 
 func TestACommandWaitsForASourceThatHasNotRun(t *testing.T) {
 	withPair(t, func(a, _ *director) {
-		a.put(web9, model.Command{Do: DoDrain, Owner: operator})
-		a.put(web1, model.Command{Do: DoWeight, Owner: operator, Declared: 2})
+		a.put(web9, model.Override{Do: DoDrain, Owner: operator})
+		a.put(web1, model.Override{Do: DoWeight, Owner: operator, Declared: 2})
 
 		a.service.Update(Servers{Find: a.servers.Find, Incomplete: true}, time.Now())
 
@@ -61,7 +61,7 @@ func TestACommandWaitsForASourceThatHasNotRun(t *testing.T) {
 
 func TestAnExpiryEndsACommandForTheOthersToo(t *testing.T) {
 	withPair(t, func(a, b *director) {
-		a.put(web1, model.Command{Do: DoDrain, Owner: operator, For: time.Minute})
+		a.put(web1, model.Override{Do: DoDrain, Owner: operator, For: time.Minute})
 
 		a.service.Update(Servers{Find: a.servers.Find}, time.Now().Add(time.Minute))
 
@@ -76,8 +76,8 @@ func TestOfTwoCommandsThatKnewNothingOfEachOtherTheLaterCounts(t *testing.T) {
 	} {
 		withPair(t, func(a, b *director) {
 			a.store.Share(nil)
-			b.put(web1, model.Command{Do: DoMaintenance, Owner: operator})
-			a.service.Put(OfMark(web1, model.Mark{Kind: model.MarkDrain, Owner: operator, Since: time.Now().Add(delay)}))
+			b.put(web1, model.Override{Do: DoMaintenance, Owner: operator})
+			a.service.Put(OfAdminState(web1, model.AdminState{Kind: model.AdminDrain, Owner: operator, Since: time.Now().Add(delay)}))
 
 			a.store.Share(a)
 
@@ -90,7 +90,7 @@ func TestAResumeWithoutShareEndsACommandThatWasJustGivenHere(t *testing.T) {
 	withPair(t, func(a, b *director) {
 		a.drain(operator)
 		a.store.Share(nil)
-		a.service.End(Key{web1, Marks, operator}, Author{})
+		a.service.End(Key{web1, AdminStates, operator}, Author{})
 
 		a.store.Share(a)
 
@@ -101,7 +101,7 @@ func TestAResumeWithoutShareEndsACommandThatWasJustGivenHere(t *testing.T) {
 func TestAWrongClockAtAStartEndsNoCommandEarly(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 30 * time.Minute, 2 * time.Hour} {
 		withPair(t, func(a, b *director) {
-			a.put(web1, model.Command{Do: DoMaintenance, Owner: operator, For: time.Hour})
+			a.put(web1, model.Override{Do: DoMaintenance, Owner: operator, For: time.Hour})
 			settle(a, b)
 			time.Sleep(time.Minute)
 			saved := b.service.records[0]
@@ -121,7 +121,7 @@ func TestAWrongClockAtAStartEndsNoCommandEarly(t *testing.T) {
 
 func TestACommandThatExpiresWhileAllDirectorsAreStoppedStaysEnded(t *testing.T) {
 	withPair(t, func(a, b *director) {
-		a.put(web1, model.Command{Do: DoMaintenance, Owner: operator, For: time.Hour})
+		a.put(web1, model.Override{Do: DoMaintenance, Owner: operator, For: time.Hour})
 		settle(a, b)
 		time.Sleep(2 * time.Hour)
 		a.restart()

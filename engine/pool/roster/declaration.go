@@ -27,11 +27,11 @@ func Redeclaration(service *model.Service, srv *server.Server) server.Declaratio
 
 // Former returns the declarations of the servers that are not listed, but may have been getting clients when the state
 // was saved. The state may be nil.
-func (r *Roster) Former(service *model.Service, saved *model.Kept) (all []server.Declaration) {
+func (r *Roster) Former(service *model.Service, saved *model.SavedService) (all []server.Declaration) {
 	if saved == nil {
 		return nil
 	}
-	postponed := cmp.Or(saved.Step, &model.KeptStep{}).Held
+	postponed := cmp.Or(saved.Step, &model.SavedStep{}).Held
 	isPostponed := map[netip.AddrPort]bool{}
 	for _, addr := range postponed {
 		isPostponed[addr] = true
@@ -58,7 +58,7 @@ func (r *Roster) Former(service *model.Service, saved *model.Kept) (all []server
 		if isSaved[addr] || r.Find(addr) != nil {
 			continue
 		}
-		decl, err := service.Joining(model.Member{Addr: addr, Weight: savedWeight(saved, addr)})
+		decl, err := service.Joining(model.DynamicServer{Addr: addr, Weight: savedWeight(saved, addr)})
 		if err == nil {
 			all = append(all, server.Declaration{Server: &decl})
 		}
@@ -68,9 +68,9 @@ func (r *Roster) Former(service *model.Service, saved *model.Kept) (all []server
 
 // savedWeight returns the declared weight of an address, as far as a saved command knows it. Any other weight would
 // look like an edit of the policy, and end that command.
-func savedWeight(saved *model.Kept, addr netip.AddrPort) int {
+func savedWeight(saved *model.SavedService, addr netip.AddrPort) int {
 	const defaultWeight = 1
-	for _, command := range cmp.Or(saved.Commands, &model.KeptCommands{}).Records {
+	for _, command := range cmp.Or(saved.Commands, &model.SavedOverrides{}).Records {
 		if command.Server == addr && command.Declared != 0 {
 			return command.Declared
 		}
@@ -79,9 +79,9 @@ func savedWeight(saved *model.Kept, addr netip.AddrPort) int {
 }
 
 // savedDeclaration returns the declaration with which a removed server continues after a restart.
-func savedDeclaration(service *model.Service, saved model.KeptServer) server.Declaration {
+func savedDeclaration(service *model.Service, saved model.SavedServer) server.Declaration {
 	// A server that was removed while LuaVS was stopped has no saved name or tags.
-	listing := model.Added{Member: model.Member{Addr: saved.Addr, Name: saved.Addr.String(), Weight: saved.Declared}}
+	listing := model.Added{DynamicServer: model.DynamicServer{Addr: saved.Addr, Name: saved.Addr.String(), Weight: saved.Declared}}
 	if saved.Removed != nil {
 		listing = *saved.Removed
 	}

@@ -41,21 +41,21 @@ type departedEntry struct {
 // A Departed has the last server that has left each address of a virtual server. Any goroutine may use it. The zero
 // Register is empty, and saves nothing.
 type Departed struct {
-	keeper history.Keeper
+	saver history.Saver
 
 	mu      sync.Mutex
 	entries map[key]*departedEntry
 }
 
-// UseKeeper makes the register save its identities, and restores those of the previous process. Call it first.
-func (r *Departed) UseKeeper(keeper history.Keeper) {
-	for _, text := range keeper.Recall() {
+// UseSaver makes the register save its identities, and restores those of the previous process. Call it first.
+func (r *Departed) UseSaver(saver history.Saver) {
+	for _, text := range saver.Recall() {
 		var id Identity
 		if err := json.Unmarshal(text, &id); err == nil {
 			r.Add(id)
 		}
 	}
-	r.keeper = keeper
+	r.saver = saver
 }
 
 // Add records that a server has left.
@@ -67,8 +67,8 @@ func (r *Departed) Add(id Identity) {
 	}
 	k := key{id.Service, id.Addr}
 	r.entries[k] = &departedEntry{id, time.Now()}
-	if r.keeper != nil {
-		r.keeper.Keep(k.String(), id)
+	if r.saver != nil {
+		r.saver.Save(k.String(), id)
 	}
 }
 
@@ -111,8 +111,8 @@ func (r *Departed) Expire(isWaiting func(ipvs.ServiceKey) bool) {
 			continue
 		}
 		delete(r.entries, k)
-		if r.keeper != nil {
-			r.keeper.Keep(k.String(), nil)
+		if r.saver != nil {
+			r.saver.Save(k.String(), nil)
 		}
 	}
 	if len(r.entries) == 0 {

@@ -14,7 +14,7 @@ type records map[string][]byte
 
 func (r records) Recall() map[string][]byte { return r }
 
-func (r records) Keep(key string, value any) {
+func (r records) Save(key string, value any) {
 	delete(r, key)
 	if value != nil {
 		r[key], _ = json.Marshal(value)
@@ -32,7 +32,7 @@ func TestASavedIdentityLastsWhileItIsNeeded(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			saved := records{"monitor 7 192.168.0.2:80": []byte(text)}
 			var r Departed
-			r.UseKeeper(saved)
+			r.UseSaver(saved)
 
 			time.Sleep(DepartedRetention)
 			if tt.isRenewed {

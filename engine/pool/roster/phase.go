@@ -68,7 +68,7 @@ func (r *Roster) HasOutgoing() bool {
 func (r *Roster) Remove(srv *server.Server, t Table) Phase {
 	mayWait := srv.Health() != model.StateDown || srv.StillResponds() || !t.Settled
 	switch {
-	case srv.IsMarked():
+	case srv.IsTakenOut():
 		// It has left the rotation already.
 	case mayWait && plan.Has(t.Members, srv.Addr()):
 		r.keep(srv, Outgoing)
@@ -135,7 +135,7 @@ func (e entry) next(t Table) Phase {
 		return Gone
 	case inKernel == nil:
 		return Gone
-	case e.server.IsMarked():
+	case e.server.IsTakenOut():
 		return TakenOut
 	case inKernel.Weight > 0:
 		return Held

@@ -10,10 +10,10 @@ import (
 	"luavs/ipvs/plan"
 )
 
-var drained = model.Mark{Kind: model.MarkDrain}
+var drained = model.AdminState{Kind: model.AdminDrain}
 
 func serverWith(state model.State) *server.Server {
-	return server.Former(&model.Service{}, ipvstest.Dest("1=1"), &model.KeptServer{Health: state})
+	return server.Former(&model.Service{}, ipvstest.Dest("1=1"), &model.SavedServer{Health: state})
 }
 
 func table(members, kernel string) Table {
@@ -29,10 +29,10 @@ func stickyTable(kernel string) Table {
 
 func TestThePhaseAfterARemoval(t *testing.T) {
 	for name, tt := range map[string]struct {
-		health model.State
-		mark   model.Mark
-		table  Table
-		want   Phase
+		health     model.State
+		adminState model.AdminState
+		table      Table
+		want       Phase
 	}{
 		"in rotation":       {health: model.StateUp, table: table("1=1", "1=1"), want: Outgoing},
 		"down in rotation":  {health: model.StateDown, table: table("1=1", "1=1"), want: Due},
@@ -40,13 +40,13 @@ func TestThePhaseAfterARemoval(t *testing.T) {
 		"already postponed": {health: model.StateUp, table: table("", "1=1"), want: Due},
 		"at weight 0":       {health: model.StateUp, table: table("", "1=0"), want: Gone},
 		"sticky":            {health: model.StateUp, table: stickyTable("1=0"), want: Sticky},
-		"sticky, draining":  {health: model.StateUp, mark: drained, table: stickyTable("1=0"), want: Sticky},
-		"sticky, drained":   {health: model.StateUp, mark: drained, table: stickyTable(""), want: Gone},
-		"drained":           {health: model.StateUp, mark: drained, table: table("", "1=1"), want: Gone},
+		"sticky, draining":  {health: model.StateUp, adminState: drained, table: stickyTable("1=0"), want: Sticky},
+		"sticky, drained":   {health: model.StateUp, adminState: drained, table: stickyTable(""), want: Gone},
+		"drained":           {health: model.StateUp, adminState: drained, table: table("", "1=1"), want: Gone},
 	} {
 		var r Roster
 		srv := serverWith(tt.health)
-		srv.SetMark(tt.mark)
+		srv.SetAdminState(tt.adminState)
 
 		got := r.Remove(srv, tt.table)
 
@@ -58,11 +58,11 @@ func TestThePhaseAfterARemoval(t *testing.T) {
 
 func TestThePhaseAfterAnUpdateOfTheKernel(t *testing.T) {
 	for name, tt := range map[string]struct {
-		isDecided bool
-		mark      model.Mark
-		table     Table
-		want      Phase
-		mustSave  bool
+		isDecided  bool
+		adminState model.AdminState
+		table      Table
+		want       Phase
+		mustSave   bool
 	}{
 		"no decision yet":     {table: table("1=1", "1=1"), want: Outgoing},
 		"deleted":             {isDecided: true, table: table("", ""), want: Gone},
@@ -71,13 +71,13 @@ func TestThePhaseAfterAnUpdateOfTheKernel(t *testing.T) {
 		"sticky":              {isDecided: true, table: stickyTable("1=0"), want: Sticky, mustSave: true},
 		"sticky, deleted":     {isDecided: true, table: stickyTable(""), want: Gone},
 		"postponed":           {isDecided: true, table: table("", "1=1"), want: Held, mustSave: true},
-		"draining by command": {mark: drained, table: table("", "1=0"), want: TakenOut},
-		"drained by command":  {mark: drained, table: table("", ""), want: Gone, mustSave: true},
+		"draining by command": {adminState: drained, table: table("", "1=0"), want: TakenOut},
+		"drained by command":  {adminState: drained, table: table("", ""), want: Gone, mustSave: true},
 	} {
 		var r Roster
 		srv := serverWith(model.StateUp)
 		r.Remove(srv, table("1=1", "1=1"))
-		srv.SetMark(tt.mark)
+		srv.SetAdminState(tt.adminState)
 		if tt.isDecided {
 			r.Decided()
 		}

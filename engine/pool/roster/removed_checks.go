@@ -16,7 +16,7 @@ type removedServer struct {
 	// listing says how it last belonged to its virtual server.
 	listing model.Added
 
-	savedChecks []model.KeptCheck
+	savedChecks []model.SavedCheck
 
 	// beforeReload is its declaration in the replaced policy. It is zero after a restart.
 	beforeReload model.Server
@@ -26,7 +26,7 @@ type removedServer struct {
 func (s removedServer) findChecks(service *model.Service) model.Server {
 	// An added or discovered server follows the checks of its virtual server, even if they have been edited.
 	isDynamic := s.listing.Origin != ""
-	defaults, err := service.Joining(s.listing.Member)
+	defaults, err := service.Joining(s.listing.DynamicServer)
 	usesDefaults := isDynamic || s.hadChecksOf(defaults)
 	if err == nil && usesDefaults {
 		return defaults
@@ -45,7 +45,7 @@ func (s removedServer) findChecks(service *model.Service) model.Server {
 }
 
 func (s removedServer) hadChecksOf(decl model.Server) bool {
-	return slices.EqualFunc(decl.Checks, s.savedChecks, func(c model.Check, saved model.KeptCheck) bool {
+	return slices.EqualFunc(decl.Checks, s.savedChecks, func(c model.Check, saved model.SavedCheck) bool {
 		return cmp.Or(monitor.HistoryKey(&c), c.ID) == saved.ID
 	})
 }

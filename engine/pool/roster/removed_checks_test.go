@@ -33,14 +33,14 @@ func TestWhereARemovedServerGetsItsChecks(t *testing.T) {
 	} {
 		service := &model.Service{
 			Servers: []model.Server{checkedBy(tt.sibling, "sibling")},
-			Join:    func(model.Member) (model.Server, error) { return checkedBy(tt.inherited, "inherited"), nil },
+			Join:    func(model.DynamicServer) (model.Server, error) { return checkedBy(tt.inherited, "inherited"), nil },
 		}
 		var previous model.Server
 		if tt.isReload {
 			previous = checkedBy(tt.had, "previous")
 		}
 
-		removed := removedServer{model.Added{Origin: tt.origin}, []model.KeptCheck{{ID: tt.had}}, previous}
+		removed := removedServer{model.Added{Origin: tt.origin}, []model.SavedCheck{{ID: tt.had}}, previous}
 		got := removed.findChecks(service)
 
 		if got.Name != tt.want {
@@ -53,10 +53,10 @@ func TestAServerOfWhichOnlyTheAddressWasSavedKeepsItsWeightCommand(t *testing.T)
 	addr := ipvstest.RIP(1)
 	service := &model.Service{}
 	service.Spec.ServiceKey = ipvstest.VIP(1)
-	command := &model.CommandRecord{Server: addr, Command: model.Command{Weight: 7, Declared: 100}}
-	saved := &model.Kept{
-		Step:     &model.KeptStep{Held: []netip.AddrPort{addr}},
-		Commands: &model.KeptCommands{Records: []*model.CommandRecord{command}},
+	command := &model.OverrideRecord{Server: addr, Override: model.Override{Weight: 7, Declared: 100}}
+	saved := &model.SavedService{
+		Step:     &model.SavedStep{Held: []netip.AddrPort{addr}},
+		Commands: &model.SavedOverrides{Records: []*model.OverrideRecord{command}},
 	}
 
 	got := new(Roster).Former(service, saved)

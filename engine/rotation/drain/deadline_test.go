@@ -13,10 +13,12 @@ func TestHowADestinationIsRemoved(t *testing.T) {
 	tcp := ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))}
 	udp := ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.UDP, netip.MustParseAddrPort("10.0.0.1:53"))}
 	sctp := ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.SCTP, netip.MustParseAddrPort("10.0.0.1:80"))}
-	marked := ipvs.Service{ServiceKey: ipvs.MarkKey(7, ipvs.INET)}
-	onePacket := ipvs.Service{ServiceKey: marked.ServiceKey, OnePacket: true}
+	takenOut := ipvs.Service{ServiceKey: ipvs.MarkKey(7, ipvs.INET)}
+	onePacket := ipvs.Service{ServiceKey: takenOut.ServiceKey, OnePacket: true}
 	now := time.Unix(1000, 0)
-	until := func(seconds int64) model.Mark { return model.Mark{Kind: model.MarkDrain, Until: time.Unix(seconds, 0)} }
+	until := func(seconds int64) model.AdminState {
+		return model.AdminState{Kind: model.AdminDrain, Until: time.Unix(seconds, 0)}
+	}
 	const never, atOnce = 0, 1000
 	for _, c := range []struct {
 		name string
@@ -30,15 +32,15 @@ func TestHowADestinationIsRemoved(t *testing.T) {
 		{"not in the kernel", Removal{Spec: tcp, Health: model.StateUp, Drain: time.Minute}, atOnce},
 		{"UDP", Removal{Spec: udp, InKernel: true, Health: model.StateUp, Drain: time.Minute}, atOnce},
 		{"SCTP", Removal{Spec: sctp, InKernel: true, Health: model.StateUp, Drain: time.Minute}, atOnce},
-		{"a firewall mark", Removal{Spec: marked, InKernel: true, Health: model.StateUp, Drain: time.Minute}, 1060},
+		{"a firewall mark", Removal{Spec: takenOut, InKernel: true, Health: model.StateUp, Drain: time.Minute}, 1060},
 		{"a firewall mark, one-packet", Removal{Spec: onePacket, InKernel: true, Health: model.StateUp, Drain: time.Minute}, atOnce},
-		{"drained by an operator", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, Mark: model.Mark{Kind: model.MarkDrain}}, never},
-		{"drained by an operator, UDP", Removal{Spec: udp, InKernel: true, Health: model.StateUp, Mark: model.Mark{Kind: model.MarkDrain}}, atOnce},
-		{"drained by an operator, with a drain time", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, Mark: model.Mark{Kind: model.MarkDrain}, Drain: time.Minute}, 1060},
-		{"drained by an operator, with a deadline", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, Mark: until(2000), Drain: time.Minute}, 2000},
-		{"the deadline is over", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, Mark: until(999), Drain: time.Minute}, atOnce},
-		{"maintenance", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, Mark: model.Mark{Kind: model.MarkMaintenance}}, atOnce},
-		{"maintenance, with a drain time", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, Mark: model.Mark{Kind: model.MarkMaintenance}, Drain: time.Minute}, 1060},
+		{"drained by an operator", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, AdminState: model.AdminState{Kind: model.AdminDrain}}, never},
+		{"drained by an operator, UDP", Removal{Spec: udp, InKernel: true, Health: model.StateUp, AdminState: model.AdminState{Kind: model.AdminDrain}}, atOnce},
+		{"drained by an operator, with a drain time", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, AdminState: model.AdminState{Kind: model.AdminDrain}, Drain: time.Minute}, 1060},
+		{"drained by an operator, with a deadline", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, AdminState: until(2000), Drain: time.Minute}, 2000},
+		{"the deadline is over", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, AdminState: until(999), Drain: time.Minute}, atOnce},
+		{"maintenance", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, AdminState: model.AdminState{Kind: model.AdminMaintenance}}, atOnce},
+		{"maintenance, with a drain time", Removal{Spec: tcp, InKernel: true, Health: model.StateUp, AdminState: model.AdminState{Kind: model.AdminMaintenance}, Drain: time.Minute}, 1060},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, why := c.Deadline(now)

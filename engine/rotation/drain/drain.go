@@ -20,11 +20,11 @@ const (
 // Drain is a destination that is being removed.
 type Drain struct {
 	model.Drain
-	mark       model.Mark    // why it drains; zero: a decision or a reload
-	reopenedAt time.Time     // when another program last gave it a weight meanwhile; zero: never
-	reason     string        // why it ends; empty: it drains
-	waited     bool          // it has been Draining, and was not Ending from the start
-	due        schedule.Func // fires at Until
+	adminState model.AdminState // why it drains; zero: a decision or a reload
+	reopenedAt time.Time        // when another program last gave it a weight meanwhile; zero: never
+	reason     string           // why it ends; empty: it drains
+	waited     bool             // it has been Draining, and was not Ending from the start
+	due        schedule.Func    // fires at Until
 
 	// cause is set for a drain from [List.StartGrace], until it gets another reason.
 	cause Cause
@@ -47,5 +47,5 @@ func (d *Drain) Cause() Cause { return d.cause }
 // HasWaited reports whether its connections had time to end.
 func (d *Drain) HasWaited() bool { return d.waited }
 
-// IsMarked reports whether it drains because of a mark.
-func (d *Drain) IsMarked() bool { return d.mark.Kind != "" }
+// IsTakenOut reports whether it drains because of an admin state.
+func (d *Drain) IsTakenOut() bool { return d.adminState.Kind != "" }

@@ -57,7 +57,7 @@ func (l *List) Observe(was, is *ipvs.Entry, isDown func(netip.AddrPort) bool, is
 // Count updates the counters of a drain from the kernel's entry. See [List.Observe] for isSticky.
 func (d *Drain) Count(e *ipvs.DestinationEntry, isSticky bool) {
 	d.Active, d.Inactive, d.Sessions = e.Active, e.Inactive, 0
-	if d.mark.Sessions && isSticky {
+	if d.adminState.Sessions && isSticky {
 		d.Sessions = e.Persistent
 	}
 }
@@ -70,7 +70,7 @@ func isIdle(s ipvs.Service, e *ipvs.DestinationEntry) bool {
 
 // restart counts the time of a drain from now, unless an operator set its deadline.
 func (l *List) restart(d *Drain, now time.Time) {
-	if !d.Until.IsZero() && d.mark.Until.IsZero() {
+	if !d.Until.IsZero() && d.adminState.Until.IsZero() {
 		d.Until = d.Until.Add(now.Sub(d.Since))
 		l.queue.Schedule(&d.due, d.Until)
 	}

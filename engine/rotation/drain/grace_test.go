@@ -23,7 +23,7 @@ func TestAGraceOnlyBringsTheEndOfADrainForward(t *testing.T) {
 	}
 	for _, tt := range tests {
 		l := NewList(&schedule.Queue{}, func() {})
-		l.Resume(model.Drain{Destination: server, Why: string(Deselected), Until: tt.until}, model.Mark{})
+		l.Resume(model.Drain{Destination: server, Why: string(Deselected), Until: tt.until}, model.AdminState{})
 
 		l.SetGrace(server.Addr, tt.grace, noon)
 
@@ -46,7 +46,7 @@ func TestAGraceIsRecognisedAfterARestart(t *testing.T) {
 	} {
 		l := NewList(&schedule.Queue{}, func() {})
 
-		l.Resume(model.Drain{Destination: server, Why: why}, model.Mark{})
+		l.Resume(model.Drain{Destination: server, Why: why}, model.AdminState{})
 
 		if got := l.IsGrace(server.Addr); got != want {
 			t.Errorf("%s: grace = %v, want %v", why, got, want)

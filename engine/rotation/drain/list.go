@@ -58,31 +58,31 @@ func (l *List) addrs() []netip.AddrPort {
 }
 
 // Start takes a destination out of rotation. It returns nil if there is nothing to wait for, unless
-// the destination is marked: an operator waits for the end.
+// the destination is taken out: an operator waits for the end.
 func (l *List) Start(to ipvs.Destination, r Removal, now time.Time) *Drain {
 	until, reason := r.Deadline(now)
-	if reason != "" && r.Mark.Kind == "" {
+	if reason != "" && r.AdminState.Kind == "" {
 		return nil
 	}
 	d := l.all[to.Addr]
 	if d == nil {
 		d = l.add(model.Drain{Destination: to, Since: now})
 	}
-	d.Why, d.Until, d.mark, d.reason = "removed from rotation", until, r.Mark, reason
+	d.Why, d.Until, d.adminState, d.reason = "removed from rotation", until, r.AdminState, reason
 	d.cause = NoCause
 	d.waited = d.waited || reason == ""
-	if d.IsMarked() {
-		d.Why = d.mark.WhyText()
+	if d.IsTakenOut() {
+		d.Why = d.adminState.WhyText()
 	}
 	l.queue.Schedule(&d.due, until)
 	return d
 }
 
 // Resume continues a drain from before the process started.
-func (l *List) Resume(was model.Drain, mark model.Mark) {
+func (l *List) Resume(was model.Drain, adminState model.AdminState) {
 	d := l.add(was)
-	d.mark, d.waited = mark, true
-	if !d.IsMarked() {
+	d.adminState, d.waited = adminState, true
+	if !d.IsTakenOut() {
 		d.cause = SavedCause(was.Why)
 	}
 	l.queue.Schedule(&d.due, d.Until)
@@ -98,26 +98,26 @@ func (l *List) add(was model.Drain) *Drain {
 	return d
 }
 
-// FollowMark reports whether a drain is as a mark says, and gives it the reason of the mark. If not,
-// the drain has to start again.
-func (l *List) FollowMark(addr netip.AddrPort, mark model.Mark) (ok bool) {
-	if l.StateOf(addr) == InRotation || !l.all[addr].mark.SameEffect(mark) {
+// FollowAdminState reports whether a drain is as an admin state says, and gives it the reason of the admin state. If
+// not, the drain has to start again.
+func (l *List) FollowAdminState(addr netip.AddrPort, adminState model.AdminState) (ok bool) {
+	if l.StateOf(addr) == InRotation || !l.all[addr].adminState.SameEffect(adminState) {
 		return false
 	}
 	d := l.all[addr]
-	d.mark, d.Why = mark, mark.WhyText()
+	d.adminState, d.Why = adminState, adminState.WhyText()
 	d.cause = NoCause
 	return true
 }
 
-// EnsureDeadline gives a drain without a deadline that of a removal without a mark, because no
-// operator can end it any more.
+// EnsureDeadline gives a drain without a deadline that of a removal without an admin state, because no operator can end
+// it any more.
 func (l *List) EnsureDeadline(addr netip.AddrPort, r Removal, now time.Time) {
 	d := l.all[addr]
 	if !d.Until.IsZero() {
 		return
 	}
-	r.Mark, d.mark = model.Mark{}, model.Mark{}
+	r.AdminState, d.adminState = model.AdminState{}, model.AdminState{}
 	until, reason := r.Deadline(now)
 	d.Until = until
 	l.queue.Schedule(&d.due, until)
@@ -126,16 +126,16 @@ func (l *List) EnsureDeadline(addr netip.AddrPort, r Removal, now time.Time) {
 	}
 }
 
-// Marked returns the addresses of the drains by a mark.
-func (l *List) Marked() []netip.AddrPort {
-	return slices.DeleteFunc(l.addrs(), func(addr netip.AddrPort) bool { return !l.all[addr].IsMarked() })
+// TakenOut returns the addresses of the drains by an admin state.
+func (l *List) TakenOut() []netip.AddrPort {
+	return slices.DeleteFunc(l.addrs(), func(addr netip.AddrPort) bool { return !l.all[addr].IsTakenOut() })
 }
 
-// Unmark turns a drain by a mark into an ordinary one: the mark was removed, but the destination is
-// not a member.
+// Unmark turns a drain by an admin state into an ordinary one: the admin state was removed, but the destination is not
+// a member.
 func (l *List) Unmark(addr netip.AddrPort, r Removal, isDown bool, now time.Time) {
 	d := l.all[addr]
-	d.mark = (model.Mark{})
+	d.adminState = (model.AdminState{})
 	if isDown {
 		d.end("it is down")
 	}

@@ -173,9 +173,9 @@ func TestADestinationWithoutConnectionsIsInNoList(t *testing.T) {
 	if d != nil || l.Len() > 0 {
 		t.Error("a server that is down drains")
 	}
-	down.Mark = model.Mark{Kind: model.MarkDrain}
+	down.AdminState = model.AdminState{Kind: model.AdminDrain}
 	d = l.Start(server, down, noon)
-	if d == nil || d.State() != Ending || !d.IsMarked() {
+	if d == nil || d.State() != Ending || !d.IsTakenOut() {
 		t.Errorf("the drain of a marked server is not reported: %+v", d)
 	}
 }
@@ -191,7 +191,7 @@ func TestANilListIsEmpty(t *testing.T) {
 	if l.Len() > 0 || l.StateOf(server.Addr) != InRotation {
 		t.Errorf("got %d drains and the state %d, want none and a server in rotation", l.Len(), l.StateOf(server.Addr))
 	}
-	if l.Draining() != nil || l.Marked() != nil || drained != nil {
-		t.Errorf("got %v draining, %v marked and %v drained, want none", l.Draining(), l.Marked(), drained)
+	if l.Draining() != nil || l.TakenOut() != nil || drained != nil {
+		t.Errorf("got %v draining, %v marked and %v drained, want none", l.Draining(), l.TakenOut(), drained)
 	}
 }

@@ -79,7 +79,7 @@ type closureFacts struct {
 }
 
 // noteClosure makes the summary of a row say that its virtual server is closed, unless it has worse to say.
-func (r *Row) noteClosure(s *status.ServiceStatus) {
+func (r *ServiceSummary) noteClosure(s *status.ServiceStatus) {
 	r.Closure = ClosureText(s)
 	r.closure = closureFacts{current: s.Closure, otherSummary: r.Summary}
 	if s.Closure != nil {
@@ -99,12 +99,12 @@ func (r *Row) noteClosure(s *status.ServiceStatus) {
 
 // closedRows adds up the rows of closed virtual servers.
 type closedRows struct {
-	// names has the first names, and texts the first different values of [Row.Closure].
+	// names has the first names, and texts the first different values of [ServiceSummary.Closure].
 	names, texts []string
 	count        int
 }
 
-func (c *closedRows) add(r Row) {
+func (c *closedRows) add(r ServiceSummary) {
 	if r.Closure == "" {
 		return
 	}

@@ -28,7 +28,7 @@ func TestVerdictsOnClosures(t *testing.T) {
 		"bad: a is still closed after an hour. closed by the policy until it is reopened; clients are refused": closing(site("m"), overdue),
 	} {
 		v, err := Look(status.StreamOf(s), nil, Query{})
-		if got := fmt.Sprintf("%s: %v", v.Outlook.Condition, v.Outlook); got != want || err != nil {
+		if got := fmt.Sprintf("%s: %v", v.Summary.Condition, v.Summary); got != want || err != nil {
 			t.Errorf("got  %s, %v\nwant %s", got, err, want)
 		}
 	}
@@ -39,7 +39,7 @@ func TestAnOverdueClosureIsNoLackOfServers(t *testing.T) {
 	s := service("a", "mm")
 	s.Closure = &model.Closure{Overdue: true}
 
-	if r := RowOf("", &s); r.Condition != Bad || r.hasOutage() {
+	if r := OfService("", &s); r.Condition != Bad || r.hasOutage() {
 		t.Errorf("got %+v", r)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // Details are what a view shows of its open virtual server, beside the status.
 type Details struct {
-	Problems []ProblemGroup           `json:"problems,omitempty"` // as in its [Row]
+	Problems []ProblemGroup           `json:"problems,omitempty"` // as in its [ServiceSummary]
 	Closure  string                   `json:"closure,omitempty"`  // likewise
 	Servers  map[string]ServerDetails `json:"servers"`            // by address
 
@@ -27,7 +27,7 @@ type ServerDetails struct {
 	Downtime  float64   `json:"downtime_seconds"`    // of those
 }
 
-func detailsOf(r Row, s *status.ServiceStatus, now time.Time) *Details {
+func detailsOf(r ServiceSummary, s *status.ServiceStatus, now time.Time) *Details {
 	d := &Details{Problems: r.Problems, Closure: r.Closure, Servers: make(map[string]ServerDetails, len(s.Servers)), Notes: map[string]string{}}
 	notes := newNoteWriter(s, now)
 	for _, srv := range s.Servers {

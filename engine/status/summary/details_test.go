@@ -12,7 +12,7 @@ func TestTheDetailsAddUpTheOutagesOfAServer(t *testing.T) {
 	const addr = "192.168.0.1:80"
 	now := time.Now()
 	open := &status.ServiceStatus{Servers: []status.ServerStatus{{Addr: addr}}}
-	view := View{Now: now, Service: open, Details: detailsOf(Row{}, open, now)}
+	view := View{Now: now, Service: open, Details: detailsOf(ServiceSummary{}, open, now)}
 	ended := history.Outage{Since: now.Add(-3 * time.Minute), Until: now.Add(-2 * time.Minute)}
 	ongoing := history.Outage{Since: now.Add(-time.Second)}
 

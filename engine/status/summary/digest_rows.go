@@ -40,7 +40,7 @@ func servingPrimary(v *model.ServiceView) string {
 	return primary.Name
 }
 
-func (r *Row) entry(now time.Time) entry {
+func (r *ServiceSummary) entry(now time.Time) entry {
 	e := entry{subjects: []string{r.Name}, effect: r.Summary, policyReason: r.Reason}
 	for _, t := range r.Troubles {
 		g := t.group()
@@ -62,7 +62,7 @@ func (r *Row) entry(now time.Time) entry {
 // Line returns the verdict and every row that needs attention in one line of about so many bytes. The view must come
 // from [Look], and not from its JSON form.
 func (v View) Line(room int) string {
-	o := v.Outlook
+	o := v.Summary
 	if len(o.diagnosed) > 0 {
 		o.Title = clientsOf(o.diagnosed, room/2) + " are affected"
 	}

@@ -121,7 +121,7 @@ func TestAnOutageGivesEachCauseOnce(t *testing.T) {
 	for i, reason := range []string{"status 503", "timeout", "refused", "status 5"} {
 		s.Servers[i].Reason = reason
 	}
-	s.Open = RowOf("", &s).Open
+	s.Open = OfService("", &s).Open
 	var all []Statement
 	for _, p := range s.Open {
 		all = append(all, Opening(p, Summarize(&s), nil))

@@ -26,7 +26,7 @@ func TestLinesOfAPair(t *testing.T) {
 		"lb1 master: holds 10.0.0.1|lb2 backup: not ready to take over: it has yielded (kernel)|":             pair(peerSays(cluster.Takeover{Readiness: cluster.ReadinessYielded, Reason: "kernel"})),
 		"": split,
 	} {
-		o := viewOfAll(t, s).Outlook
+		o := viewOfAll(t, s).Summary
 		got := ""
 		for _, l := range o.Pair {
 			got += fmt.Sprintf("%s %s: %s|", l.Name, l.Role, l.Note)
@@ -57,7 +57,7 @@ func TestTheLineOfThePeerNamesOnlyVIPsThatItDeclares(t *testing.T) {
 		s.VIPs[0].Addresses = append(s.VIPs[0].Addresses, vrrp.Address{Prefix: netip.MustParsePrefix(test.added)})
 		s.Share.PeerVIPs = test.peerVIPs
 
-		if got := viewOfAll(t, s).Outlook.Pair[1].Note; got != test.want {
+		if got := viewOfAll(t, s).Summary.Pair[1].Note; got != test.want {
 			t.Errorf("with %s here and %q there, got %q, want %q", test.added, test.peerVIPs, got, test.want)
 		}
 	}

@@ -26,8 +26,8 @@ func TestTheDomainIsWhatAllHostNamesShare(t *testing.T) {
 
 		v, err := Look(status.StreamOf(s), nil, Query{})
 
-		if v.Outlook.Domain != want || err != nil {
-			t.Errorf("%s: got %q and %v, want %q", names, v.Outlook.Domain, err, want)
+		if v.Summary.Domain != want || err != nil {
+			t.Errorf("%s: got %q and %v, want %q", names, v.Summary.Domain, err, want)
 		}
 	}
 }

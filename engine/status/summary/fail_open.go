@@ -19,7 +19,7 @@ func isFailingOpen(s *status.ServiceStatus) bool { return s.FailingOpen && !isRe
 
 // hasHealthyMajority reports whether healthy servers have the quorum and most of the clients. A few busy servers that
 // stay in rotation with them are no outage.
-func (r *Row) hasHealthyMajority(s *status.ServiceStatus) bool {
+func (r *ServiceSummary) hasHealthyMajority(s *status.ServiceStatus) bool {
 	outage, _ := r.outage(s)
 	return slices.ContainsFunc(s.Servers, isKnownToServe) && outage == "" && !failsHalfOfClients(s)
 }

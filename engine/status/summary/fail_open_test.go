@@ -12,8 +12,8 @@ func keptWith(reason string) status.ServerStatus {
 	return status.ServerStatus{State: model.StateDown, Reason: reason, Failed: true, Serving: true}
 }
 
-func failingOpenRow(servers ...status.ServerStatus) Row {
-	return RowOf("web.lua", &status.ServiceStatus{Name: "web", Settled: true, FailingOpen: true, Servers: servers})
+func failingOpenRow(servers ...status.ServerStatus) ServiceSummary {
+	return OfService("web.lua", &status.ServiceStatus{Name: "web", Settled: true, FailingOpen: true, Servers: servers})
 }
 
 func TestFailingOpenBeginsWithItsCause(t *testing.T) {
@@ -53,12 +53,12 @@ func TestTheHeadlineHasTheCauseThatVirtualServersShare(t *testing.T) {
 	var tally Tally
 	tally.Add(broken)
 	for _, step := range []struct {
-		next Row
+		next ServiceSummary
 		want string
 	}{
 		{broken, "2 virtual servers have all 2 servers down: status 500; LuaVS is failing open"},
 		{failingOpenRow(keptWith("timeout")), "3 virtual servers are failing open"},
-		{RowOf("web.lua", &status.ServiceStatus{Settled: true}), "Clients of 4 virtual servers are affected"},
+		{OfService("web.lua", &status.ServiceStatus{Settled: true}), "Clients of 4 virtual servers are affected"},
 	} {
 		tally.Add(step.next)
 

@@ -8,7 +8,7 @@ import (
 	"luavs/engine/status"
 )
 
-// maxFindings is how many findings an outlook has.
+// maxFindings is how many findings a summary has.
 const maxFindings = 5
 
 // diagnosedProblems returns the first findings that affect clients.

@@ -17,7 +17,7 @@ func TestTheVerdictNamesTheVirtualServersOfAllFindings(t *testing.T) {
 		},
 		"Clients are affected. Clients wait (seen); also found: conntrack-full": {finding("vip-missing", "web"), finding("conntrack-full")},
 	} {
-		if got := new(Tally).Outlook(status.Status{Findings: findings}).String(); got != want {
+		if got := new(Tally).Summary(status.Status{Findings: findings}).String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

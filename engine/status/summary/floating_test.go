@@ -125,7 +125,7 @@ func TestTheDisplaysOfAFloatingIPNameTheHolderAndTheService(t *testing.T) {
 			"lb1 master: holds 10.0.0.1, but is ineligible: tracked check nginx is down: refused", "lb2" + ready,
 		}},
 	} {
-		o := viewOfAll(t, tt.site).Outlook
+		o := viewOfAll(t, tt.site).Summary
 		got := []string{o.Headline.Title + ". " + o.Headline.Text}
 		for _, l := range o.DirectorLines() {
 			got = append(got, fmt.Sprintf("%s %s: %s", l.Name, l.Role, l.Note))
@@ -141,7 +141,7 @@ func TestTheDisplaysOfAFloatingIPNameTheHolderAndTheService(t *testing.T) {
 
 func TestScriptsKeepTheVerdictOfAFloatingIP(t *testing.T) {
 	const want = "All is well. 0 of 0 servers up"
-	if got := viewOfAll(t, floatingSite(3)).Outlook.String(); got != want {
+	if got := viewOfAll(t, floatingSite(3)).Summary.String(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -13,9 +13,9 @@ import (
 )
 
 // A Headline is the verdict as the terminal and the dashboard show it. It names all that is wrong, and leaves the causes
-// to the lines and problems below it. Scripts read the verdict of an [Outlook] instead, so these words may change.
+// to the lines and problems below it. Scripts read the verdict of an [Summary] instead, so these words may change.
 type Headline struct {
-	// Condition is that of the outlook.
+	// Condition is that of the summary.
 	Condition Condition `json:"condition"`
 	Title     string    `json:"title"`
 
@@ -23,8 +23,9 @@ type Headline struct {
 	Text string `json:"text"`
 }
 
-// addGlance sets Pair or Directors, and Headline. It gets all rows of a small site with their lines, and none of a large one.
-func (o *Outlook) addGlance(s status.Status, rows []Row) {
+// addGlance sets Pair or Directors, and Headline. It gets all rows of a small site with their lines, and none of a
+// large one.
+func (o *Summary) addGlance(s status.Status, rows []ServiceSummary) {
 	lines := directorLinesOf(s)
 	if len(lines) > pairSize {
 		o.Directors = lines
@@ -45,7 +46,7 @@ func (o *Outlook) addGlance(s status.Status, rows []Row) {
 }
 
 // outageHeadline names only what affects clients.
-func (o *Outlook) outageHeadline(rows []Row) Headline {
+func (o *Summary) outageHeadline(rows []ServiceSummary) Headline {
 	var outages clauses
 	for _, r := range rows {
 		switch {
@@ -55,7 +56,7 @@ func (o *Outlook) outageHeadline(rows []Row) Headline {
 			outages.add(r.Name, r.Summary)
 		}
 	}
-	isMonitor := func(r Row) bool { return r.Condition == Bad && r.Monitor }
+	isMonitor := func(r ServiceSummary) bool { return r.Condition == Bad && r.Monitor }
 	isIsolation := func(g ProblemGroup) bool { return g.Name == problem.Isolated }
 	isVacancy := func(g ProblemGroup) bool { return g.Name == problem.NoMaster && g.Evidence == o.Text }
 	isUnserved := func(g ProblemGroup) bool { return g.Name == problem.VIPUnserved && g.Evidence == o.Text }
@@ -78,7 +79,7 @@ func (o *Outlook) outageHeadline(rows []Row) Headline {
 
 // outageClientsText says what the clients of the bad rows get. There must be at least one. It does not call clients
 // affected while they reach a server, because only its check may be broken.
-func (o *Outlook) outageClientsText(rows []Row) string {
+func (o *Summary) outageClientsText(rows []ServiceSummary) string {
 	var outcomes clauses
 	for _, r := range rows {
 		if r.Condition == Bad {
@@ -100,7 +101,7 @@ func (o *Outlook) outageClientsText(rows []Row) string {
 }
 
 // asSeenHere qualifies a sentence about clients on a backup, which cannot know it from its own checks.
-func (o *Outlook) asSeenHere(sentence string) string {
+func (o *Summary) asSeenHere(sentence string) string {
 	if o.Pair == nil || o.Pair[0].Role == vrrp.Master {
 		return sentence
 	}
@@ -108,7 +109,7 @@ func (o *Outlook) asSeenHere(sentence string) string {
 }
 
 // calmHeadline is for a director whose clients are not known to be affected.
-func (o *Outlook) calmHeadline(s status.Status, rows []Row) Headline {
+func (o *Summary) calmHeadline(s status.Status, rows []ServiceSummary) Headline {
 	h := Headline{Condition: o.Condition}
 	titles := append(closureTitles(rows, s.Now), o.directorTitles()...)
 	for _, l := range o.DirectorLines() {
@@ -133,7 +134,7 @@ func (o *Outlook) calmHeadline(s status.Status, rows []Row) Headline {
 var problemsOfPeer = []problem.Name{problem.PeerUnreachable, problem.DirectorStopped, problem.PeerDiffers}
 
 // directorTitles returns what is wrong with the director, unless the lines of the directors say that better.
-func (o *Outlook) directorTitles() []string {
+func (o *Summary) directorTitles() []string {
 	isVague := o.topic == aboutRows || o.topic == aboutNothing || o.topic == aboutOtherProblem
 	hasLines := o.DirectorLines() != nil
 	isAboutLine := o.topic == aboutYield || o.topic == aboutDirectorLine
@@ -152,7 +153,7 @@ func (o *Outlook) directorTitles() []string {
 }
 
 // clientsText says whether clients are served, and how many servers are up.
-func (o *Outlook) clientsText(s status.Status, rows []Row) string {
+func (o *Summary) clientsText(s status.Status, rows []ServiceSummary) string {
 	servers := o.Totals.ProvenText()
 	forced, stillServing := forcedAgainstChecks(rows)
 	if forced > 0 {
@@ -178,7 +179,7 @@ func (o *Outlook) clientsText(s status.Status, rows []Row) string {
 }
 
 // forcedAgainstChecks counts the servers that are up although their checks fail, and names those that get clients.
-func forcedAgainstChecks(rows []Row) (count int, withClients []string) {
+func forcedAgainstChecks(rows []ServiceSummary) (count int, withClients []string) {
 	for _, r := range rows {
 		for _, l := range r.Lines {
 			if l.State != forcedState || l.checked != model.StateDown {
@@ -194,7 +195,7 @@ func forcedAgainstChecks(rows []Row) (count int, withClients []string) {
 }
 
 // textOfNoProblem returns Text, unless that is the error of a file, which displays show in full below.
-func (o *Outlook) textOfNoProblem() string {
+func (o *Summary) textOfNoProblem() string {
 	if slices.ContainsFunc(o.Open, func(g ProblemGroup) bool { return g.Name == problem.PolicyRejected }) {
 		return "No policy is active"
 	}
@@ -202,7 +203,7 @@ func (o *Outlook) textOfNoProblem() string {
 }
 
 // otherMaster returns the name of the peer if that is master.
-func (o *Outlook) otherMaster() string {
+func (o *Summary) otherMaster() string {
 	if o.Pair == nil || o.Pair[0].Role == vrrp.Master || o.Pair[1].Role != vrrp.Master {
 		return ""
 	}
@@ -216,14 +217,14 @@ var doubtfulProblems = []problem.Name{
 
 // isKnownToBeServed reports whether this director has clients, and serves all of them. That no outage is known does
 // not prove it.
-func isKnownToBeServed(s status.Status, open []ProblemGroup, rows []Row) bool {
+func isKnownToBeServed(s status.Status, open []ProblemGroup, rows []ServiceSummary) bool {
 	isDoubt := func(g ProblemGroup) bool { return slices.Contains(doubtfulProblems, g.Name) }
 	isBackup := func(vip vrrp.Status) bool { return vip.State != vrrp.Master }
-	isUnproven := func(r Row) bool {
+	isUnproven := func(r ServiceSummary) bool {
 		lacksPasses := !r.Monitor && !checksConfirmRotation(r.Lines)
 		return r.Starting || r.closure.isReopening || lacksPasses
 	}
-	isBalanced := func(r Row) bool { return !r.Monitor }
+	isBalanced := func(r ServiceSummary) bool { return !r.Monitor }
 	if slices.ContainsFunc(open, isDoubt) || slices.ContainsFunc(s.VIPs, isBackup) || hasUnloadedFile(s) || isIncomplete(s) {
 		return false
 	}

@@ -43,7 +43,7 @@ func (all clauses) texts(noun string) (texts []string) {
 
 // troubleTitles names the servers that do not simply work, the worst first, and then the virtual servers that have a
 // problem which no line shows.
-func troubleTitles(rows []Row, d Domain) []string {
+func troubleTitles(rows []ServiceSummary, d Domain) []string {
 	var servers, services clauses
 	open := slices.DeleteFunc(slices.Clone(rows), isClosed) // All servers of the others are out.
 	for _, c := range Conditions {
@@ -65,7 +65,7 @@ func troubleTitles(rows []Row, d Domain) []string {
 }
 
 // whereText names the virtual servers in which a server has its state, if it has another state elsewhere.
-func whereText(line ServerLine, rows []Row) string {
+func whereText(line ServerLine, rows []ServiceSummary) string {
 	var services []string
 	isMixed := false
 	for _, r := range rows {

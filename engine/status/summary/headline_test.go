@@ -125,7 +125,7 @@ func TestHeadlines(t *testing.T) {
 
 		"warn: a has 30 of 31 servers up. 1 server down for 4m: refused (web1)": machines("x" + strings.Repeat(".", 30)),
 	} {
-		o := viewOfAll(t, s).Outlook
+		o := viewOfAll(t, s).Summary
 		h := o.Headline
 		if got := fmt.Sprintf("%s: %s. %s", h.Condition, h.Title, h.Text); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
@@ -156,7 +156,7 @@ func TestOnlyPassingChecksProveThatClientsAreServed(t *testing.T) {
 		"web1 is forced up although its checks fail. web1 still gets clients; 2 of 2 servers up, 1 only by force": withForce(machines(".."), false),
 		"web1 is down but forced up. 2 of 3 servers up":                                                           withForce(machines("..."), true),
 	} {
-		h := viewOfAll(t, s).Outlook.Headline
+		h := viewOfAll(t, s).Summary.Headline
 		if got := h.Title + ". " + h.Text; got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
@@ -168,7 +168,7 @@ func TestABackupWithHiddenVIPsDoesNotSayThatClientsAreServed(t *testing.T) {
 	s := machines(".x")
 	s.Policies[0].Services[0].BackupOf = "vrrp site"
 
-	if h := viewOfAll(t, s).Outlook.Headline; h.Text != "1 of 2 servers up" {
+	if h := viewOfAll(t, s).Summary.Headline; h.Text != "1 of 2 servers up" {
 		t.Errorf("got %+v", h)
 	}
 }
@@ -193,7 +193,7 @@ func TestAnOutageSaysOnlyWhatIsKnownOfClients(t *testing.T) {
 			"a and b are failing open. This is the backup; their clients still go to the failing servers if lb2 sees the same",
 		},
 	} {
-		h := viewOfAll(t, c.site).Outlook.Headline
+		h := viewOfAll(t, c.site).Summary.Headline
 		if got := h.Title + ". " + h.Text; got != c.want || h.Condition != Bad {
 			t.Errorf("got  %s: %s\nwant bad: %s", h.Condition, got, c.want)
 		}
@@ -205,7 +205,7 @@ func TestHeadlineOfAMasterThatIsStartingAndLacksAService(t *testing.T) {
 		asBackup(vip, peer)
 		peer.Takeover = cluster.Takeover{Readiness: cluster.ReadinessStarting, IsMaster: true, IsIncomplete: true}
 	})
-	h := viewOfAll(t, s).Outlook.Headline
+	h := viewOfAll(t, s).Summary.Headline
 	if h.Condition != Warn || h.Title != "lb2 does not serve everything" {
 		t.Errorf("got %+v", h)
 	}

@@ -38,7 +38,7 @@ func workToShow(s status.Status) (work []model.Work, windows []status.WindowStat
 
 // noteStop adds a stop to the verdict, unless it is nil. A stop is no problem, so the condition stays, and a problem
 // keeps the title.
-func (o *Outlook) noteStop(stop *status.Stopping) {
+func (o *Summary) noteStop(stop *status.Stopping) {
 	if stop == nil {
 		return
 	}

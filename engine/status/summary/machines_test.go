@@ -34,7 +34,7 @@ func TestAFailedMachineIsNamedOnce(t *testing.T) {
 			service.Servers[1].Name, service.Servers[1].Addr = place(i)
 		}
 		v, err := Look(status.StreamOf(s), nil, Query{})
-		if got := v.Outlook.String(); got != several+want || err != nil {
+		if got := v.Summary.String(); got != several+want || err != nil {
 			t.Errorf("got  %s, %v\nwant %s", got, err, several+want)
 		}
 	}

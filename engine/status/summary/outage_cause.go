@@ -19,7 +19,7 @@ const maxOutageCauses = 350
 
 // outageEvidence returns how many servers are up, and why the others are not. It has no ages, so that it stays true in
 // a message that is read later.
-func (r *Row) outageEvidence(s *status.ServiceStatus) string {
+func (r *ServiceSummary) outageEvidence(s *status.ServiceStatus) string {
 	if s.Closure != nil {
 		return overdueEvidence(s)
 	}
@@ -35,9 +35,11 @@ func (r *Row) outageEvidence(s *status.ServiceStatus) string {
 }
 
 // mainTroubles returns those that the evidence of an outage has room for.
-func (r *Row) mainTroubles() []Trouble { return r.Troubles[:min(len(r.Troubles), maxReasons)] }
+func (r *ServiceSummary) mainTroubles() []Trouble {
+	return r.Troubles[:min(len(r.Troubles), maxReasons)]
+}
 
-func (r *Row) outageCauses(s *status.ServiceStatus, level detail) (parts []string) {
+func (r *ServiceSummary) outageCauses(s *status.ServiceStatus, level detail) (parts []string) {
 	// This comes first, so that a message that is cut short still has the whole command.
 	if text := postponedFailuresText(s); text != "" {
 		parts = append(parts, text)
@@ -165,7 +167,7 @@ func isPlanned(s *status.ServiceStatus) bool {
 	planned := false
 	for _, srv := range s.Servers {
 		switch {
-		case srv.Mark != nil && isPlannedWork(srv.Mark.Owner):
+		case srv.AdminState != nil && isPlannedWork(srv.AdminState.Owner):
 			planned = true
 		case !isUp(&srv) && !srv.Standby:
 			return false
@@ -174,8 +176,8 @@ func isPlanned(s *status.ServiceStatus) bool {
 	return planned
 }
 
-// isPlannedWork reports whether people have decided on the marks of an owner. Those of a policy, a remedy, a source or a
-// stopped roll may be the reaction to a failure.
+// isPlannedWork reports whether people have decided on the admin states of an owner. Those of a policy, a remedy, a
+// source or a stopped roll may be the reaction to a failure.
 func isPlannedWork(o model.Owner) bool {
 	if o.Kind() == model.OwnerOperator {
 		return o.Name() != model.StoppedRoll

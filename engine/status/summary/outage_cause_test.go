@@ -31,7 +31,7 @@ func TestALateRoleCheckGetsAdviceBesideADeadPrimary(t *testing.T) {
 			srv.Destination.Addr = netip.AddrPortFrom(netip.IPv6Loopback(), uint16(i))
 			s.View.Servers = append(s.View.Servers, srv)
 		}
-		outage, _ := firstNamed(RowOf("p.lua", &s).Open, problem.ServiceAffected)
+		outage, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 		if strings.Contains(outage.Evidence, "raise its timeout") != tt.wantsAdvice {
 			t.Errorf("%+v: got %s", tt, outage.Evidence)
 		}
@@ -40,7 +40,7 @@ func TestALateRoleCheckGetsAdviceBesideADeadPrimary(t *testing.T) {
 
 func TestAnOutageHasItsCause(t *testing.T) {
 	markedBy := func(owner model.Owner, by string) func(*status.ServiceStatus) {
-		return func(s *status.ServiceStatus) { s.Servers[0].Mark = &model.Mark{Owner: owner, By: by} }
+		return func(s *status.ServiceStatus) { s.Servers[0].AdminState = &model.AdminState{Owner: owner, By: by} }
 	}
 	for _, c := range []struct {
 		letters string
@@ -66,7 +66,7 @@ func TestAnOutageHasItsCause(t *testing.T) {
 	} {
 		s := service("a", c.letters)
 		c.edit(&s)
-		outage, _ := firstNamed(RowOf("p.lua", &s).Open, problem.ServiceAffected)
+		outage, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 		if outage.Evidence != c.want {
 			t.Errorf("got  %s\nwant %s", outage.Evidence, c.want)
 		}
@@ -82,8 +82,8 @@ func TestTheVerdictNamesTheReportsThatAStartLacks(t *testing.T) {
 		view := &model.ServiceView{Name: "web", Servers: []*model.ServerView{unreported}, StartOverdue: isOverdue}
 		view.Spec.ServiceKey, _ = ipvs.ParseServiceKey("tcp 10.0.0.1:80")
 		var tally Tally
-		tally.Add(RowOf("web.lua", new(status.OfService(view))))
-		if got := tally.Outlook(status.Status{Policies: []status.PolicyStatus{{Name: "web.lua"}}}).Text; got != want {
+		tally.Add(OfService("web.lua", new(status.OfService(view))))
+		if got := tally.Summary(status.Status{Policies: []status.PolicyStatus{{Name: "web.lua"}}}).Text; got != want {
 			t.Errorf("overdue: %v: got %q, want %q", isOverdue, got, want)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// maxPauses is how many pauses an outlook describes, besides those of notifiers.
+// maxPauses is how many pauses a summary describes, besides those of notifiers.
 const maxPauses = 3
 
 // pauseLines describes the first pauses, and counts the others. A pause is not a problem, so nothing else would remind

@@ -25,7 +25,7 @@ func TestTheOutlookShowsPauses(t *testing.T) {
 	} {
 		policy := status.PolicyStatus{Pauses: slices.Repeat([]status.PauseStatus{paused}, count)}
 
-		got := new(Tally).Outlook(status.Status{Now: now, Policies: []status.PolicyStatus{policy}})
+		got := new(Tally).Summary(status.Status{Now: now, Policies: []status.PolicyStatus{policy}})
 
 		if !slices.Equal(got.Pauses, want) {
 			t.Errorf("with %d pauses: got %q, want %q", count, got.Pauses, want)
@@ -39,7 +39,7 @@ func TestTheOutlookNeverLeavesOutAPausedNotifier(t *testing.T) {
 	jobs := slices.Repeat([]status.PauseStatus{{Kind: model.PauseJob, Name: "backup", Pause: pause}}, 2*maxPauses)
 	pager := []status.PauseStatus{{Kind: model.PauseNotifier, Name: "pager", Pause: pause}}
 
-	got := new(Tally).Outlook(status.Status{Now: now, Policies: []status.PolicyStatus{{Pauses: jobs}, {Pauses: pager}}})
+	got := new(Tally).Summary(status.Status{Now: now, Policies: []status.PolicyStatus{{Pauses: jobs}, {Pauses: pager}}})
 
 	if want := "notifier pager is paused for another 30s, by an operator"; got.Pauses[0] != want {
 		t.Errorf("got %q, want %q first", got.Pauses, want)

@@ -51,7 +51,7 @@ func otherDirectors(vip vrrp.Status) []netip.Addr {
 }
 
 // namePeers uses PeerNames in the lines and problems of VIPs, and in some entries of the event history.
-func (o *Outlook) namePeers(entries []history.Entry) {
+func (o *Summary) namePeers(entries []history.Entry) {
 	for i, e := range entries {
 		entries[i] = o.PeerNames.InEntry(e)
 	}

@@ -49,12 +49,12 @@ func TestAViewNamesALostPeerExceptInTheVerdictForScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{v.Outlook.VIPs[0], v.Outlook.Open[0].Text, v.Outlook.Open[0].Evidence, v.Events[0].What, v.Recent[0].Text} {
+	for _, text := range []string{v.Summary.VIPs[0], v.Summary.Open[0].Text, v.Summary.Open[0].Evidence, v.Events[0].What, v.Recent[0].Text} {
 		if !strings.Contains(text, " lb2") || strings.Contains(text, peerAddr.String()) {
 			t.Errorf("got %q, want lb2 in place of its address", text)
 		}
 	}
-	if !strings.Contains(v.Outlook.Text, peerAddr.String()) {
-		t.Errorf("got the verdict %q, want the address in it", v.Outlook.Text)
+	if !strings.Contains(v.Summary.Text, peerAddr.String()) {
+		t.Errorf("got the verdict %q, want the address in it", v.Summary.Text)
 	}
 }

@@ -142,7 +142,7 @@ func clusterProblems(s *cluster.Status, vips []vrrp.Status) (all []problem.Probl
 }
 
 // serviceProblems returns the problems of a virtual server and of its real servers. The row has its totals and troubles.
-func (r *Row) serviceProblems(s *status.ServiceStatus, missing gap) []problem.Problem {
+func (r *ServiceSummary) serviceProblems(s *status.ServiceStatus, missing gap) []problem.Problem {
 	if s.Open != nil {
 		return s.Open
 	}
@@ -175,7 +175,7 @@ func sourceProblem(src status.SourceStatus) problem.Problem {
 	return p
 }
 
-func (r *Row) outageProblems(s *status.ServiceStatus, missing gap) []problem.Problem {
+func (r *ServiceSummary) outageProblems(s *status.ServiceStatus, missing gap) []problem.Problem {
 	if !hasHadTimeToStart(s) || s.Leaving || s.Foreign {
 		return nil
 	}
@@ -208,7 +208,7 @@ func (r *Row) outageProblems(s *status.ServiceStatus, missing gap) []problem.Pro
 }
 
 // lacksOnlyQuorum reports whether healthy real servers, such as backups, serve the clients although the quorum is lost.
-func (r *Row) lacksOnlyQuorum(s *status.ServiceStatus) bool {
+func (r *ServiceSummary) lacksOnlyQuorum(s *status.ServiceStatus) bool {
 	isServingServer := func(m status.MemberStatus) bool { return m.Weight > 0 && !m.Guest }
 	if s.Quorum != model.QuorumLost || !slices.ContainsFunc(s.Members, isServingServer) {
 		return false

@@ -59,7 +59,7 @@ func TestAStandbyThatTheKernelFailsToRemoveIsNotDown(t *testing.T) {
 			Rejected: &ipvs.Entry{Destinations: []ipvs.DestinationEntry{{Destination: d}}},
 		})
 
-		_, got := firstNamed(RowOf("db.lua", &s).Open, problem.ServerDown)
+		_, got := firstNamed(OfService("db.lua", &s).Open, problem.ServerDown)
 
 		if got != c.want {
 			t.Errorf("%s: server-down is open: %v, want %v", name, got, c.want)
@@ -74,7 +74,7 @@ func TestALostQuorumSaysWhetherClientsAreServed(t *testing.T) {
 	} {
 		s := service("a", servers)
 
-		got, isAffected := firstNamed(RowOf("p.lua", &s).Open, problem.ServiceAffected)
+		got, isAffected := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 
 		if !isAffected || got.BelowQuorum != want {
 			t.Errorf("%s: got %+v, want BelowQuorum = %v", servers, got, want)
@@ -89,7 +89,7 @@ func TestALastingSuspicionSaysThatTheServerIsNotDown(t *testing.T) {
 	}}
 
 	var lasting []string
-	for _, p := range RowOf("", s).Problems {
+	for _, p := range OfService("", s).Problems {
 		if p.Effect == "suspect for over a minute, but not down" {
 			lasting = append(lasting, p.Server)
 		}

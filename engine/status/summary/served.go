@@ -60,7 +60,7 @@ const (
 )
 
 // gapOf answers whether the clients of a virtual server are served. The row has its totals and troubles.
-func (r *Row) gapOf(s *status.ServiceStatus) gap {
+func (r *ServiceSummary) gapOf(s *status.ServiceStatus) gap {
 	hasOwnClients := hasHadTimeToStart(s) && !s.Leaving && !s.Foreign && !s.Monitor
 	if hasOwnClients && s.Closure != nil && s.Closure.Overdue {
 		return gap{weightLink, Bad, overdueSummary, areAffected}
@@ -189,7 +189,7 @@ func awaitsDecision(s *status.ServiceStatus, srv *status.ServerStatus) bool {
 }
 
 // outage says how a virtual server lacks servers, or "", and what its clients get.
-func (r *Row) outage(s *status.ServiceStatus) (effect string, _ outcome) {
+func (r *ServiceSummary) outage(s *status.ServiceStatus) (effect string, _ outcome) {
 	serving, guests := 0, 0
 	hasFormerServers, hasPage, servesPage := false, false, false
 	for _, m := range s.Members {
@@ -207,7 +207,7 @@ func (r *Row) outage(s *status.ServiceStatus) (effect string, _ outcome) {
 	removedFails := slices.ContainsFunc(s.Removed, func(srv status.ServerStatus) bool { return srv.Failed })
 	pool := rotation.Pool{
 		IsRejected: isRefusedByKernel(s), IsEmpty: serving == 0, HasOnlyGuests: serving == guests,
-		SomeUp: r.Up > 0, SomeOut: len(r.Troubles) > 0 || removedFails, HasStandIn: len(s.Kept) > 0 || removedWorks,
+		SomeUp: r.Up > 0, SomeOut: len(r.Troubles) > 0 || removedFails, HasStandIn: len(s.AwaitingReplacement) > 0 || removedWorks,
 		LacksQuorum: s.Quorum == model.QuorumLost,
 	}
 	switch pool.Shortage() {
@@ -249,7 +249,7 @@ func isFormerServer(s *status.ServiceStatus, m status.MemberStatus) bool {
 	if !m.Guest {
 		return false
 	}
-	return slices.Contains(s.Kept, m.Addr) || slices.Contains(s.Postponed, m.Addr)
+	return slices.Contains(s.AwaitingReplacement, m.Addr) || slices.Contains(s.Postponed, m.Addr)
 }
 
 // isRefusedByKernel reports whether the kernel lacks what a virtual server needs to serve any client.

@@ -148,11 +148,11 @@ func TestAreClientsServed(t *testing.T) {
 
 		v, err := Look(status.StreamOf(s), nil, Query{Limit: 1})
 
-		if err != nil || v.Rows[0].Condition != c.row || v.Outlook.Condition != c.director {
-			t.Errorf("%s: the row is %s, and the director %s: %v, %v", c.name, v.Rows[0].Condition, v.Outlook.Condition, v.Outlook, err)
+		if err != nil || v.Rows[0].Condition != c.row || v.Summary.Condition != c.director {
+			t.Errorf("%s: the row is %s, and the director %s: %v, %v", c.name, v.Rows[0].Condition, v.Summary.Condition, v.Summary, err)
 		}
-		if c.critical != "" && v.Outlook.Open[0].Name != c.critical {
-			t.Errorf("%s: the worst problem is %s, want %s", c.name, v.Outlook.Open[0].Name, c.critical)
+		if c.critical != "" && v.Summary.Open[0].Name != c.critical {
+			t.Errorf("%s: the worst problem is %s, want %s", c.name, v.Summary.Open[0].Name, c.critical)
 		}
 		why, _ := v.WhyUnfit("a")
 		if (why != "") != c.isUnfit {
@@ -164,7 +164,7 @@ func TestAreClientsServed(t *testing.T) {
 func TestAnOutageInTheProxyIsShownWithItsCauseAndCure(t *testing.T) {
 	s := &site("..x").Policies[0].Services[0]
 	s.Proxy = &proxy.Report{Outage: "the cause", Advice: "The cure."}
-	row := RowOf("p.lua", s)
+	row := OfService("p.lua", s)
 	s.Open = row.Open
 	outage, _ := firstNamed(row.Open, problem.ServiceAffected)
 
@@ -183,7 +183,7 @@ func TestARejectionByTheProxyDoesNotBlameTheKernel(t *testing.T) {
 	s.Proxy = &proxy.Report{}
 	s.Reported = problem.If(problem.KernelRejected, "address already in use")
 
-	p := RowOf("p.lua", s).Open[0]
+	p := OfService("p.lua", s).Open[0]
 
 	if strings.Contains(p.Effect+p.Advice, "kernel") {
 		t.Errorf("got %q and %q", p.Effect, p.Advice)

@@ -35,12 +35,12 @@ type ServerLine struct {
 	Recent uint64 `json:"recent_connections"`
 
 	// Note says why it has its state, and who has set that. It is empty if the server simply works.
-	Note  string        `json:"note,omitempty"`
-	Mark  *model.Mark   `json:"mark,omitempty"`
-	Force *status.Force `json:"force,omitempty"`
+	Note       string            `json:"note,omitempty"`
+	AdminState *model.AdminState `json:"mark,omitempty"`
+	Force      *status.Force     `json:"force,omitempty"`
 
-	// OtherMarks lie beneath Mark, as a drain does beneath a closure.
-	OtherMarks []model.Mark `json:"other_marks,omitempty"`
+	// OtherAdminStates lie beneath AdminState, as a drain does beneath a closure.
+	OtherAdminStates []model.AdminState `json:"other_marks,omitempty"`
 
 	// summary follows the name in a headline, as in "is down". It is empty if the server is not worth naming there.
 	summary string
@@ -90,7 +90,7 @@ func LinesOf(s *status.ServiceStatus, now time.Time) []ServerLine {
 func lineOfServer(srv *status.ServerStatus) ServerLine {
 	l := ServerLine{
 		Name: srv.Name, Addr: srv.Addr, State: srv.StateText(), Condition: conditionOfServer(srv), Since: srv.StateSince(),
-		Serving: srv.Serving, Active: srv.Active, Mark: srv.Mark, OtherMarks: srv.OtherMarks, Force: srv.Force,
+		Serving: srv.Serving, Active: srv.Active, AdminState: srv.AdminState, OtherAdminStates: srv.OtherAdminStates, Force: srv.Force,
 		checked: stateByChecks(srv),
 	}
 	switch {
@@ -136,9 +136,9 @@ func stateByChecks(srv *status.ServerStatus) model.State {
 	return srv.State
 }
 
-// showsFutileForce reports whether the note tells of a force on a dead server. A mark takes its place there.
+// showsFutileForce reports whether the note tells of a force on a dead server. An admin state takes its place there.
 func (l *ServerLine) showsFutileForce() bool {
-	return l.Force != nil && l.Mark == nil && l.Condition == Bad
+	return l.Force != nil && l.AdminState == nil && l.Condition == Bad
 }
 
 // impairments has the problem behind each state that a server gets while it stays up.

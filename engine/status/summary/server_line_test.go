@@ -40,15 +40,15 @@ func TestLineOfAServer(t *testing.T) {
 		"down bad no: refused (port 80, 8081)":      {State: down, Why: reasons(refused), Checks: failingOn(0, 8081)},
 		"down bad yes: refused; kept by fail_open":  {State: down, Serving: true, Why: reasons(refused, reason.FailOpen.With("long"))},
 		"closed hand no: by maria: move": {
-			State: model.StateMaintenance, Why: reasons(reason.Closed.With("move")), Mark: &model.Mark{By: "maria", Owner: model.OwnerClosure},
+			State: model.StateMaintenance, Why: reasons(reason.Closed.With("move")), AdminState: &model.AdminState{By: "maria", Owner: model.OwnerClosure},
 		},
 		"forced warn yes: by maria for another 5m: bad check; its checks say down: refused": {
 			State: up, Health: down, Serving: true, Why: reasons(reason.Forced.With("long")), Checks: failingOn(0),
 			Force: &status.Force{By: "maria", Why: "bad check", Expires: now.Add(5 * time.Minute)},
 		},
 		"draining hand no: by maria: disk; also by window backup: maintenance": {
-			State: model.StateDraining, Why: reasons(reason.Drain.With("disk")), Mark: &model.Mark{By: "maria", Owner: model.OwnerOperator},
-			OtherMarks: []model.Mark{{Kind: model.MarkMaintenance, Owner: "window backup"}},
+			State: model.StateDraining, Why: reasons(reason.Drain.With("disk")), AdminState: &model.AdminState{By: "maria", Owner: model.OwnerOperator},
+			OtherAdminStates: []model.AdminState{{Kind: model.AdminMaintenance, Owner: "window backup"}},
 		},
 	} {
 		srv.Addr = "10.0.0.11:80"

@@ -55,11 +55,11 @@ func (w noteWriter) weightText(srv *status.ServerStatus) string {
 // reasonText is [status.ServerStatus.StateReason] with shorter reasons, and without a check that simply passes.
 func (w noteWriter) reasonText(srv *status.ServerStatus) string {
 	if len(srv.Why) == 0 {
-		hasMoreToSay := srv.Mark != nil || srv.NoChecks || srv.Removed || srv.WeightReason != ""
+		hasMoreToSay := srv.AdminState != nil || srv.NoChecks || srv.Removed || srv.WeightReason != ""
 		if conditionOfServer(srv) == Well && !hasMoreToSay {
 			return ""
 		}
-		return w.marksText(srv, srv.StateReason())
+		return w.adminStatesText(srv, srv.StateReason())
 	}
 	brief := status.ServerStatus{Removed: srv.Removed, Why: slices.Clone(srv.Why)}
 	for i, r := range brief.Why {
@@ -75,7 +75,7 @@ const refusalPrefix = "fail-open-"
 func (w noteWriter) ruleText(r status.Reason, srv *status.ServerStatus) string {
 	switch r.Rule {
 	case reason.Drain.Rule, reason.Maintenance.Rule, reason.Closed.Rule, reason.Window.Rule, reason.ListedOut.Rule:
-		return w.marksText(srv, r.Text)
+		return w.adminStatesText(srv, r.Text)
 	case reason.Forced.Rule:
 		return w.forceText(srv, r.Text)
 	case reason.OtherRole.Rule:
@@ -91,20 +91,21 @@ func (w noteWriter) ruleText(r status.Reason, srv *status.ServerStatus) string {
 	return r.Text
 }
 
-// marksText says who keeps a server out, such as "by maria: new kernel". The reason is that of the mark in effect.
-func (w noteWriter) marksText(srv *status.ServerStatus, reason string) string {
-	if srv.Mark == nil {
+// adminStatesText says who keeps a server out, such as "by maria: new kernel". The reason is that of the admin state in
+// effect.
+func (w noteWriter) adminStatesText(srv *status.ServerStatus, reason string) string {
+	if srv.AdminState == nil {
 		return reason
 	}
-	text := authorText(authorOf(*srv.Mark), srv.Mark.Expires, w.now) + ": " + reason
-	for _, m := range srv.OtherMarks {
+	text := authorText(authorOf(*srv.AdminState), srv.AdminState.Expires, w.now) + ": " + reason
+	for _, m := range srv.OtherAdminStates {
 		text += "; also " + authorText(authorOf(m), m.Expires, w.now) + ": " + m.WhyText()
 	}
 	return text
 }
 
-// authorOf names the person behind a mark, and an owner that "luavs resume" has to be told.
-func authorOf(m model.Mark) string {
+// authorOf names the person behind an admin state, and an owner that "luavs resume" has to be told.
+func authorOf(m model.AdminState) string {
 	switch {
 	case m.By == "" && m.Owner.Kind() == model.OwnerClosure:
 		return history.ByPolicy

@@ -14,14 +14,14 @@ const maxSmallSite = 30
 // A smallSite gives rows their lines until there are too many, so that a large site does not pay for them.
 type smallSite struct {
 	size         int
-	rows         []Row // all of them, or none if the site is large
+	rows         []ServiceSummary // all of them, or none if the site is large
 	fingerprints string
 }
 
 func (site *smallSite) isSmall() bool { return site.size <= maxSmallSite }
 
 // add counts a virtual server, and completes its row if the site is still small.
-func (site *smallSite) add(r *Row, s *status.ServiceStatus, now time.Time) {
+func (site *smallSite) add(r *ServiceSummary, s *status.ServiceStatus, now time.Time) {
 	site.size += 1 + len(s.Servers) + len(s.Removed)
 	if !site.isSmall() {
 		site.rows = nil

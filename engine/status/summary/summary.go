@@ -16,8 +16,8 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// An Outlook is the verdict on a director.
-type Outlook struct {
+// A Summary is the verdict on a director.
+type Summary struct {
 	Condition Condition         `json:"condition"`
 	Title     string            `json:"title"`
 	Text      string            `json:"text"`               // since when and why
@@ -50,7 +50,7 @@ type Outlook struct {
 	Pair     []DirectorLine `json:"pair,omitempty"`
 
 	// Directors takes the place of Pair, which never has more than two lines, for three or more directors that have only
-	// VIPs. Displays use [Outlook.DirectorLines].
+	// VIPs. Displays use [Summary.DirectorLines].
 	Directors []DirectorLine `json:"directors,omitempty"`
 
 	// topic is what Title and Text describe.
@@ -61,17 +61,17 @@ type Outlook struct {
 }
 
 // String returns the verdict in one line.
-func (o Outlook) String() string { return strings.TrimSpace(o.Title + ". " + o.Text) }
+func (o Summary) String() string { return strings.TrimSpace(o.Title + ". " + o.Text) }
 
 // DirectorLines returns the line of this director and those of its peers, or nil.
-func (o Outlook) DirectorLines() []DirectorLine {
+func (o Summary) DirectorLines() []DirectorLine {
 	if o.Directors != nil {
 		return o.Directors
 	}
 	return o.Pair
 }
 
-// A Tally adds up rows for an outlook. The zero Tally has none.
+// A Tally adds up rows for a summary. The zero Tally has none.
 type Tally struct {
 	totals   Totals
 	starting int
@@ -85,7 +85,7 @@ type Tally struct {
 
 // A group is the rows of one condition.
 type group struct {
-	first    Row
+	first    ServiceSummary
 	count    int
 	causes   map[cause]Trouble
 	down     downServers
@@ -104,7 +104,7 @@ type cause struct {
 }
 
 // Add counts a row.
-func (t *Tally) Add(r Row) {
+func (t *Tally) Add(r ServiceSummary) {
 	t.totals = t.totals.plus(r.Totals)
 	t.problems.add(r.Open)
 	t.closed.add(r)
@@ -145,10 +145,10 @@ func (t *Tally) Add(r Row) {
 	}
 }
 
-// Outlook returns the verdict on the rows, and on what a status says beside its services.
-func (t *Tally) Outlook(s status.Status) Outlook {
+// Summary returns the verdict on the rows, and on what a status says beside its services.
+func (t *Tally) Summary(s status.Status) Summary {
 	ofDirector := DirectorProblems(s)
-	o := Outlook{Totals: t.totals, Services: map[Condition]int{}, Problems: problemLines(ofDirector), Unfit: t.unfit(s), Share: ShareText(s.Share)}
+	o := Summary{Totals: t.totals, Services: map[Condition]int{}, Problems: problemLines(ofDirector), Unfit: t.unfit(s), Share: ShareText(s.Share)}
 	for _, vip := range s.VIPs {
 		o.VIPs = append(o.VIPs, VIPText(vip, s.Now))
 	}
@@ -179,7 +179,7 @@ func usageHints(policies []status.PolicyStatus) (lines []string) {
 	return lines
 }
 
-// maxProblems is how many lines of problems an outlook has.
+// maxProblems is how many lines of problems a summary has.
 const maxProblems = 10
 
 // problemLines returns the first problems of files, policies, VIPs and the saved state as text.
@@ -200,7 +200,7 @@ func problemLines(ofDirector []problem.Problem) (lines []string) {
 	return lines
 }
 
-// A verdict has the fields of an [Outlook] that depend on which problem matters most.
+// A verdict has the fields of an [Summary] that depend on which problem matters most.
 type verdict struct {
 	condition   Condition
 	title, text string
@@ -308,7 +308,8 @@ func (t *Tally) titleOf(c Condition) string {
 	return fmt.Sprintf("%d virtual servers have servers drained or in maintenance", g.count)
 }
 
-// verdictOn tells of one row of a condition by its servers, and of several by the machines or the troubles that they have in common.
+// verdictOn tells of one row of a condition by its servers, and of several by the machines or the troubles that they
+// have in common.
 func (t *Tally) verdictOn(c Condition, now time.Time) verdict {
 	g := t.groups[c]
 	g.first.leaveOut(t.names.domain)

@@ -41,9 +41,9 @@ func service(name, letters string) status.ServiceStatus {
 		case 'm':
 			srv.State, srv.Reason = model.StateMaintenance, "disk"
 		case 'd':
-			srv.State, srv.Reason, srv.Mark = model.StateDraining, "disk", &model.Mark{Out: now}
+			srv.State, srv.Reason, srv.AdminState = model.StateDraining, "disk", &model.AdminState{Out: now}
 		case 'v':
-			srv.State, srv.Reason, srv.Mark = model.StateDraining, "disk", &model.Mark{By: "maria"}
+			srv.State, srv.Reason, srv.AdminState = model.StateDraining, "disk", &model.AdminState{By: "maria"}
 		case 'Q', 'M', '?', '!', 'S':
 			s.Quorum, s.Problem = map[rune]model.Quorum{'Q': model.QuorumLost}[c], map[rune]string{'!': "no memory"}[c]
 			s.Reported = problem.If(problem.DecisionProblem, s.Problem)
@@ -97,7 +97,7 @@ func TestVerdicts(t *testing.T) {
 		"bad: No server responds to this director. none for 4s":                                                           isolated,
 	} {
 		v, err := Look(status.StreamOf(s), nil, Query{})
-		if got := fmt.Sprintf("%s: %v", v.Outlook.Condition, v.Outlook); got != want || err != nil {
+		if got := fmt.Sprintf("%s: %v", v.Summary.Condition, v.Summary); got != want || err != nil {
 			t.Errorf("got  %s, %v\nwant %s", got, err, want)
 		}
 	}
@@ -115,7 +115,7 @@ func TestAServerThatMaxChangeKeepsIsNoSorryServer(t *testing.T) {
 		s := service("a", letters)
 		s.Postponed = []string{"1"}
 
-		got, _ := firstNamed(RowOf("p.lua", &s).Open, problem.ServiceAffected)
+		got, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 
 		if got.Effect != want {
 			t.Errorf("%s: got %q, want %q", letters, got.Effect, want)
@@ -130,7 +130,7 @@ func TestTheSorryPageIsAnOutageEvenWithAQuorum(t *testing.T) {
 	s.Members[0].SorryPage = true
 	s.Servers = []status.ServerStatus{{Name: "a1", Addr: "1", State: model.StateUp, Standby: true}}
 
-	got := RowOf("p.lua", &s)
+	got := OfService("p.lua", &s)
 
 	if got.Condition != Bad || got.Summary != "is on its sorry page" {
 		t.Errorf("got the condition %s and the summary %q", got.Condition, got.Summary)
@@ -156,7 +156,7 @@ func TestRemovedServersCountByTheirChecks(t *testing.T) {
 			s.Postponed = append(s.Postponed, srv.Addr)
 		}
 
-		got, _ := firstNamed(RowOf("p.lua", &s).Open, problem.ServiceAffected)
+		got, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 
 		if _, command, _ := strings.Cut(got.Evidence, "run: "); got.Effect != tt.effect || command != tt.command {
 			t.Errorf("%+v: got %q with the evidence %q", tt, got.Effect, got.Evidence)
@@ -174,8 +174,8 @@ func TestRowsOfAQuery(t *testing.T) {
 			got += r.Name
 		}
 		got += fmt.Sprint("+", v.More)
-		if got != want || v.Outlook.Totals.Servers != 8 {
-			t.Errorf("%+v: got %s, want %s; %+v", q, got, want, v.Outlook.Totals)
+		if got != want || v.Summary.Totals.Servers != 8 {
+			t.Errorf("%+v: got %s, want %s; %+v", q, got, want, v.Summary.Totals)
 		}
 	}
 }
@@ -243,7 +243,7 @@ func TestServersThatFailedAtDifferentTimesGetARangeOfAges(t *testing.T) {
 
 		v, _ := Look(status.StreamOf(s), nil, Query{})
 
-		if got := v.Outlook.Text; got != want {
+		if got := v.Summary.Text; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -258,14 +258,14 @@ func TestTheHeadlineNamesAServerBeforeItsProblem(t *testing.T) {
 		p.Server = "a1"
 		s.Policies[0].Services[0].Open = []problem.Problem{p}
 		v, err := Look(status.StreamOf(s), nil, Query{})
-		if got := v.Outlook.String(); got != want || err != nil {
+		if got := v.Summary.String(); got != want || err != nil {
 			t.Errorf("got  %s, %v\nwant %s", got, err, want)
 		}
 	}
 }
 
 func TestAPolicyNearALimitHasAHint(t *testing.T) {
-	o := new(Tally).Outlook(status.Status{Policies: []status.PolicyStatus{
+	o := new(Tally).Summary(status.Status{Policies: []status.PolicyStatus{
 		{Name: "a.lua", Usage: &model.Usage{}},
 		{Name: "b.lua", Usage: &model.Usage{MemoryHint: "nearly full"}},
 		{Name: "c.lua", Usage: &model.Usage{MetricsHint: "many series"}},

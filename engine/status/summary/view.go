@@ -36,7 +36,7 @@ type Query struct {
 
 // Selects reports whether Find and Trouble let a virtual server pass.
 func (q Query) Selects(s *status.ServiceStatus) bool {
-	if q.Trouble && RowOf("", s).Condition == Well {
+	if q.Trouble && OfService("", s).Condition == Well {
 		return false
 	}
 	typed := q.typed()
@@ -50,7 +50,7 @@ func (q Query) Selects(s *status.ServiceStatus) bool {
 func (q Query) typed() string { return strings.ToLower(strings.TrimSpace(q.Find)) }
 
 // selectsRow is like Selects, but also finds the words that a view shows of a virtual server.
-func (q Query) selectsRow(r *Row, s *status.ServiceStatus) bool {
+func (q Query) selectsRow(r *ServiceSummary, s *status.ServiceStatus) bool {
 	if q.Trouble && r.Condition == Well {
 		return false
 	}
@@ -62,9 +62,9 @@ type View struct {
 	Host     string                `json:"host"`
 	Director string                `json:"director,omitempty"` // the value of --director, which defaults to Host
 	Now      time.Time             `json:"now"`
-	Outlook  Outlook               `json:"outlook"`
+	Summary  Summary               `json:"outlook"`
 	VIPs     []vrrp.Status         `json:"vips,omitempty"`
-	Rows     []Row                 `json:"rows"`
+	Rows     []ServiceSummary      `json:"rows"`
 	More     int                   `json:"more"` // rows beyond the limit
 	Service  *status.ServiceStatus `json:"service,omitempty"`
 	Seen     string                `json:"seen,omitempty"`    // the [Fingerprint] of Service, or else of a small site
@@ -85,7 +85,7 @@ type View struct {
 	MoreWork int                   `json:"more_work,omitempty"` // work and windows that are left out
 }
 
-// An Event is an entry of the journal in words.
+// An Event is an entry of the history in words.
 type Event struct {
 	ID   uint64       `json:"id"`
 	At   time.Time    `json:"at"`
@@ -106,11 +106,11 @@ type Event struct {
 
 // Look returns the view for a query.
 func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
-	v := View{Host: s.Host, Director: s.Director, Now: s.Now, VIPs: s.VIPs, Rows: []Row{}, Events: []Event{}}
+	v := View{Host: s.Host, Director: s.Director, Now: s.Now, VIPs: s.VIPs, Rows: []ServiceSummary{}, Events: []Event{}}
 	var tally Tally
 	var site smallSite
 	err := s.Each(func(p *status.PolicyStatus, service status.ServiceStatus) {
-		r := RowOf(p.Name, &service)
+		r := OfService(p.Name, &service)
 		tally.Add(r)
 		site.add(&r, &service, s.Now)
 		if service.Service == q.Service {
@@ -127,29 +127,29 @@ func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
 	v.trim(q)
 	v.Jobs, v.MoreJobs = jobsToShow(s.Status)
 	v.Work, v.Windows, v.MoreWork = workToShow(s.Status)
-	v.Outlook = tally.Outlook(s.Status)
-	v.Outlook.addGlance(s.Status, site.rows)
-	v.Outlook.PeerNames = PeerNamesOf(s.Status)
+	v.Summary = tally.Summary(s.Status)
+	v.Summary.addGlance(s.Status, site.rows)
+	v.Summary.PeerNames = PeerNamesOf(s.Status)
 	site.showIn(&v, q)
 	for i := range v.Rows {
-		v.Rows[i].leaveOut(v.Outlook.Domain)
+		v.Rows[i].leaveOut(v.Summary.Domain)
 	}
 	entries = MergeEchoes(entries)
 	if q.NamesPeers {
-		v.Outlook.namePeers(entries)
+		v.Summary.namePeers(entries)
 	}
 	if v.Small {
-		v.Recent = recentEvents(entries, v.Outlook.Domain)
+		v.Recent = recentEvents(entries, v.Summary.Domain)
 	}
 	for _, e := range slices.Backward(entries) {
-		v.Events = append(v.Events, eventOf(e, v.Outlook.Domain))
+		v.Events = append(v.Events, eventOf(e, v.Summary.Domain))
 	}
 	return v, err
 }
 
 // trim sorts the rows, and drops those beyond the limit.
 func (v *View) trim(q Query) {
-	slices.SortFunc(v.Rows, func(a, b Row) int {
+	slices.SortFunc(v.Rows, func(a, b ServiceSummary) int {
 		first := slices.Index(Conditions, a.Condition) - slices.Index(Conditions, b.Condition)
 		switch q.Sort {
 		case "name":
@@ -177,7 +177,7 @@ func mentions(s *status.ServiceStatus, lower string) bool {
 }
 
 // shows reports whether a text is in the words of a row, or in the state or the operator of one of its servers.
-func (r *Row) shows(s *status.ServiceStatus, lower string) bool {
+func (r *ServiceSummary) shows(s *status.ServiceStatus, lower string) bool {
 	words := []string{r.Summary, r.Reason, r.Closure}
 	for _, g := range r.Problems {
 		words = append(words, g.Text)
@@ -188,8 +188,8 @@ func (r *Row) shows(s *status.ServiceStatus, lower string) bool {
 	for i := range s.Servers {
 		line := lineOfServer(&s.Servers[i])
 		words = append(words, line.State)
-		if line.Mark != nil {
-			words = append(words, line.Mark.By)
+		if line.AdminState != nil {
+			words = append(words, line.AdminState.By)
 		}
 	}
 	return slices.ContainsFunc(words, func(text string) bool { return strings.Contains(strings.ToLower(text), lower) })

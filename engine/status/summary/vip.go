@@ -60,7 +60,7 @@ func (v View) WhyUnfit(name string) (why string, known bool) {
 	if vip, ok := vrrp.Find(v.VIPs, name); ok {
 		return whyUnfit(vip), true
 	}
-	why = v.Outlook.Unfit
+	why = v.Summary.Unfit
 	if name == "" {
 		for _, vip := range v.VIPs {
 			why = cmp.Or(why, whyUnfit(vip))

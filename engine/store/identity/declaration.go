@@ -27,7 +27,7 @@ type Declaration struct {
 	// Trigger says when the declaration acts, and on what.
 	Trigger string
 
-	Sketch Sketch
+	CodeHash CodeHash
 
 	// Place is its number in the file, among those of its family.
 	Place int
@@ -43,9 +43,9 @@ type Declaration struct {
 	index  int
 }
 
-// A Sketch tells unchanged code from other code. It is saved and sent to other directors, and code may contain
+// A CodeHash tells unchanged code from other code. It is saved and sent to other directors, and code may contain
 // passwords, so its hashes are too short to confirm a guess. A collision only leaves a tie to the order.
-type Sketch struct {
+type CodeHash struct {
 	// Code covers the text of the functions.
 	Code uint16
 
@@ -65,7 +65,7 @@ func (d *Declaration) Key() string {
 // traits are what a roster remembers of a declaration. They are saved with package binary, so the fields are a format.
 type traits struct {
 	Family, Name, Trigger, Place uint32
-	Sketch
+	CodeHash
 
 	// IsRemoved is true if the policy no longer has the declaration.
 	IsRemoved bool
@@ -88,11 +88,11 @@ func traitsOf(declared []*Declaration) []traits {
 	all := make([]traits, len(declared))
 	for i, d := range declared {
 		all[i] = traits{
-			Family:  hash(d.Family),
-			Name:    hash(d.Name),
-			Trigger: hash(d.Trigger),
-			Place:   uint32(d.Place),
-			Sketch:  d.Sketch,
+			Family:   hash(d.Family),
+			Name:     hash(d.Name),
+			Trigger:  hash(d.Trigger),
+			Place:    uint32(d.Place),
+			CodeHash: d.CodeHash,
 		}
 	}
 	return all

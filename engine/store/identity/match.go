@@ -42,12 +42,12 @@ var editRules = slices.Concat(rulesForUnchangedCode, []rule{
 })
 
 func byName(t traits) traits             { return traits{Name: t.Name} }
-func byTriggerAndValues(t traits) traits { return traits{Trigger: t.Trigger, Sketch: t.Sketch} }
+func byTriggerAndValues(t traits) traits { return traits{Trigger: t.Trigger, CodeHash: t.CodeHash} }
 func byTriggerAndCode(t traits) traits {
-	return traits{Trigger: t.Trigger, Sketch: Sketch{Code: t.Code}}
+	return traits{Trigger: t.Trigger, CodeHash: CodeHash{Code: t.Code}}
 }
 func byTrigger(t traits) traits { return traits{Trigger: t.Trigger} }
-func byValues(t traits) traits  { return traits{Sketch: t.Sketch} }
+func byValues(t traits) traits  { return traits{CodeHash: t.CodeHash} }
 func byPlace(t traits) traits   { return traits{Place: t.Place} }
 
 func withPlace(compares func(traits) traits) func(traits) traits {

@@ -25,7 +25,7 @@ func activate(t *testing.T, values *store.Values, file string) *version {
 	for i, word := range strings.Fields(file) {
 		v.declared = append(v.declared, v.set.Declare(&undo.Log{}, OnceRemedy, Declaration{
 			Trigger:    word[:1],
-			Sketch:     Sketch{Code: uint16(word[1]), Values: uint16(word[2])},
+			CodeHash:   CodeHash{Code: uint16(word[1]), Values: uint16(word[2])},
 			Name:       word[3:],
 			Place:      i + 1,
 			DefaultKey: strconv.Itoa(i + 1),

@@ -48,10 +48,10 @@ func (l *Live) PolicyStatus() status.PolicyStatus {
 	return l.Status().Policies[0]
 }
 
-// JournalEntries returns the entries of one kind in the event history.
-func (l *Live) JournalEntries(kind history.Kind) []history.Entry {
+// HistoryEntries returns the entries of one kind in the event history.
+func (l *Live) HistoryEntries(kind history.Kind) []history.Entry {
 	var entries []history.Entry
-	for _, entry := range l.Engine.Journal().Find(history.Query{}).Entries {
+	for _, entry := range l.Engine.History().Find(history.Query{}).Entries {
 		if entry.Kind == kind {
 			entries = append(entries, entry)
 		}
@@ -65,7 +65,7 @@ var workSerial = regexp.MustCompile(`#\d+`)
 // DescribeEntries returns a line for each entry of one kind in the event history.
 func (l *Live) DescribeEntries(kind history.Kind) string {
 	var text string
-	for _, entry := range l.JournalEntries(kind) {
+	for _, entry := range l.HistoryEntries(kind) {
 		text += workSerial.ReplaceAllString(entry.Text(), "") + "\n"
 	}
 	return text

@@ -91,7 +91,8 @@ func TestTheProxyOfAKubeconfigIsUsedOrRefused(t *testing.T) {
 	}
 }
 
-// kubeadm's guide gives the proxy of the API servers an idle timeout of 35 seconds, and Consul adds a sixteenth to its wait.
+// kubeadm's guide gives the proxy of the API servers an idle timeout of 35 seconds, and Consul adds a sixteenth to its
+// wait.
 func TestAQuietWatchEndsBeforeAProxyCutsIt(t *testing.T) {
 	for source, want := range map[string]string{
 		`source.consul { service = "web", address = %q }`:            "wait=30s",

@@ -49,7 +49,7 @@ func changes(t *testing.T, d *director, r *registrytest.Registry) {
 		if listed, _ := d.source(); listed != 2 {
 			t.Errorf("%d servers are listed while one is %s, want both", listed, out)
 		}
-		if srv := d.service().Servers[1]; srv.Failed != (out == registrytest.Critical) || (srv.Mark != nil) != (out == registrytest.Leaving) {
+		if srv := d.service().Servers[1]; srv.Failed != (out == registrytest.Critical) || (srv.AdminState != nil) != (out == registrytest.Leaving) {
 			t.Errorf("a server that is %s is shown as %v (failed: %v): %s", out, srv.State, srv.Failed, srv.Reason)
 		}
 		r.Register("changes", server(2, registrytest.Passing))

@@ -11,8 +11,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// A Mistake is a mistake in a table. Its text names the field.
-type Mistake struct {
+// A FieldError is a mistake in a table. Its text names the field.
+type FieldError struct {
 	// Path leads to the field within the table: names, and the position of an
 	// item of a list as a decimal number from 1. Empty for the table as a whole.
 	Path []string
@@ -34,7 +34,7 @@ type Fields struct {
 	anyName  bool // the user chooses the names
 	anyField bool // all fields are valid
 
-	mistakes []Mistake // of the root only
+	mistakes []FieldError // of the root only
 }
 
 // Table starts reading a table. Messages refer to the function or object that takes it as subject. A nil table
@@ -84,7 +84,7 @@ func (f *Fields) Knows(name string) bool { return slices.Contains(f.known, name)
 
 // Done returns all mistakes in the table and the tables in it, including one for each field
 // that was never read. Do not read fields after it.
-func (f *Fields) Done() []Mistake {
+func (f *Fields) Done() []FieldError {
 	f.noteUnknown()
 	return f.root.mistakes
 }
@@ -97,7 +97,7 @@ func (f *Fields) Raise() {
 }
 
 // Join returns the texts of mistakes as one line.
-func Join(mistakes []Mistake) string {
+func Join(mistakes []FieldError) string {
 	texts := make([]string, len(mistakes))
 	for i, m := range mistakes {
 		texts[i] = m.Text
@@ -190,7 +190,7 @@ func (f *Fields) unknownItem(k lua.LNumber) {
 }
 
 func (f *Fields) note(path []string, text string) {
-	f.root.mistakes = append(f.root.mistakes, Mistake{Path: path, Text: text})
+	f.root.mistakes = append(f.root.mistakes, FieldError{Path: path, Text: text})
 }
 
 // at returns the path of a field of this table.

@@ -78,7 +78,7 @@ func WithCallPath(err error) error {
 }
 
 // InvalidList returns all mistakes in a list that a function has returned as one error, or nil if there are none.
-func InvalidList(mistakes []args.Mistake) error {
+func InvalidList(mistakes []args.FieldError) error {
 	if len(mistakes) == 0 {
 		return nil
 	}

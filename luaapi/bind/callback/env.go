@@ -55,7 +55,7 @@ type Env struct {
 // PhaseName returns the name from which the policy's periodic jobs derive their phase. A simulation ignores the
 // directory, so that a test has the same timing wherever it is run from.
 func (e *Env) PhaseName() string {
-	if e.World != nil {
+	if e.Mocks != nil {
 		return filepath.Base(e.Name)
 	}
 	return e.Name

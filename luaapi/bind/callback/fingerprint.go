@@ -3,7 +3,7 @@
 // variables do not count. It runs no code of the policy.
 //
 // Fingerprints cover secrets, so they never leave the process; see engine/ha/cluster/ballot_key.go. Only the much
-// shorter sketches do.
+// shorter code hashes do.
 package callback
 
 import (

@@ -11,10 +11,10 @@ import (
 // A Handler is a function that runs when something happens. A reload does not run it again, so its work stays undone
 // if it has failed.
 type Handler struct {
-	Name    string          // as [Env.LogResult] gets it
-	Trigger string          // what runs it, without a line number
-	Func    *lua.LFunction  // nil for a notifier
-	Sketch  identity.Sketch // of Func, when it was registered
+	Name     string            // as [Env.LogResult] gets it
+	Trigger  string            // what runs it, without a line number
+	Func     *lua.LFunction    // nil for a notifier
+	CodeHash identity.CodeHash // of Func, when it was registered
 
 	// Of is the declaration to which Trigger refers, or nil.
 	Of *identity.Declaration
@@ -23,7 +23,7 @@ type Handler struct {
 // declarationsOf describes handlers for [identity.Match].
 func declarationsOf(handlers []Handler) (all []*identity.Declaration) {
 	for _, h := range handlers {
-		all = append(all, &identity.Declaration{Family: familyOf(h), Sketch: h.Sketch})
+		all = append(all, &identity.Declaration{Family: familyOf(h), CodeHash: h.CodeHash})
 	}
 	return all
 }

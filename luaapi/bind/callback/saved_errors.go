@@ -19,10 +19,10 @@ const maxSavedErrors = 100
 
 // A savedError is the last error of a handler. Other releases read it, so fields are never renamed.
 type savedError struct {
-	// Name and Sketch are as in [Handler]. Family is a hash of its code and trigger.
-	Name   string          `json:"name"`
-	Sketch identity.Sketch `json:"sketch"`
-	Family string          `json:"family"`
+	// Name and CodeHash are as in [Handler]. Family is a hash of its code and trigger.
+	Name     string            `json:"name"`
+	CodeHash identity.CodeHash `json:"sketch"`
+	Family   string            `json:"family"`
 
 	Text string `json:"text"`
 }
@@ -61,7 +61,7 @@ func (l *ErrorLog) Restore(from SavedErrors) {
 		at := slices.IndexFunc(family, func(h Handler) bool { return h.Name == saved.Name })
 		if at < 0 {
 			// An edit has moved the handler to another line.
-			at = slices.IndexFunc(family, func(h Handler) bool { return h.Sketch == saved.Sketch })
+			at = slices.IndexFunc(family, func(h Handler) bool { return h.CodeHash == saved.CodeHash })
 		}
 		if at >= 0 {
 			l.record(family[at].Name, failure{text: saved.Text, problem: problem.FunctionFailed, isInherited: true})
@@ -103,7 +103,7 @@ func (l *ErrorLog) errorsToSave() (all []savedError) {
 	for _, h := range l.saveTo.Handlers() {
 		f := l.last[h.Name]
 		if f.problem == problem.FunctionFailed {
-			all = append(all, savedError{Name: h.Name, Sketch: h.Sketch, Family: savedFamilyOf(h), Text: f.text})
+			all = append(all, savedError{Name: h.Name, CodeHash: h.CodeHash, Family: savedFamilyOf(h), Text: f.text})
 		}
 	}
 	slices.SortFunc(all, func(a, b savedError) int { return strings.Compare(a.Name+a.Family, b.Name+b.Family) })
@@ -115,5 +115,5 @@ func (l *ErrorLog) writeSaved() {
 	if len(l.saved) > 0 {
 		record = l.saved
 	}
-	l.saveTo.Records.Keep(l.saveTo.Policy, record)
+	l.saveTo.Records.Save(l.saveTo.Policy, record)
 }

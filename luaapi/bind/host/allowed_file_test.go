@@ -9,8 +9,8 @@ import (
 )
 
 func TestAFileOfAWorldIsReadBelowItsRootUpToALimit(t *testing.T) {
-	h := &Host{Allow: Permissions{Folders: []string{"/"}}, World: &World{Root: t.TempDir()}}
-	checktest.Write(t, h.World.Root+"/environ", []byte("12345"))
+	h := &Host{Allow: Permissions{Folders: []string{"/"}}, Mocks: &Mocks{Root: t.TempDir()}}
+	checktest.Write(t, h.Mocks.Root+"/environ", []byte("12345"))
 	file, err := h.File("/environ")
 	if err != nil {
 		t.Fatal(err)

@@ -80,8 +80,8 @@ func CheckDeadline(ctx context.Context) (time.Time, bool) {
 	return c.check.Deadline()
 }
 
-// WithoutCheckDeadline returns the context for a task that the task of ctx spawns. It never ends, but has the same [CheckDeadline].
-// It also has the same clock, because the task of ctx may be waiting for the new one.
+// WithoutCheckDeadline returns the context for a task that the task of ctx spawns. It never ends, but has the same
+// [CheckDeadline]. It also has the same clock, because the task of ctx may be waiting for the new one.
 func WithoutCheckDeadline(ctx context.Context) context.Context {
 	detached := pausable.With(context.Background(), pausable.Of(ctx))
 	c, ok := ctx.Value(checkTimeKey{}).(checkTime)

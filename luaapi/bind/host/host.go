@@ -60,7 +60,7 @@ type Host struct {
 	Store   *store.Store
 	Allow   Permissions
 	Metrics *metrics.Registry
-	World   *World // nil: the real one
+	Mocks   *Mocks // nil: the real one
 
 	Candidate cluster.Candidate // for jobs that one director runs for all
 

@@ -16,12 +16,12 @@ type Permissions struct {
 	Programs Programs       // that policies may start
 	Folders  []string       // absolute paths of directories; policies may read all files below them
 	Env      []string       // names of environment variables of the daemon
-	AnyEnv   bool           // all variables, for a [World]
+	AnyEnv   bool           // all variables, for a [Mocks]
 	Networks []netip.Prefix // policies may put their addresses on interfaces
 	Routes   bool           // a vrrp may have routes and rules
 
 	Sockets    []string // absolute paths of Unix sockets that policies may connect to
-	AnySocket  bool     // all sockets, for a [World]
+	AnySocket  bool     // all sockets, for a [Mocks]
 	OwnSockets []string // paths of the daemon's sockets, which no other field can allow
 }
 

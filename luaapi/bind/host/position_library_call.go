@@ -8,8 +8,8 @@ import lua "github.com/yuin/gopher-lua"
 
 const libraryCallSlot = "luavs.libcall"
 
-// BeginLibraryCall records that the policy has called the constructor with the given name. The caller must defer end, because a
-// Lua error leaves the constructor by a panic.
+// BeginLibraryCall records that the policy has called the constructor with the given name. The caller must defer end,
+// because a Lua error leaves the constructor by a panic.
 func BeginLibraryCall(L *lua.LState, name string) (end func()) {
 	registry := L.G.Registry
 	outer := registry.RawGetString(libraryCallSlot)

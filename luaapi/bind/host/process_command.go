@@ -12,8 +12,8 @@ const maxQueueTime = 5 * time.Minute
 // queuedType names the metatable of the commands that may wait.
 const queuedType = "luavs.queued_command"
 
-// QueuedProcesses implements queued(COMMAND) for the built-in library. It returns a copy of a table for exec.run or exec.start,
-// whose program waits for a slot.
+// QueuedProcesses implements queued(COMMAND) for the built-in library. It returns a copy of a table for exec.run or
+// exec.start, whose program waits for a slot.
 func QueuedProcesses(L *lua.LState) int {
 	command := L.NewTable()
 	L.CheckTable(1).ForEach(command.RawSet)

@@ -84,8 +84,8 @@ func (l *StoreReads) readsOf(service ipvs.ServiceKey) *reads {
 	return l.byService[service]
 }
 
-// NoteStoreRead records a query that is about to be made, if ctx is that of a policy function. If the value changes in between,
-// the call merely counts as outdated.
+// NoteStoreRead records a query that is about to be made, if ctx is that of a policy function. If the value changes in
+// between, the call merely counts as outdated.
 func NoteStoreRead(ctx context.Context, q StoreQuery) {
 	c, isPolicyFunction := ctx.Value(callKey{}).(call)
 	if !isPolicyFunction {

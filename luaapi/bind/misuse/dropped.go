@@ -1,7 +1,7 @@
 // Package dropped notices that an action of a policy has failed, and that the policy does not read its result.
 //
-// Whoever calls a function of the policy decides what follows, with [StopAtDropped] or [ReportDropped]. Nothing follows in other
-// functions, such as checks and set-up code.
+// Whoever calls a function of the policy decides what follows, with [StopAtDropped] or [ReportDropped]. Nothing follows
+// in other functions, such as checks and set-up code.
 package misuse
 
 import (
@@ -51,19 +51,20 @@ func StopAtDropped(ctx context.Context, results Results) context.Context {
 	return context.WithValue(NestDropped(ctx, results), watchKey{}, &watch{})
 }
 
-// ReportDropped returns the context for a function that continues after a dropped failure. Each is passed to report at once,
-// because the function may never return.
+// ReportDropped returns the context for a function that continues after a dropped failure. Each is passed to report at
+// once, because the function may never return.
 func ReportDropped(ctx context.Context, results Results, report func(error)) context.Context {
 	return context.WithValue(NestDropped(ctx, results), watchKey{}, &watch{report: report})
 }
 
-// NestDropped returns the context for a function that runs in a task of its own while that of ctx waits for it. Its failures
-// count as those of the waiting function.
+// NestDropped returns the context for a function that runs in a task of its own while that of ctx waits for it. Its
+// failures count as those of the waiting function.
 func NestDropped(ctx context.Context, results Results) context.Context {
 	return context.WithValue(ctx, resultsKey{}, results)
 }
 
-// LastDropped returns the last failure that was reported for the function of a context, or nil. That function must have ended.
+// LastDropped returns the last failure that was reported for the function of a context, or nil. That function must have
+// ended.
 func LastDropped(ctx context.Context) error {
 	if w := watchOf(ctx); w != nil {
 		return w.last

@@ -18,8 +18,8 @@ func StringTable(L *lua.LState, fields map[string]string) *lua.LTable {
 	return t
 }
 
-// PlainTable returns a copy of the fields of a view, in the order of their names. For another object with members, the error
-// says what to write instead. Both results are nil for all other values.
+// PlainTable returns a copy of the fields of a view, in the order of their names. For another object with members, the
+// error says what to write instead. Both results are nil for all other values.
 func PlainTable(L *lua.LState, v lua.LValue) (*lua.LTable, error) {
 	fields, methods := Members(v)
 	if len(fields)+len(methods) == 0 {

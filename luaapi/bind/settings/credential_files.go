@@ -47,8 +47,8 @@ type need struct {
 // CredentialsExcusingAll returns a list for a policy that must load whatever the state of its credential files.
 func CredentialsExcusingAll() *Credentials { return newCredentials(func(string) bool { return true }) }
 
-// CredentialsSucceeding returns a list for the successor of a version, which may be nil. It excuses only the files that this
-// version already runs without, so that they do not block other changes.
+// CredentialsSucceeding returns a list for the successor of a version, which may be nil. It excuses only the files that
+// this version already runs without, so that they do not block other changes.
 func CredentialsSucceeding(active *Credentials) *Credentials {
 	excused := map[string]bool{}
 	if active != nil {
@@ -87,8 +87,8 @@ func NoteCredential(L *lua.LState, f CredentialFile) {
 	l.files[f.Path] = l.files[f.Path] || f.IsSecret
 }
 
-// RequireCredential records that a declaration needs the files that key names. It returns the error of verify, unless the list
-// excuses that. [Credentials.Problems] calls verify again later, from another goroutine.
+// RequireCredential records that a declaration needs the files that key names. It returns the error of verify, unless
+// the list excuses that. [Credentials.Problems] calls verify again later, from another goroutine.
 func RequireCredential(L *lua.LState, key string, verify func() error) (isExcused bool, err error) {
 	err = verify()
 	l := listOf(L)

@@ -34,7 +34,7 @@ func ReadSecret(f *args.Fields, name string) (inline string, file credential.Sec
 			return "", credential.SecretFile{}
 		}
 		file.Reader = allowed
-		file.Optional = h.World != nil // a test needs no secret, and runs where it is not
+		file.Optional = h.Mocks != nil // a test needs no secret, and runs where it is not
 	}
 	if h == nil || h.Loading.Load() {
 		NoteCredential(f.State(), CredentialFile{Path: path, IsSecret: true})

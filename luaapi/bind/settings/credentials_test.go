@@ -43,7 +43,7 @@ func TestALoadingPolicyNeedsItsSecretFile(t *testing.T) {
 		"allowed":           {&host.Host{Allow: allow}, present, ""},
 		"forbidden":         {&host.Host{}, present, "--allow-files"},
 		"missing":           {&host.Host{Allow: allow}, missing, "/missing"},
-		"missing in a test": {&host.Host{Allow: allow, World: &host.World{}}, missing, ""},
+		"missing in a test": {&host.Host{Allow: allow, Mocks: &host.Mocks{}}, missing, ""},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -21,7 +21,7 @@ func TestEachMistakeOfACheckIsRecordedAtItsField(t *testing.T) {
 
 	var got []string
 	for _, m := range f.Done() {
-		got = append(got, args.Join([]args.Mistake{m}))
+		got = append(got, args.Join([]args.FieldError{m}))
 	}
 	want := []string{"field \"role\": two\nlines", `field "count": count 0: want 1 or more`, "no such field is meant"}
 	if !slices.Equal(got, want) {

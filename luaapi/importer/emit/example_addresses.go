@@ -8,7 +8,8 @@ import (
 	"luavs/ipvs"
 )
 
-// ExampleAddresses hands out a different address each time, so that two stand-ins do not conflict. The zero value is ready for use.
+// ExampleAddresses hands out a different address each time, so that two stand-ins do not conflict. The zero value is
+// ready for use.
 type ExampleAddresses struct{ last map[ipvs.Family]netip.Addr }
 
 // Next returns an address of a family. It is never 192.0.2.1, which stands for a wildcard.

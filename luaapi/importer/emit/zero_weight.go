@@ -7,8 +7,8 @@ import (
 	"luavs/ipvs/hostcheck"
 )
 
-// ZeroWeightDifference returns the text of a note for a virtual server that keeps idle servers at weight 0, or "" if LuaVS does
-// the same. It assumes the default sysctls, because the import may run on another machine.
+// ZeroWeightDifference returns the text of a note for a virtual server that keeps idle servers at weight 0, or "" if
+// LuaVS does the same. It assumes the default sysctls, because the import may run on another machine.
 func ZeroWeightDifference(s ipvs.Service) string {
 	const removes = "LuaVS removes such a server instead of keeping it at weight 0, because "
 	withoutTemplates := hostcheck.Sysctls{ExpireTemplates: true}

@@ -75,9 +75,9 @@ func (p *progress) decides(now time.Time) bool {
 // isAuthority reports whether this director overrules the others: it then has their records and its own figures.
 func (p *progress) isAuthority(now time.Time) bool { return p.role == leader && p.isWarm(now) }
 
-// isDue reports whether the clock has reached another multiple of the interval since the last run. Counting from the run
-// itself would let each late tick delay all further runs. A run whose false was ignored is repeated as soon as it would count,
-// because the next regular one may be a day away.
+// isDue reports whether the clock has reached another multiple of the interval since the last run. Counting from the
+// run itself would let each late tick delay all further runs. A run whose false was ignored is repeated as soon as it
+// would count, because the next regular one may be a day away.
 func (p *progress) isDue(interval time.Duration, now time.Time) bool {
 	isNextInterval := !now.Truncate(interval).Equal(p.lastRun.Truncate(interval))
 	mustRepeat := p.hasIgnoredFalse && p.status.isActive() && p.isAuthority(now)

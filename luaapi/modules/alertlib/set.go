@@ -69,7 +69,7 @@ func (s *Set) Declare(L *lua.LState, at host.Position, name string, f *args.Fiel
 	s.declared = append(s.declared, a)
 	s.env.VM.Hold(a, a.function)
 	s.env.DeclareHandler(callback.Handler{
-		Name: a.String(), Trigger: a.String(), Func: a.function, Sketch: callback.SketchOf(a.function),
+		Name: a.String(), Trigger: a.String(), Func: a.function, CodeHash: callback.CodeHashOf(a.function),
 	})
 	s.env.DeclareJob(model.Job{
 		Name: a.String(), Schedule: joblib.Aligned(tickInterval), Run: a.tick,

@@ -40,8 +40,8 @@ func startPair(t *testing.T) (groups []*cluster.Group) {
 	network := etcdtest.NewNetwork()
 	for i, peer := range connection.Peers {
 		group := cluster.New(cluster.Options{
-			Name: fmt.Sprint("lb", i+1), Log: slog.New(slog.DiscardHandler), Journal: &history.Log{},
-			Keeper: store.Volatile().Records("share"), Host: network.Host(peer.Addr()),
+			Name: fmt.Sprint("lb", i+1), Log: slog.New(slog.DiscardHandler), History: &history.Log{},
+			Saver: store.Volatile().Records("share"), Host: network.Host(peer.Addr()),
 		})
 		running.Go(func() { group.Run(t.Context()) })
 		group.Declare(t.Context(), &cluster.Spec{Connection: connection})

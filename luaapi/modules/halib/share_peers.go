@@ -74,7 +74,7 @@ func checkSecret(f *args.Fields, c cluster.Connection) {
 		return
 	}
 	h := host.Of(f.State()) // nil for the operator's own flags
-	if h != nil && h.World != nil {
+	if h != nil && h.Mocks != nil {
 		return // a test needs no secret, and runs where it is not
 	}
 	settings.NoteCredential(f.State(), settings.CredentialFile{Path: c.SecretFile, IsSecret: true})

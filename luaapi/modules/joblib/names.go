@@ -39,7 +39,7 @@ func (s *Scheduler) identify(L *lua.LState, j *Job, f *lua.LFunction) {
 	log := s.env.VM.Undo()
 	j.identity = s.env.Rosters.Declare(log, identity.Job, identity.Declaration{
 		Family:     j.tracking.When,
-		Sketch:     callback.SketchOf(f),
+		CodeHash:   callback.CodeHashOf(f),
 		DefaultKey: j.tracking.ID,
 		NeedsName:  j.tracking.CatchUp > 0,
 		At:         host.Here(L),

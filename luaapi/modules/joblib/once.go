@@ -23,7 +23,7 @@ func (s *Scheduler) restrictToOneDirector(j *Job) {
 	id := j.tracking.ID
 	j.tracking.Once = &model.JobOnce{
 		Key:         func() (topic, name string) { return claimsPrefix + s.env.PolicyName(), id },
-		Charge:      func() model.Charge { return s.env.Elections().Charge(s.election) },
+		Leadership:  func() model.Leadership { return s.env.Elections().Leadership(s.election) },
 		ForgetError: func() { s.env.Errors.Dismiss(problem.Problem{Part: j.title()}) },
 		HasTasks:    func() bool { return s.env.Work.HasWorkOfJob(j.tracking.Once.ID()) },
 	}

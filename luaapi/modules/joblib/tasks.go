@@ -113,7 +113,7 @@ func (ts *Tasks) Sleep(L *lua.LState) int {
 	if err != nil {
 		L.RaiseError("sleep: %v", err)
 	}
-	if ts.env.World != nil {
+	if ts.env.Mocks != nil {
 		d += 100 * time.Microsecond // as in life: what the engine does at the same instant comes first
 	}
 	idle(L, func(ctx context.Context) {

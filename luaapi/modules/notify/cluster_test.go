@@ -22,8 +22,8 @@ func joinCluster(t *testing.T, director string, etcd *etcdtest.Memory, saved *st
 	group := cluster.New(cluster.Options{
 		Name:    director,
 		Log:     r.bench.Host.Log(),
-		Journal: &history.Log{},
-		Keeper:  store.Volatile().Records("share"),
+		History: &history.Log{},
+		Saver:   store.Volatile().Records("share"),
 		Dial:    etcd.Dialer(director),
 	})
 	ctx, cancel := context.WithCancel(t.Context())

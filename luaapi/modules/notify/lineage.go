@@ -20,7 +20,7 @@ type lineage struct {
 	turn chan struct{}
 
 	// lastSettings has the settings of the version that has run last.
-	lastSettings identity.Sketch
+	lastSettings identity.CodeHash
 
 	// pausedUntil is when minInterval has passed since the last delivered message.
 	pausedUntil time.Time

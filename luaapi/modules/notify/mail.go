@@ -80,7 +80,7 @@ func readMail(f *args.Fields, n *Notifier) (identity string) {
 
 // sendOrSimulate sends a mail, or passes it to the simulation if the policy runs in luavs test.
 func (m *mailer) sendOrSimulate(ctx context.Context, n *Notifier, message Message) error {
-	simulation := n.host.World
+	simulation := n.host.Mocks
 	if simulation == nil {
 		return m.send(ctx, message)
 	}

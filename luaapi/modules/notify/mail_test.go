@@ -17,7 +17,7 @@ func TestASimulatedMailGoesToAllRecipients(t *testing.T) {
 		return check.Reply{}, errUnreachable
 	}
 	r := newRig(t)
-	r.bench.Host.World = &host.World{Call: simulate}
+	r.bench.Host.Mocks = &host.Mocks{Call: simulate}
 	r.mustDeclare(`notify.mail { to = { "Ops <ops@example.org>", "dev@example.org" }, from = "lb@example.org" }`)
 
 	err := r.notifier.Test(t.Context())

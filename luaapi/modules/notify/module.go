@@ -71,7 +71,7 @@ func (m *module) newNotifier(L *lua.LState, name string, readReceiver receiverRe
 		minInterval:   f.Duration("pause", defaultPause, 0),
 		unfitNotes:    map[string]string{},
 	}
-	n.settings = callback.SketchOf(L.Get(1))
+	n.settings = callback.CodeHashOf(L.Get(1))
 	n.lineage = newLineage(n)
 	receiver := readReceiver(f, n)
 
@@ -101,7 +101,7 @@ func (m *module) identify(L *lua.LState, n *Notifier, receiver string) *identity
 	return m.host.Rosters.Declare(vm.Of(L).Undo(), identity.Notifier, identity.Declaration{
 		Family:     family,
 		Trigger:    fmt.Sprint(n.coverage.services),
-		Sketch:     callback.SketchOf(settings...),
+		CodeHash:   callback.CodeHashOf(settings...),
 		Place:      place,
 		DefaultKey: fmt.Sprintf("%s %d", id, idOrdinal),
 	})

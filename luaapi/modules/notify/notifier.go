@@ -50,7 +50,7 @@ type Notifier struct {
 	identity *identity.Declaration
 
 	// settings differs between two versions of the notifier if its declaration was edited.
-	settings identity.Sketch
+	settings identity.CodeHash
 
 	// ordinal numbers the notifiers that one line of the policy declares, starting at 1.
 	ordinal int

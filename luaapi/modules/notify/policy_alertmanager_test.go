@@ -75,7 +75,7 @@ type outage struct {
 func withOutage(t *testing.T, test func(*testing.T, *outage)) {
 	synctest.Test(t, func(t *testing.T) {
 		alertmanagers := &receiver{statusFor: onlySecondWorks}
-		d := startDirector(t, alertmanagers.world(), shop("web1")+twoAlertmanagers)
+		d := startDirector(t, alertmanagers.mocks(), shop("web1")+twoAlertmanagers)
 		d.fail("web1")
 		advance(30 * time.Second)
 
@@ -157,7 +157,7 @@ func TestOneAlertmanagerDoesNotHideTheFailureOfTheOther(t *testing.T) {
 func TestAFindingFiresAnAlertForAsLongAsItLasts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		alertmanager := &receiver{}
-		d := newDirector(t, alertmanager.world())
+		d := newDirector(t, alertmanager.mocks())
 		findingEnds := time.Now().Add(90 * time.Second)
 		d.options.Diagnosis = func() status.Diagnosis {
 			diagnosis := status.Diagnosis{Director: "lb1", Complete: true}

@@ -41,7 +41,7 @@ func TestANotifierInAFileOfItsOwnCoversAllFiles(t *testing.T) {
 		t.Run(tt.rule, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				chat := &receiver{}
-				d := startDirector(t, chat.world(), shop("web1"))
+				d := startDirector(t, chat.mocks(), shop("web1"))
 				own := d.load("alerts.lua", tt.notifier)
 				defer own.Close(t.Context())
 				d.activate(own)
@@ -68,8 +68,8 @@ func TestAPolicyIsRejectedIfANotifierNamesAVirtualServerThatItLacks(t *testing.T
 func (d *director) runVIPs() *vrrp.Set {
 	vips := vrrp.NewSet(vrrp.Options{
 		Log:     d.options.Log,
-		Journal: d.engine.Journal(),
-		Keeper:  store.Volatile().Records("yield"),
+		History: d.engine.History(),
+		Saver:   store.Volatile().Records("yield"),
 		Kernel:  ipvs.NewMemory(),
 		Health:  d.engine.Health,
 	})
@@ -93,7 +93,7 @@ func TestOnlyAnActiveNotifierForAllFilesNotesTheFailoverOfAnotherFile(t *testing
 		t.Run(tt.rule, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				chat := &receiver{}
-				d := startDirector(t, chat.world(), shop())
+				d := startDirector(t, chat.mocks(), shop())
 				vips := d.runVIPs()
 				d.reload(tt.notifier)
 				inactive := d.load("inactive.lua", tt.notifier)

@@ -22,7 +22,7 @@ func TestUndeliveredMessagesSurviveAReloadAndARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
 		chat.failHost("chat", http.StatusBadGateway)
-		d := startDirector(t, chat.world(), source+addNote)
+		d := startDirector(t, chat.mocks(), source+addNote)
 		d.fail("web1")
 		advance(time.Minute)
 
@@ -47,7 +47,7 @@ func TestFrequentReloadsDoNotHoldBackACriticalProblem(t *testing.T) {
 	source := shopWithoutSpare("web1") + chatWebhook
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, chat.world(), source)
+		d := startDirector(t, chat.mocks(), source)
 		advance(15 * time.Second)
 
 		d.fail("web1")
@@ -64,7 +64,7 @@ func TestFrequentReloadsHoldBackNeitherAWarningNorItsEnd(t *testing.T) {
 	source := shop("web1") + `notify.webhook { url = "http://chat/", pause = 0 }`
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, chat.world(), source)
+		d := startDirector(t, chat.mocks(), source)
 		reloadFor := func(period time.Duration) {
 			const interval = 5 * time.Second
 			for range period / interval {
@@ -99,7 +99,7 @@ func TestAFailedNotifierIsAProblemUntilItDelivers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		receivers := &receiver{}
 		receivers.failHost("pager", http.StatusUnauthorized)
-		d := startDirector(t, receivers.world(), source)
+		d := startDirector(t, receivers.mocks(), source)
 		d.fail("web1")
 		advance(2 * time.Minute)
 
@@ -133,7 +133,7 @@ func TestTheSubjectOfAMailLeavesTheDetailsToItsText(t *testing.T) {
 			return check.Reply{}, nil
 		}
 		source := shopWithoutSpare("web1") + `notify.mail { to = "ops@example.org" }`
-		d := startDirector(t, &host.World{Call: receive}, source)
+		d := startDirector(t, &host.Mocks{Call: receive}, source)
 
 		d.fail("web1")
 		mail := <-mails
@@ -155,7 +155,7 @@ func TestReloadGraceLetsADeliveryInLuaFinish(t *testing.T) {
 		source := `limits { reload_grace = "1m" } ` + shop("web1") + notifier
 		synctest.Test(t, func(t *testing.T) {
 			chat := &receiver{}
-			d := startDirector(t, chat.world(), source)
+			d := startDirector(t, chat.mocks(), source)
 			d.fail("web1")
 			for range 20 {
 				advance(3 * time.Second)
@@ -174,7 +174,7 @@ func TestADeliveryInAnOldVersionStillTimesOut(t *testing.T) {
 	end }`
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, chat.world(), source)
+		d := startDirector(t, chat.mocks(), source)
 		d.fail("web1")
 		advance(20 * time.Second)
 		d.reload(source)
@@ -193,7 +193,7 @@ func TestACorrectedNotifierDoesNotWaitForAHangingDelivery(t *testing.T) {
 		source := `limits { reload_grace = "2m" } ` + shopWithoutSpare("web1") + notifier
 		synctest.Test(t, func(t *testing.T) {
 			chat := &receiver{}
-			d := startDirector(t, chat.world(), source)
+			d := startDirector(t, chat.mocks(), source)
 			d.fail("web1")
 			advance(20 * time.Second)
 			d.reload(strings.Replace(source, `"1h"`, `"1ms"`, 1))
@@ -212,7 +212,7 @@ func TestAWarningOnWhichAFunctionFailsBlocksNothingAfterItsEnd(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			chat := &receiver{}
-			d := startDirector(t, chat.world(), shop("web1", "web2")+notifier)
+			d := startDirector(t, chat.mocks(), shop("web1", "web2")+notifier)
 			d.fail("web1")
 			advance(20 * time.Second)
 			d.repair("web1")
@@ -241,7 +241,7 @@ func TestFrequentReloadsDoNotHideAHangingNotifier(t *testing.T) {
 	source := shopWithoutSpare("web1") + `notify.webhook { url = "http://pager/" } ` + chatWebhook
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, &host.World{HTTP: withHangingPager{chat}}, source)
+		d := startDirector(t, &host.Mocks{HTTP: withHangingPager{chat}}, source)
 		d.fail("web1")
 
 		for range 18 {
@@ -258,7 +258,7 @@ func TestAReloadDoesNotEndTheFailureOfAHangingNotifier(t *testing.T) {
 		source := limits + shopWithoutSpare("web1") + `notify.call { function() sleep "1h" end } ` + chatWebhook
 		synctest.Test(t, func(t *testing.T) {
 			chat := &receiver{}
-			d := startDirector(t, chat.world(), source)
+			d := startDirector(t, chat.mocks(), source)
 			d.fail("web1")
 			advance(3 * time.Minute)
 			chat.wantAlerts(t, "problem service-affected", "problem server-down", "problem notifier-failed")

@@ -86,26 +86,26 @@ type director struct {
 }
 
 // realNetwork is the absence of a simulated world. With it, the messages of a director really go out.
-var realNetwork *host.World
+var realNetwork *host.Mocks
 
 // newDirector returns a director that has yet to be started. The world takes the place of the network.
-func newDirector(t *testing.T, world *host.World) *director {
+func newDirector(t *testing.T, mocks *host.Mocks) *director {
 	d := &director{t: t, stop: func() {}}
 	d.options = policy.Options{
 		Log:    slog.New(slog.NewTextHandler(&d.logged, nil)),
 		Kernel: ipvs.NewMemory(),
 		Store:  store.Volatile(),
 		Allow:  luatest.Everything,
-		World:  world,
+		Mocks:  mocks,
 	}
 	t.Cleanup(func() { d.stop() })
 	return d
 }
 
 // startDirector returns a director that runs a policy until the test ends.
-func startDirector(t *testing.T, world *host.World, source string) *director {
+func startDirector(t *testing.T, mocks *host.Mocks, source string) *director {
 	t.Helper()
-	d := newDirector(t, world)
+	d := newDirector(t, mocks)
 	d.start(source)
 	return d
 }
@@ -117,9 +117,9 @@ func (d *director) start(source string) {
 	d.engine = control.New(d.options.Kernel, d.options.Log)
 	d.engine.UseDirector(func(s *status.Status) { s.Director = d.name })
 	if d.savesState {
-		d.engine.UseKeeper(d.options.Store)
-		d.engine.Journal().UseKeeper(d.options.Store.Records("journal"))
-		d.engine.UseProblemKeeper(d.options.Store.Records("problems"))
+		d.engine.UseSaver(d.options.Store)
+		d.engine.History().UseSaver(d.options.Store.Records("journal"))
+		d.engine.UseProblemSaver(d.options.Store.Records("problems"))
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())

@@ -27,7 +27,7 @@ func TestAStandbyIsNoAlertButItsFailureIs(t *testing.T) {
 	`
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, chat.world(), database+chatWebhook)
+		d := startDirector(t, chat.mocks(), database+chatWebhook)
 
 		advance(2 * time.Minute)
 		chat.wantAlerts(t)
@@ -63,7 +63,7 @@ func TestShortOutagesAreReportedOnceAsFlapping(t *testing.T) {
 	for _, tt := range tests {
 		synctest.Test(t, func(t *testing.T) {
 			chat := &receiver{}
-			d := startDirector(t, chat.world(), shop("web1")+chatWebhook)
+			d := startDirector(t, chat.mocks(), shop("web1")+chatWebhook)
 			advance(time.Minute)
 
 			d.flap(tt.outages, 3*time.Second)
@@ -77,7 +77,7 @@ func TestShortOutagesAreReportedOnceAsFlapping(t *testing.T) {
 func TestAFlappingServerIsReportedAsDownOnlyOnceItStaysDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, chat.world(), shop("web1")+`notify.webhook { url = "http://chat/", pause = 0 }`)
+		d := startDirector(t, chat.mocks(), shop("web1")+`notify.webhook { url = "http://chat/", pause = 0 }`)
 		d.flap(5, 20*time.Second)
 		chat.takeAccepted()
 
@@ -120,7 +120,7 @@ func TestAServerThatWasAddedOrResumedHasAGracePeriod(t *testing.T) {
 		t.Run(tt.rule, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				chat := &receiver{}
-				d := startDirector(t, chat.world(), shop("web1")+chatWebhook)
+				d := startDirector(t, chat.mocks(), shop("web1")+chatWebhook)
 				advance(15 * time.Second)
 
 				tt.startDownServer(d)
@@ -137,7 +137,7 @@ func TestAServerThatWasAddedOrResumedHasAGracePeriod(t *testing.T) {
 func TestANewServerThatHasBeenUpHasNoGracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, chat.world(), shop()+chatWebhook)
+		d := startDirector(t, chat.mocks(), shop()+chatWebhook)
 		advance(15 * time.Second)
 		d.reload(shop("web1") + chatWebhook)
 		advance(5 * time.Second)
@@ -152,7 +152,7 @@ func TestANewServerThatHasBeenUpHasNoGracePeriod(t *testing.T) {
 func TestAnOutageOfAFewSecondsIsNotReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		chat := &receiver{}
-		d := startDirector(t, chat.world(), shopWithoutSpare("web1")+chatWebhook)
+		d := startDirector(t, chat.mocks(), shopWithoutSpare("web1")+chatWebhook)
 
 		// The odd interval lets each outage begin at another point between two runs of the notifier.
 		for range 4 {

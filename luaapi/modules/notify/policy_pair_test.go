@@ -44,7 +44,7 @@ func withPair(t *testing.T, test func(*pair)) {
 }
 
 func (p *pair) startDirector(name string) *director {
-	d := newDirector(p.t, p.pager.world())
+	d := newDirector(p.t, p.pager.mocks())
 	d.name = name
 	d.vips = func() []vrrp.Status { return []vrrp.Status{p.vipOf(d)} }
 	d.start(shop("web1") + `notify.webhook { url = "http://pager/", batch = 1 }`)

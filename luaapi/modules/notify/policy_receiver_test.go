@@ -46,8 +46,8 @@ type message struct {
 	Alerts []struct{ Kind, Name, Key, Severity, Service, Server, Director, Summary string }
 }
 
-// world returns a simulated world in which all HTTP requests go to the receiver.
-func (rc *receiver) world() *host.World { return &host.World{HTTP: rc} }
+// mocks returns a simulated world in which all HTTP requests go to the receiver.
+func (rc *receiver) mocks() *host.Mocks { return &host.Mocks{HTTP: rc} }
 
 // RoundTrip implements [http.RoundTripper].
 func (rc *receiver) RoundTrip(r *http.Request) (*http.Response, error) {

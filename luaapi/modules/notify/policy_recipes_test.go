@@ -47,7 +47,7 @@ func TestThePagerDutyRecipeDescribesAnOutage(t *testing.T) {
 	recipe := doctest.Snippet(t, "reference/notify.md", "pagerduty")
 	synctest.Test(t, func(t *testing.T) {
 		pagerDuty := &receiver{}
-		d := startDirector(t, pagerDuty.world(), shopWithoutSpare("web1")+recipe)
+		d := startDirector(t, pagerDuty.mocks(), shopWithoutSpare("web1")+recipe)
 
 		d.fail("web1")
 		got := awaitPagerDutyEvent(t, pagerDuty, "trigger").Payload
@@ -83,7 +83,7 @@ func TestThePagerDutyRecipeKeepsOneIncidentForEachServer(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		pagerDuty := &receiver{statusFor: rejectWeb1}
-		d := startDirector(t, pagerDuty.world(), shop("web1", "web2")+recipe)
+		d := startDirector(t, pagerDuty.mocks(), shop("web1", "web2")+recipe)
 
 		// The rejected event for web1 neither blocks nor repeats the one for web2.
 		d.fail("web1", "web2")
@@ -147,7 +147,7 @@ func TestTheTeamsRecipeSendsACardWithoutMarkup(t *testing.T) {
 	recipe := doctest.Snippet(t, "reference/notify.md", "teams")
 	synctest.Test(t, func(t *testing.T) {
 		teams := &receiver{}
-		d := startDirector(t, teams.world(), shop("web1")+recipe)
+		d := startDirector(t, teams.mocks(), shop("web1")+recipe)
 
 		d.fail("web1")
 		advance(time.Minute)
@@ -170,7 +170,7 @@ func TestThePagerDutyRecipeOpensNoAlertForANote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pagerDuty := &receiver{}
 		policy := shopWithoutSpare("web1") + "local page = " + recipe + `on("start", function() page "vrrp web is master" end)`
-		d := startDirector(t, pagerDuty.world(), policy)
+		d := startDirector(t, pagerDuty.mocks(), policy)
 
 		d.fail("web1")
 
@@ -185,7 +185,7 @@ func TestThePagerDutyRecipeRepeatsAnOpenOutage(t *testing.T) {
 	recipe := doctest.Snippet(t, "reference/notify.md", "pagerduty")
 	synctest.Test(t, func(t *testing.T) {
 		pagerDuty := &receiver{}
-		d := startDirector(t, pagerDuty.world(), shopWithoutSpare("web1")+recipe)
+		d := startDirector(t, pagerDuty.mocks(), shopWithoutSpare("web1")+recipe)
 		d.fail("web1")
 		first := awaitPagerDutyEvent(t, pagerDuty, "trigger")
 

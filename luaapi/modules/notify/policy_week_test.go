@@ -211,7 +211,7 @@ func TestAWeekOfMessages(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		receivers := &receiver{}
-		s := site{director: newDirector(t, receivers.world()), receivers: receivers}
+		s := site{director: newDirector(t, receivers.mocks()), receivers: receivers}
 		s.savesState = true
 		s.demote("db2")
 		s.start(sitePolicy(3))

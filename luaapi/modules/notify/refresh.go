@@ -14,8 +14,8 @@ const longRefresh = 5 * time.Minute
 
 // A savedRefresh says when the last refresh was made, and with which settings of the notifier.
 type savedRefresh struct {
-	At       time.Time       `json:"at"`
-	Settings identity.Sketch `json:"settings"`
+	At       time.Time         `json:"at"`
+	Settings identity.CodeHash `json:"settings"`
 }
 
 func (n *Notifier) isRefreshDue() bool {

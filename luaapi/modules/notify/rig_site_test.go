@@ -52,8 +52,8 @@ func withPeers(t *testing.T, count int, fields string, test func(*site)) {
 		for i := range count {
 			r, name := newRig(t), fmt.Sprint("lb", i+1)
 			group := cluster.New(cluster.Options{
-				Name: name, Log: r.bench.Host.Log(), Journal: &history.Log{},
-				Keeper: store.Volatile().Records("share"), Host: s.network.Host(peerIP(i)),
+				Name: name, Log: r.bench.Host.Log(), History: &history.Log{},
+				Saver: store.Volatile().Records("share"), Host: s.network.Host(peerIP(i)),
 			})
 			groups.Go(func() { group.Run(t.Context()) })
 			group.Declare(t.Context(), &cluster.Spec{Connection: connection})

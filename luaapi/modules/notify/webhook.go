@@ -104,7 +104,7 @@ func readPost(f *args.Fields, n *Notifier, makeBody bodyMaker) (identity string)
 	}
 
 	transport := readTransport(f)
-	if simulation := n.host.World; simulation != nil {
+	if simulation := n.host.Mocks; simulation != nil {
 		transport = simulation.HTTP
 		if f.Value("verify") == lua.LFalse {
 			transport = host.Unverified{Next: transport}

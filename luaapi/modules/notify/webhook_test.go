@@ -54,7 +54,7 @@ func (e *fakeEndpoint) postTest(t *testing.T, kind, fields string) error {
 	t.Helper()
 	const url = "https://chat.example.org/hook/pathsecret?key=querysecret"
 	r := newRig(t)
-	r.bench.Host.World = &host.World{HTTP: e}
+	r.bench.Host.Mocks = &host.Mocks{HTTP: e}
 	r.mustDeclare(fmt.Sprintf("notify.%s { url = %q, %s }", kind, url, fields))
 	return r.notifier.Test(t.Context())
 }

@@ -57,7 +57,7 @@ func readEntriesWith(L *lua.LState, list lua.LValue, read func(lua.LValue) (disc
 		}
 		entries.List = append(entries.List, entry)
 	}
-	isHole := func(m args.Mistake) bool { // its entry was skipped
+	isHole := func(m args.FieldError) bool { // its entry was skipped
 		position, _ := strconv.Atoi(strings.Join(m.Path, "."))
 		return 1 <= position && position <= len(items) && items[position-1] == lua.LNil
 	}
@@ -65,17 +65,17 @@ func readEntriesWith(L *lua.LState, list lua.LValue, read func(lua.LValue) (disc
 }
 
 // ReadMembers reads the list that a test gives to a source. Every entry must be valid, and have an address.
-func ReadMembers(L *lua.LState, list lua.LValue) ([]model.Member, error) {
+func ReadMembers(L *lua.LState, list lua.LValue) ([]model.DynamicServer, error) {
 	entries, err := readEntries(L, list)
 	if err := errors.Join(err, entries.Strict()); err != nil {
 		return nil, err
 	}
-	var members []model.Member
+	var members []model.DynamicServer
 	for i, entry := range entries.List {
 		if entry.Host != "" {
 			return nil, fmt.Errorf("entry %d: want an address, got %q: tests resolve no names", i+1, entry.Host)
 		}
-		members = append(members, entry.Member)
+		members = append(members, entry.DynamicServer)
 	}
 	return members, nil
 }
@@ -94,20 +94,20 @@ func readEntry(item lua.LValue) (discovery.Entry, error) {
 	}
 	name, weight := f.String("name", ""), f.Int("weight", 1, 0, math.MaxInt32)
 	port := f.Int("port", 0, 1, math.MaxUint16)
-	mark, err := discovery.ParseState(f.String("state", ""))
+	adminState, err := discovery.ParseState(f.String("state", ""))
 	if err != nil {
 		f.Mistake("state", "%v", err)
 	}
-	failing := f.Bool("failing", false) && mark != ""
+	failing := f.Bool("failing", false) && adminState != ""
 	doubt := f.Enum("doubt", "", string(model.DoubtAgent), string(model.DoubtStale))
-	lastResort := f.Bool("last_resort", false) && mark != ""
+	lastResort := f.Bool("last_resort", false) && adminState != ""
 	tags := ReadTags(f)
 	if mistakes := f.Done(); len(mistakes) > 0 {
 		return discovery.Entry{}, errors.New(mistakes[0].Text)
 	}
 	e, err := readEntryAddr(addr)
 	e.Name, e.Weight, e.Tags = name, weight, tags
-	e.Mark, e.Failing, e.LastResort = mark, failing, lastResort
+	e.AdminState, e.Failing, e.LastResort = adminState, failing, lastResort
 	e.Doubt = model.Doubt(doubt)
 	if err != nil || port == 0 {
 		return e, err

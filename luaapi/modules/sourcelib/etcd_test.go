@@ -32,7 +32,7 @@ func TestTheDecodeFunctionOfEtcd(t *testing.T) {
 		e, err := d.Source.(*discovery.Etcd).Decode(t.Context(), "192.168.0.1", []byte(value))
 		got := fmt.Sprint(err)
 		if err == nil && e != nil {
-			got = fmt.Sprintf("%v %s %s", e.Addr, e.Mark, e.Tags)
+			got = fmt.Sprintf("%v %s %s", e.Addr, e.AdminState, e.Tags)
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", value, got, want)

@@ -49,7 +49,7 @@ func readScriptID(f *args.Fields, s *spec) {
 	s.discovery.ID, s.discovery.ByPlace = id, !f.Has("id")
 }
 
-// IsScript reports whether a source runs Lua code, which reaches only the [host.World] in a test.
+// IsScript reports whether a source runs Lua code, which reaches only the [host.Mocks] in a test.
 func IsScript(s model.Source) bool {
 	switch s.(type) {
 	case *scriptSource, *scriptWatcher:

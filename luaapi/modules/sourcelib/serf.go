@@ -47,7 +47,7 @@ func readSerf(env *callback.Env, f *args.Fields, s *spec) {
 			}
 		})
 	}
-	if env.World == nil {
+	if env.Mocks == nil {
 		env.DeclareJob(model.Job{Name: s.discovery.ID, Schedule: schedule.Every(time.Second), Run: func(ctx context.Context) {
 			serf.Events(ctx, func(e discovery.SerfEvent) { handleSerfEvent(ctx, env, s, e, handlers[e.Name]) })
 		}})
@@ -104,13 +104,13 @@ func pauseOrResume(ctx context.Context, env *callback.Env, key ipvs.ServiceKey, 
 			"service", v.Name, "event", e.Name, "payload", host.Clip(e.Payload))
 		return nil
 	case e.Name == "resume":
-		return env.Handle.Mark(ctx, key, named.Destination.Addr, model.Mark{Owner: model.OwnerSerf})
+		return env.Handle.TakeOut(ctx, key, named.Destination.Addr, model.AdminState{Owner: model.OwnerSerf})
 	case slices.Contains(named.Owners(), model.OwnerSerf):
 		return nil
 	case !mayPause(v, named):
 		return fmt.Errorf("%s stays in %s: more than half of its servers would be taken out", named.Name, v.Name)
 	}
-	return env.Handle.Mark(ctx, key, named.Destination.Addr, model.Mark{Kind: model.MarkDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
+	return env.Handle.TakeOut(ctx, key, named.Destination.Addr, model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
 }
 
 // namedMember returns the server that a payload of the form "NAME" or "NAME IP ROLE" names, or nil. A name may itself

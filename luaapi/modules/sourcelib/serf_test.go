@@ -32,7 +32,7 @@ func TestAPauseLeavesHalfOfTheServers(t *testing.T) {
 			case "suspect":
 				v.Members, v.Suspects = append(v.Members, srv.Destination), append(v.Suspects, srv.Destination.Addr)
 			case "drained":
-				srv.State, srv.Mark.Kind = model.StateDraining, model.MarkDrain
+				srv.State, srv.AdminState.Kind = model.StateDraining, model.AdminDrain
 			case "failed":
 				srv.State, srv.WhyDown = model.StateDown, model.CheckFailed
 			}

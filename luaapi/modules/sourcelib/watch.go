@@ -135,7 +135,7 @@ func resolveLists(ctx, running context.Context, lists *feed.Latest[publishedList
 		listing := list.entries.Resolve(ctx)
 		listing.ReallyEmpty = list.allowEmpty && len(list.entries.List)+len(list.entries.Skipped) == 0
 		listing.Partial, listing.Warning = list.partial, list.warning
-		validFor = listing.Keep
+		validFor = listing.TTL
 		if len(listing.Members) == 0 && len(list.entries.List) > 0 {
 			validFor = minResolveInterval // the lookups ran out of time
 		}

@@ -36,7 +36,7 @@ func ReadDownload(h *host.Host, f *args.Fields, url string) func(context.Context
 	r := requestWithoutClient(f, http.MethodGet, url)
 	f.Raise()
 
-	clients := newHTTPClients(h.World)
+	clients := newHTTPClients(h.Mocks)
 	return func(ctx context.Context) ([]byte, error) {
 		r.client = clients.current(t, secure)
 		answer, err := r.do(ctx)

@@ -37,7 +37,7 @@ func newDNS(h *host.Host, L *lua.LState) *lua.LTable {
 			var found dnsAnswer
 			var err error
 			vm.Wait(L, func(ctx context.Context) {
-				err = h.Limits.Sockets.Use(func() (err error) { found, err = lookUp(ctx, h.World, q); return err })
+				err = h.Limits.Sockets.Use(func() (err error) { found, err = lookUp(ctx, h.Mocks, q); return err })
 			})
 			if err != nil {
 				return host.ReturnError(L, err)

@@ -12,8 +12,8 @@ import (
 // newEnv returns the module env. It may be used while the policy loads.
 func newEnv(h *host.Host, L *lua.LState) *lua.LTable {
 	lookup := os.LookupEnv
-	if h.World != nil {
-		lookup = h.World.Env
+	if h.Mocks != nil {
+		lookup = h.Mocks.Env
 	}
 	return L.SetFuncs(L.NewTable(), map[string]lua.LGFunction{
 		"get": func(L *lua.LState) int {

@@ -165,7 +165,7 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
 		ctx, cancel := context.WithTimeout(ctx, command.wait)
 		defer cancel()
-		out, err = runCommand(ctx, m.host.World, command.Command)
+		out, err = runCommand(ctx, m.host.Mocks, command.Command)
 		took = time.Since(start)
 	})
 	if errors.Is(err, checks.ErrStopped) {

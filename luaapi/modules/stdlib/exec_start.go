@@ -53,7 +53,7 @@ func (m *execModule) luaStart(L *lua.LState) int {
 
 // start starts a program that has a slot. At its end, the slot is freed, and the channel gets why it failed, or nil.
 func (m *execModule) start(command checks.Command) (<-chan error, error) {
-	wait, err := startCommand(m.host.World, command)
+	wait, err := startCommand(m.host.Mocks, command)
 	if err != nil {
 		m.slots.Free()
 		return nil, localFailure(err)

@@ -46,7 +46,7 @@ var sharedSlots slotQueues
 // newHTTPSlot returns the function http.slot(name, count [, options]).
 func newHTTPSlot(h *host.Host) lua.LGFunction {
 	queues := &sharedSlots
-	if h.World != nil {
+	if h.Mocks != nil {
 		queues = new(slotQueues) // a test shares nothing with another
 	}
 	return func(L *lua.LState) int {

@@ -77,13 +77,13 @@ func (t transport) compare(credentials tlsclient.Credentials) transportKey {
 // reuse connections. Idle connections close by themselves, even if the policy has
 // ended. It is safe for concurrent use.
 type httpClients struct {
-	world *host.World
+	mocks *host.Mocks
 	mu    sync.Mutex
 	all   map[transportKey]*resty.Client
 }
 
-func newHTTPClients(w *host.World) *httpClients {
-	return &httpClients{world: w, all: map[transportKey]*resty.Client{}}
+func newHTTPClients(w *host.Mocks) *httpClients {
+	return &httpClients{mocks: w, all: map[transportKey]*resty.Client{}}
 }
 
 // client returns the client for a transport. Its error lists all mistakes in the settings,
@@ -106,8 +106,8 @@ func (c *httpClients) current(t transport, secure *tlsclient.Client) *resty.Clie
 		return client
 	}
 	client := newHTTPClient(t, secure.ConfigWith(credentials))
-	if c.world != nil {
-		client.SetTransport(t.simulated(c.world))
+	if c.mocks != nil {
+		client.SetTransport(t.simulated(c.mocks))
 	}
 	if len(c.all) >= maxTransports {
 		c.drop()
@@ -117,7 +117,7 @@ func (c *httpClients) current(t transport, secure *tlsclient.Client) *resty.Clie
 }
 
 // simulated returns a transport that passes requests to a world, with the settings that a mock depends on.
-func (t transport) simulated(w *host.World) http.RoundTripper {
+func (t transport) simulated(w *host.Mocks) http.RoundTripper {
 	wire := w.HTTP
 	if t.tls.InsecureSkipVerify {
 		wire = host.Unverified{Next: wire}

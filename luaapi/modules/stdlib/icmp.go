@@ -56,7 +56,7 @@ func icmpPing(h *host.Host, L *lua.LState) int {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		err = h.Limits.Sockets.Use(func() error {
-			pong, result = sendPings(ctx, h.World, ping, addr)
+			pong, result = sendPings(ctx, h.Mocks, ping, addr)
 			return nil
 		})
 	})

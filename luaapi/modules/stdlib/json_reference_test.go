@@ -215,7 +215,8 @@ func stringLength(text string) int {
 	return len(text)
 }
 
-// referenceUnquote returns the value of a string token. That is always a copy, so that it does not keep the whole text alive.
+// referenceUnquote returns the value of a string token. That is always a copy, so that it does not keep the whole text
+// alive.
 func referenceUnquote(token string) (string, error) {
 	if !strings.Contains(token, `\`) {
 		return strings.Clone(token[1 : len(token)-1]), nil

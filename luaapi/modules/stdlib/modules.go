@@ -11,7 +11,7 @@ import (
 // schedule.
 func Modules(h *host.Host, L *lua.LState, watch lua.LGFunction) map[string]func() *lua.LTable {
 	h.Bind(L)
-	dialer := &socketDialer{Slots: &h.Limits.Sockets, world: h.World}
+	dialer := &socketDialer{Slots: &h.Limits.Sockets, mocks: h.Mocks}
 	return map[string]func() *lua.LTable{
 		"base64":  func() *lua.LTable { return newBase64(L) },
 		"bytes":   func() *lua.LTable { return newBytes(L) },
@@ -21,7 +21,7 @@ func Modules(h *host.Host, L *lua.LState, watch lua.LGFunction) map[string]func(
 		"exec":    func() *lua.LTable { return newExec(h, L) },
 		"file":    func() *lua.LTable { return newFile(h, L, watch) },
 		"hash":    func() *lua.LTable { return newHash(L) },
-		"http":    func() *lua.LTable { return newHTTP(h, L, newHTTPClients(h.World)) },
+		"http":    func() *lua.LTable { return newHTTP(h, L, newHTTPClients(h.Mocks)) },
 		"icmp":    func() *lua.LTable { return newICMP(h, L) },
 		"json":    func() *lua.LTable { return newJSON(L, codecOf(L)) },
 		"log":     func() *lua.LTable { return newLog(h, L) },

@@ -22,7 +22,7 @@ import (
 // socketDialer opens connections for the modules tcp, tls and udp, and counts them.
 type socketDialer struct {
 	*host.Slots
-	world *host.World
+	mocks *host.Mocks
 }
 
 // A dialOptions says where to connect, and how.
@@ -107,7 +107,7 @@ func (d *socketDialer) connect(
 	if to.unix.isSet() {
 		ctx, cancel := context.WithTimeout(ctx, to.timeout)
 		defer cancel()
-		return to.unix.dialIn(ctx, d.world)
+		return to.unix.dialIn(ctx, d.mocks)
 	}
 	if _, err := netip.ParseAddrPort(to.addr); err != nil {
 		ctx = lookup.attach(ctx)
@@ -117,7 +117,7 @@ func (d *socketDialer) connect(
 	if network == "udp" && to.route.Source.IsValid() {
 		dialer.LocalAddr = &net.UDPAddr{IP: to.route.Source.AsSlice()}
 	}
-	return dialIn(ctx, d.world, dialer, network, to.addr)
+	return dialIn(ctx, d.mocks, dialer, network, to.addr)
 }
 
 // dialNetwork opens a real connection. Over TCP to an IP address, it connects as built-in checks do.
@@ -132,7 +132,7 @@ func dialNetwork(ctx context.Context, d net.Dialer, network, addr string) (net.C
 // sendProxyHeader sends the header if there is one. A simulated server gets none, so that a test needs no other mocks
 // with it.
 func (d *socketDialer) sendProxyHeader(ctx context.Context, s *socket, to dialOptions) error {
-	if to.proxy == "" || d.world != nil {
+	if to.proxy == "" || d.mocks != nil {
 		return nil
 	}
 	done := s.limit(ctx, to.timeout)

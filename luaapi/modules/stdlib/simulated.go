@@ -21,9 +21,9 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// The functions of this file ask the [host.World] of a policy that is tested, and else the real one.
+// The functions of this file ask the [host.Mocks] of a policy that is tested, and else the real one.
 
-func runCommand(ctx context.Context, w *host.World, c checks.Command) (checks.Output, error) {
+func runCommand(ctx context.Context, w *host.Mocks, c checks.Command) (checks.Output, error) {
 	if w == nil {
 		return c.Run(ctx)
 	}
@@ -41,14 +41,14 @@ func runCommand(ctx context.Context, w *host.World, c checks.Command) (checks.Ou
 	return out, err
 }
 
-func startCommand(w *host.World, c checks.Command) (wait func() (checks.Output, error), err error) {
+func startCommand(w *host.Mocks, c checks.Command) (wait func() (checks.Output, error), err error) {
 	if w == nil {
 		return c.Start()
 	}
 	return func() (checks.Output, error) { return runCommand(context.Background(), w, c) }, nil
 }
 
-func sendPings(ctx context.Context, w *host.World, c checks.ICMP, to netip.Addr) (checks.Pong, checks.Result) {
+func sendPings(ctx context.Context, w *host.Mocks, c checks.ICMP, to netip.Addr) (checks.Pong, checks.Result) {
 	if w == nil {
 		return c.Ping(ctx, checks.Target{Addr: netip.AddrPortFrom(to, 0)})
 	}
@@ -59,7 +59,7 @@ func sendPings(ctx context.Context, w *host.World, c checks.ICMP, to netip.Addr)
 	return checks.Pong{Sent: c.Count, Trips: slices.Repeat([]time.Duration{a.After}, c.Count)}, checks.Result{}
 }
 
-func lookUp(ctx context.Context, w *host.World, q dnsQuestion) (dnsAnswer, error) {
+func lookUp(ctx context.Context, w *host.Mocks, q dnsQuestion) (dnsAnswer, error) {
 	if w == nil {
 		return q.ask(ctx)
 	}
@@ -145,7 +145,7 @@ func parseRecord(kind, text string) (any, error) {
 	return text, nil
 }
 
-func dialIn(ctx context.Context, w *host.World, d *net.Dialer, network, addr string) (net.Conn, error) {
+func dialIn(ctx context.Context, w *host.Mocks, d *net.Dialer, network, addr string) (net.Conn, error) {
 	if w == nil {
 		return dialNetwork(ctx, *d, network, addr)
 	}
@@ -155,7 +155,7 @@ func dialIn(ctx context.Context, w *host.World, d *net.Dialer, network, addr str
 }
 
 // inspectSimulated is tls.inspect. The certificate is for the name that was asked for.
-func inspectSimulated(L *lua.LState, w *host.World, to dialOptions, name string) int {
+func inspectSimulated(L *lua.LState, w *host.Mocks, to dialOptions, name string) int {
 	var a check.Reply
 	var err error
 	vm.Wait(L, func(ctx context.Context) {

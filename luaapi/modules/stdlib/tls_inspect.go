@@ -45,8 +45,8 @@ func (m *tlsModule) inspect(L *lua.LState) int {
 	to := readTCPOptions(argAddress(L, what), f)
 	config := readTLSConfig(f, to.addr)
 	f.Raise()
-	if m.host.World != nil {
-		return inspectSimulated(L, m.host.World, to, config.ServerName)
+	if m.host.Mocks != nil {
+		return inspectSimulated(L, m.host.Mocks, to, config.ServerName)
 	}
 	name := config.ServerName
 	if !f.Bool("verify_name", true) {

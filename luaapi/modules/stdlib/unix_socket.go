@@ -67,7 +67,7 @@ func isOfUnixSocket(err error) bool {
 }
 
 // dialIn connects to the socket, or to its mock if there is a world. A test mocks it as it does any tcp.connect.
-func (s unixSocket) dialIn(ctx context.Context, w *host.World) (net.Conn, error) {
+func (s unixSocket) dialIn(ctx context.Context, w *host.Mocks) (net.Conn, error) {
 	if w != nil {
 		return w.Dial(ctx, "tcp", s.path)
 	}

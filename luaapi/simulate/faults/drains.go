@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// A run that drains a server in order to work on it must notice what happens in between. The search takes the first call
-// that the run makes after waiting as its work. It then disturbs the drain, and looks whether the run still makes that call.
+// A run that drains a server in order to work on it must notice what happens in between. The search takes the first
+// call that the run makes after waiting as its work. It then disturbs the drain, and looks whether the run still makes
+// that call.
 
 const (
 	// drainDelay is how long after the start of a drain it is disturbed. Calls before then only announce the drain.

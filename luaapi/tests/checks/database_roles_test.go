@@ -102,7 +102,7 @@ func (e primaryExample) describeService(service *status.ServiceStatus) string {
 	words := strings.Fields(members)
 	slices.Sort(words)
 
-	condition := summary.RowOf("", service).Condition
+	condition := summary.OfService("", service).Condition
 	words = append(words, "("+string(condition)+")")
 	if strings.Contains(service.Problem, "claim the primary role") {
 		words = append(words, "split")

@@ -49,7 +49,7 @@ func TestAServerThatJoinsAPrimaryPolicyHasTheShortTimeout(t *testing.T) {
 	const src = `virtual_server "10.0.0.1:80" { check = check.tcp {}, policy = policy.primary {}, real_server "192.168.0.1:80" }`
 	service := policytest.Load(t, "policy.lua", src, policy.Options{}).Config().Services[0]
 
-	server, err := service.Joining(model.Member{Addr: netip.MustParseAddrPort("192.168.0.2:80"), Weight: 1})
+	server, err := service.Joining(model.DynamicServer{Addr: netip.MustParseAddrPort("192.168.0.2:80"), Weight: 1})
 
 	if err != nil || server.Checks[0].Timeout != time.Second {
 		t.Errorf("got %+v and the error %v, want a timeout of 1s", server.Checks, err)

@@ -139,7 +139,7 @@ virtual_server "10.0.0.1:80" {
 
 func (p *replayedPair) replaceProbes(config *config.Config) {
 	join := config.Services[0].Join
-	config.Services[0].Join = func(m model.Member) (model.Server, error) {
+	config.Services[0].Join = func(m model.DynamicServer) (model.Server, error) {
 		server, err := join(m)
 		server.Checks = slices.Clone(server.Checks)
 		server.Checks[0].Probe = p

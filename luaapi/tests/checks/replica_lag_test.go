@@ -38,7 +38,8 @@ func servePostgres(t *testing.T, server *servertest.Server) (addr string) {
 	return server.Addr.String()
 }
 
-// startPostgresPrimary starts a server with two users. Only monitor has the privilege pg_read_all_stats, and health has none.
+// startPostgresPrimary starts a server with two users. Only monitor has the privilege pg_read_all_stats, and health has
+// none.
 func startPostgresPrimary(t *testing.T) *servertest.Server {
 	server := servertest.New(t, servertest.Nobody)
 	runPostgresTool(t, server, "initdb", "-U postgres -N -A trust --no-locale")

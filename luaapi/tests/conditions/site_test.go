@@ -73,9 +73,9 @@ func (s *site) log() *slog.Logger { return slog.New(slog.NewTextHandler(&s.logge
 
 func (s *site) start() {
 	e := control.New(s.kernel, s.log())
-	e.UseKeeper(&s.saved)
+	e.UseSaver(&s.saved)
 	vips := vrrp.NewSet(vrrp.Options{
-		Log: s.log(), Journal: e.Journal(), Keeper: store.Volatile().Records("yield"), Kernel: s.kernel, Health: e.Health,
+		Log: s.log(), History: e.History(), Saver: store.Volatile().Records("yield"), Kernel: s.kernel, Health: e.Health,
 	})
 	s.engine, s.vips = e, vips
 
@@ -158,7 +158,7 @@ func (s *site) load() {
 			service.PortProbe.Probe = portProbe{s}
 		}
 		join := service.Join
-		service.Join = func(m model.Member) (model.Server, error) {
+		service.Join = func(m model.DynamicServer) (model.Server, error) {
 			srv, err := join(m)
 			s.simulate(srv)
 			return srv, err
@@ -337,16 +337,16 @@ func (s *site) isEligibleAmongPeers() answer {
 	return s.isEligible()
 }
 
-// savedState is a [model.Keeper] in memory.
+// savedState is a [model.Saver] in memory.
 type savedState struct{ sync.Map }
 
-func (s *savedState) Keep(key ipvs.ServiceKey, k *model.Kept) { s.Store(key, k) }
-func (s *savedState) Sync(context.Context) error              { return nil }
+func (s *savedState) Save(key ipvs.ServiceKey, k *model.SavedService) { s.Store(key, k) }
+func (s *savedState) Sync(context.Context) error                      { return nil }
 
-func (s *savedState) Recall() map[ipvs.ServiceKey]*model.Kept {
-	all := map[ipvs.ServiceKey]*model.Kept{}
+func (s *savedState) Recall() map[ipvs.ServiceKey]*model.SavedService {
+	all := map[ipvs.ServiceKey]*model.SavedService{}
 	for key, kept := range s.Range {
-		all[key.(ipvs.ServiceKey)] = kept.(*model.Kept)
+		all[key.(ipvs.ServiceKey)] = kept.(*model.SavedService)
 	}
 	return all
 }

@@ -101,7 +101,7 @@ func TestAMonitorWarnsIfItHasOnlyStandbys(t *testing.T) {
 	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
 		expectCondition := func(when string, want summary.Condition) {
 			l.Helper()
-			row := summary.RowOf("", &l.PolicyStatus().Services[0])
+			row := summary.OfService("", &l.PolicyStatus().Services[0])
 			if row.Condition != want {
 				l.Errorf("%s: got %+v, want the condition %s", when, row, want)
 			}

@@ -139,7 +139,7 @@ func TestEvalIsRecordedWithoutItsCode(t *testing.T) {
 
 		l.Expect("result", got, `[[1]]`)
 		l.ExpectIn("event history", l.DescribeEntries(history.Eval), "policy.lua ran code from luavs eval, by maria")
-		l.ExpectNotIn("event history", fmt.Sprint(l.Engine.Journal().Find(history.Query{})), "secret")
+		l.ExpectNotIn("event history", fmt.Sprint(l.Engine.History().Find(history.Query{})), "secret")
 		l.ExpectNotIn("log", l.Logged.String(), "secret")
 	})
 }

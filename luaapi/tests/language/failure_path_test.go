@@ -84,7 +84,7 @@ func TestTheFirstRunOfAJobSeesTheServersOfASlowSource(t *testing.T) {
 	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
 		l.Advance(10 * time.Second)
 		l.ExpectLua("servers at the first run", `return seen.every .. " " .. seen.after`, "1 1")
-		l.ExpectCount("missed runs", len(l.JournalEntries(history.JobMissed)), 0)
+		l.ExpectCount("missed runs", len(l.HistoryEntries(history.JobMissed)), 0)
 	})
 }
 

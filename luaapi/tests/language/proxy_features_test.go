@@ -35,7 +35,7 @@ func TestTheOtherFamilyIsAnErrorInAVirtualServerThatNeedsIPVS(t *testing.T) {
 
 // A handler that adds both addresses of a machine must not put it in rotation twice.
 func TestAServerOfTheOtherFamilyJoinsOnlyBesideADeclaredOne(t *testing.T) {
-	member := model.Member{Addr: netip.MustParseAddrPort("[2001:db8::7]:80"), Weight: 1}
+	member := model.DynamicServer{Addr: netip.MustParseAddrPort("[2001:db8::7]:80"), Weight: 1}
 	for servers, want := range map[string]bool{
 		`real_server "192.168.0.1:80"`:                          false,
 		`real_server "[2001:db8::2]:80" { forward = "tunnel" }`: false,

@@ -44,7 +44,7 @@ func orderWarning(l *policytest.Live, order control.Order) string {
 // onlyResumeEntry returns the resume in the event history. The test ends unless there is exactly one.
 func onlyResumeEntry(l *policytest.Live) history.Entry {
 	l.Helper()
-	entries := l.JournalEntries(history.Resume)
+	entries := l.HistoryEntries(history.Resume)
 	if len(entries) != 1 {
 		l.Fatalf("got %d resumes in the history, want 1: %+v", len(entries), entries)
 	}
@@ -104,14 +104,14 @@ func TestAHandlerEndsTheDrainOfAnOperator(t *testing.T) {
 				l.Advance(5 * time.Second)
 
 				l.ExpectLua("state", `return a.state`, "up")
-				l.ExpectLogged(endedForeignMark, 1)
+				l.ExpectLogged(endedForeignAdminState, 1)
 			})
 		})
 	}
 }
 
-// endedForeignMark is logged when Lua ends a drain or maintenance that it has not set.
-const endedForeignMark = "the policy has ended another owner's drain or maintenance"
+// endedForeignAdminState is logged when Lua ends a drain or maintenance that it has not set.
+const endedForeignAdminState = "the policy has ended another owner's drain or maintenance"
 
 func TestEvalEndsTheMaintenanceOfAnOperatorAndTheLogSaysWhose(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
@@ -155,7 +155,7 @@ func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
 
 		l.ExpectLua("state", `return a.state`, "up")
 		entry := onlyResumeEntry(l)
-		l.ExpectLogged(endedForeignMark, 1)
+		l.ExpectLogged(endedForeignAdminState, 1)
 		l.Expect("resumed by", entry.By, "the policy")
 		l.Expect("reason", entry.Reason, "policy.lua:4 ended the maintenance by alice (bad disk)")
 	})

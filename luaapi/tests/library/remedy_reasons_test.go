@@ -35,7 +35,7 @@ func withoutTimes(text string) string { return timeInReason.ReplaceAllString(tex
 
 // lastEntry returns the latest entry of a remedy about 192.168.0.1 in a virtual server.
 func lastEntry(l *policytest.Live, service string) (last history.Entry) {
-	for _, entry := range l.Engine.Journal().Find(history.Query{Service: service, Server: "192.168.0.1"}).Entries {
+	for _, entry := range l.Engine.History().Find(history.Query{Service: service, Server: "192.168.0.1"}).Entries {
 		if strings.HasPrefix(string(entry.Kind), string(history.Remedy)) {
 			last = entry
 		}

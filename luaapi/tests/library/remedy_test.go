@@ -48,7 +48,7 @@ func expectRepairCount(l *policytest.Live, what string, want int) {
 // remedyHistory returns the entries of the event history about remedies for a server, as lines of "kind: reason".
 func remedyHistory(l *policytest.Live, server string) string {
 	var lines []string
-	for _, entry := range l.Engine.Journal().Find(history.Query{Server: server}).Entries {
+	for _, entry := range l.Engine.History().Find(history.Query{Server: server}).Entries {
 		kind := string(entry.Kind)
 		if strings.HasPrefix(kind, string(history.Remedy)) {
 			lines = append(lines, kind+": "+entry.Reason)

@@ -320,7 +320,7 @@ func TestARollCanWaitForSessions(t *testing.T) {
 		l.RunLua(`update_seconds = 120`)
 		l.Advance(61 * time.Minute)
 
-		if m := l.PolicyStatus().Services[0].Servers[0].Mark; m == nil || !m.Sessions {
+		if m := l.PolicyStatus().Services[0].Servers[0].AdminState; m == nil || !m.Sessions {
 			l.Errorf("got the drain %+v, want one that waits for sessions", m)
 		}
 	})

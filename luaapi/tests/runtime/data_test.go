@@ -25,7 +25,7 @@ func printedByPolicy(t *testing.T, path, src string) string {
 }
 
 func TestDataLoadParsesEachFormat(t *testing.T) {
-	const byteOrderMark = "\ufeff"
+	const byteOrderAdminState = "\ufeff"
 	tests := []struct{ name, file, content, wantJSON string }{
 		{
 			name:     "JSON",
@@ -43,7 +43,7 @@ func TestDataLoadParsesEachFormat(t *testing.T) {
 			// The ID becomes a string, because a Lua number cannot hold it exactly.
 			name: "YAML with a merge key and an empty last document",
 			file: "servers.yaml",
-			content: byteOrderMark + "---\r\n" +
+			content: byteOrderAdminState + "---\r\n" +
 				"- &web {weight: 3, tags: []}\r\n" +
 				"- {<<: *web, id: 9007199254740993, rack: ~, up: true, load: 0.5}\r\n" +
 				"---\r\n",
@@ -54,7 +54,7 @@ func TestDataLoadParsesEachFormat(t *testing.T) {
 			// A value with leading zeros stays a string, and an empty value is left out.
 			name: "CSV with a comment and quotes",
 			file: "servers.csv",
-			content: byteOrderMark + "addr, weight,site\n" +
+			content: byteOrderAdminState + "addr, weight,site\n" +
 				"# the old ones\n" +
 				"192.168.0.1:80, 3, 007\n" +
 				`"192.168.0.2:80",, "a, b"` + "\n",

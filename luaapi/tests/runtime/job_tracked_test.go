@@ -85,8 +85,8 @@ func TestSkippedRunsDoNotFloodTheHistory(t *testing.T) {
 
 		job := l.Status().Jobs()[0]
 		l.Expect("runs by result", fmt.Sprint(job.Runs), "map[interrupted:1 skipped:3599]")
-		l.ExpectCount("entries for skipped runs", len(l.JournalEntries(history.JobSkipped)), 6)
-		l.ExpectCount("entries for interrupted runs", len(l.JournalEntries(history.JobInterrupted)), 1)
+		l.ExpectCount("entries for skipped runs", len(l.HistoryEntries(history.JobSkipped)), 6)
+		l.ExpectCount("entries for interrupted runs", len(l.HistoryEntries(history.JobInterrupted)), 1)
 	})
 }
 

@@ -29,7 +29,8 @@ func (c condition) exceedsIptables() bool {
 	return isAddress && slices.ContainsFunc(c.values, func(value string) bool { return strings.Contains(value, "-") })
 }
 
-// adoptNativeRules corrects a chain that iptables has listed, and those that it calls, by what nft lists for the same chain.
+// adoptNativeRules corrects a chain that iptables has listed, and those that it calls, by what nft lists for the same
+// chain.
 func (c *Chain) adoptNativeRules(native *Chain, done map[*Chain]bool) {
 	if done[c] || len(c.rules) != len(native.listed) {
 		return

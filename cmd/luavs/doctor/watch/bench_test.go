@@ -39,7 +39,7 @@ func BenchmarkWatch(b *testing.B) {
 		return all, err
 	}
 	d := &director{records: map[string][]byte{}, connections: connections}
-	w := New(Options{Services: busyServices, VIPs: func() []vrrp.Status { return nil }, Table: d, Host: &LocalHost{}, Log: log, Keeper: d})
+	w := New(Options{Services: busyServices, VIPs: func() []vrrp.Status { return nil }, Table: d, Host: &LocalHost{}, Log: log, Saver: d})
 
 	w.started = time.Now()
 	var passed time.Duration

@@ -25,15 +25,15 @@ type saved struct {
 
 // problemLog writes the beginning and the end of each kind of problem to the log.
 type problemLog struct {
-	log    *slog.Logger
-	keeper history.Keeper
-	saved  saved
-	last   []doctor.Finding // of the previous round
+	log   *slog.Logger
+	saver history.Saver
+	saved saved
+	last  []doctor.Finding // of the previous round
 }
 
 func recallHistory(o Options) *problemLog {
-	h := &problemLog{log: o.Log, keeper: o.Keeper}
-	json.Unmarshal(o.Keeper.Recall()[savedKey], &h.saved) // without it, open problems are recorded again
+	h := &problemLog{log: o.Log, saver: o.Saver}
+	json.Unmarshal(o.Saver.Recall()[savedKey], &h.saved) // without it, open problems are recorded again
 	return h
 }
 
@@ -61,7 +61,7 @@ func (h *problemLog) record(d status.Diagnosis, faults []doctor.Fault, site doct
 	}
 	if !slices.Equal(open, h.saved.Problems) || len(faults) > 0 || len(h.saved.Faults) > 0 {
 		h.saved = saved{Problems: open, Faults: faults[:min(len(faults), maxSavedFaults)]}
-		h.keeper.Keep(savedKey, h.saved)
+		h.saver.Save(savedKey, h.saved)
 	}
 }
 

@@ -14,15 +14,15 @@ const precedentsKey = "precedents"
 
 // past saves and publishes what the diagnosis has seen work, so that what a reboot loses is a problem too.
 type past struct {
-	keeper history.Keeper
+	saver  history.Saver
 	memory *doctor.Memory
 	latest atomic.Pointer[[]status.Precedent] // the only field for other goroutines
 }
 
-func recallPast(keeper history.Keeper) *past {
+func recallPast(saver history.Saver) *past {
 	var saved []status.Precedent
-	json.Unmarshal(keeper.Recall()[precedentsKey], &saved) // without them, what is already lost is a hint
-	p := &past{keeper: keeper, memory: doctor.NewMemory(saved)}
+	json.Unmarshal(saver.Recall()[precedentsKey], &saved) // without them, what is already lost is a hint
+	p := &past{saver: saver, memory: doctor.NewMemory(saved)}
 	p.latest.Store(&saved)
 	return p
 }
@@ -33,6 +33,6 @@ func (p *past) learn(observations []doctor.Observation, now time.Time) {
 		return
 	}
 	all := p.memory.Past().Precedents()
-	p.keeper.Keep(precedentsKey, all)
+	p.saver.Save(precedentsKey, all)
 	p.latest.Store(&all)
 }

@@ -39,8 +39,8 @@ type Options struct {
 	Table    doctor.ConnectionTable
 	Host     Host
 
-	Log    *slog.Logger
-	Keeper history.Keeper
+	Log   *slog.Logger
+	Saver history.Saver
 }
 
 // A Watcher keeps the diagnosis of a director up to date.
@@ -62,9 +62,9 @@ type Watcher struct {
 	history  *problemLog
 }
 
-// New returns a watcher without findings. Call it before the keeper's store runs.
+// New returns a watcher without findings. Call it before the saver's store runs.
 func New(o Options) *Watcher {
-	w := &Watcher{options: o, changed: make(chan struct{}, 1), history: recallHistory(o), past: recallPast(o.Keeper)}
+	w := &Watcher{options: o, changed: make(chan struct{}, 1), history: recallHistory(o), past: recallPast(o.Saver)}
 	w.clock = time.Now
 	w.traffic.Restore(slices.Clone(w.history.saved.Faults))
 	w.latest.Store(&status.Diagnosis{Director: o.Director})

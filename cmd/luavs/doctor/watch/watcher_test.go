@@ -63,7 +63,7 @@ func newDirector(t *testing.T, forward ipvs.ForwardMethod) *director {
 func (d *director) start(silenced ...doctor.Name) {
 	d.watcher = New(Options{
 		Silenced: silenced, Services: d.services, VIPs: func() []vrrp.Status { return nil }, Table: d, Host: d,
-		Log: slog.New(slog.NewTextHandler(&d.logged, nil)), Keeper: d,
+		Log: slog.New(slog.NewTextHandler(&d.logged, nil)), Saver: d,
 	})
 	d.watcher.started = d.now
 	d.watcher.clock = func() time.Time { return d.now }
@@ -80,7 +80,7 @@ func (d *director) Examine(_ context.Context, site doctor.Site) []doctor.Finding
 
 func (d *director) FollowUp(context.Context, time.Time) bool { return d.followsUp }
 func (d *director) Observations() []doctor.Observation       { return nil }
-func (d *director) Keep(key string, value any)               { d.records[key], _ = json.Marshal(value) }
+func (d *director) Save(key string, value any)               { d.records[key], _ = json.Marshal(value) }
 func (d *director) Recall() map[string][]byte                { return d.records }
 func (d *director) Sysctl(string) (string, error)            { return d.conntrack, nil }
 

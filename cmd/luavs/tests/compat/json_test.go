@@ -23,7 +23,7 @@ import (
 func TestJSONKeys(t *testing.T) {
 	var present []string
 	for name, value := range map[string]any{
-		"status": status.Status{}, "order": control.Order{}, "ordered": control.Ordered{}, "report": control.Report{}, "kept": model.Kept{},
+		"status": status.Status{}, "order": control.Order{}, "ordered": control.Ordered{}, "report": control.Report{}, "kept": model.SavedService{},
 		"outlook": summary.View{}, "journal": history.Found{}, "key_request": api.KeyRequest{}, "key_reply": api.KeyReply{},
 		"webhook": notify.Message{}, "vote": cluster.Vote{}, "record": cluster.Record{},
 		"job_request": control.JobRequest{}, "job_run": status.JobRun{}, "eval_request": control.EvalRequest{},

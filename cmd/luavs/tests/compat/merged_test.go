@@ -48,7 +48,7 @@ func TestWaitsAndMergedVersionsAreUsed(t *testing.T) {
 				t.Errorf("got the table %v and the error %v, want the virtual servers of both files", table, err)
 			}
 			isRecordedWait := func(e history.Entry) bool { return e.Kind == history.RemedyWaiting && e.At.Before(startedAt) }
-			history := d.admin.Journal.Find(history.Query{}).Entries
+			history := d.admin.History.Find(history.Query{}).Entries
 			if !slices.ContainsFunc(history, isRecordedWait) {
 				t.Errorf("got the history %+v, want the wait of the remedy", history)
 			}

@@ -84,11 +84,11 @@ func startInVirtualTime(t *testing.T, dir, folder string) *virtualDaemon {
 func startPoliciesInVirtualTime(t *testing.T, policies, folder string) *virtualDaemon {
 	config := daemon.Config{
 		Director: "lb1", Policies: []string{policies}, NoWatch: true, StateDir: folder,
-		Dataplane: daemon.Memory, PathMarks: datapath.PathMarks, Resync: 5 * time.Second,
+		Dataplane: daemon.Memory, PathMarks: datapath.DefaultFWMarks, Resync: 5 * time.Second,
 	}
 	kernel := ipvs.NewMemory()
-	world := &host.World{Simulate: withBrokenMachine}
-	server, serve, err := daemon.Simulate(config, daemon.Surroundings{World: world}, kernel, slog.New(slog.DiscardHandler))
+	world := &host.Mocks{Simulate: withBrokenMachine}
+	server, serve, err := daemon.Simulate(config, daemon.Surroundings{Mocks: world}, kernel, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -116,7 +116,7 @@ func (d *runningDaemon) untilMerged() {
 	servertest.Await(d.t, func() error {
 		servers := d.servers()
 		resumed, maintained, weighted := servers["127.0.0.1:80"], servers["127.0.0.2:80"], servers["127.0.0.3:80"]
-		isMerged := resumed.Mark == nil && maintained.Mark != nil && weighted.Weight == 9
+		isMerged := resumed.AdminState == nil && maintained.AdminState != nil && weighted.Weight == 9
 		return servertest.Want(isMerged, "want no drain, a maintenance and the weight 9, got %+v", servers)
 	})
 }

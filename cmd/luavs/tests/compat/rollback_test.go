@@ -27,7 +27,8 @@ type rollback struct {
 	earlier         string // the program
 }
 
-// newRollback starts the present release with peers, and gives it one command of each kind that the guide says is preserved.
+// newRollback starts the present release with peers, and gives it one command of each kind that the guide says is
+// preserved.
 func newRollback(t *testing.T, earlier string) *rollback {
 	r := &rollback{policies: t.TempDir(), state: t.TempDir(), earlier: earlier}
 	secret := filepath.Join(t.TempDir(), "pair.secret")

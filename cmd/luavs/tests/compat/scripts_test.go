@@ -90,7 +90,8 @@ func scriptCapture(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Setenv(args[0], match[1])
 }
 
-// scriptHTTP is "http STATUS ADDR METHOD PATH [BODY]". It sends $KEY as the key of the dashboard or the API, and prints the reply.
+// scriptHTTP is "http STATUS ADDR METHOD PATH [BODY]". It sends $KEY as the key of the dashboard or the API, and prints
+// the reply.
 func scriptHTTP(ts *testscript.TestScript, _ bool, args []string) {
 	r := request{addr: args[1], method: args[2], path: args[3], body: strings.Join(args[4:], " "), key: ts.Getenv("KEY")}
 	status, reply, err := r.send()

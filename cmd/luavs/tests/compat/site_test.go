@@ -138,8 +138,8 @@ func recordSite(t *testing.T, dir string) {
 		// A simulated kernel has no connections to wait for.
 		for key, k := range all {
 			since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-			k.Drains = []model.KeptDrain{{Addr: netip.MustParseAddrPort("127.0.0.2:80"), Weight: 1, Why: "new kernel", Since: since, Until: since.AddDate(100, 0, 0)}}
-			s.Keep(key, k)
+			k.Drains = []model.SavedDrain{{Addr: netip.MustParseAddrPort("127.0.0.2:80"), Weight: 1, Why: "new kernel", Since: since, Until: since.AddDate(100, 0, 0)}}
+			s.Save(key, k)
 		}
 		if err := s.Sync(t.Context()); err != nil {
 			t.Fatal(err)

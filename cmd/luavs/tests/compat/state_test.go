@@ -44,11 +44,11 @@ func TestTheDaemonGoesOn(t *testing.T) {
 		if s := servers["127.0.0.1:80"]; s.State != model.StateDown {
 			t.Errorf("the server that was down is %v", s.State)
 		}
-		if s := servers["127.0.0.2:80"]; s.Mark == nil || s.Mark.Why != "new kernel" {
-			t.Errorf("the drained server has the mark %+v", s.Mark)
+		if s := servers["127.0.0.2:80"]; s.AdminState == nil || s.AdminState.Why != "new kernel" {
+			t.Errorf("the drained server has the mark %+v", s.AdminState)
 		}
-		if s := servers["127.0.0.3:80"]; s.Mark == nil || s.Mark.Why != "new disk" {
-			t.Errorf("the maintained server has the mark %+v", s.Mark)
+		if s := servers["127.0.0.3:80"]; s.AdminState == nil || s.AdminState.Why != "new disk" {
+			t.Errorf("the maintained server has the mark %+v", s.AdminState)
 		}
 		if s := servers["127.0.0.4:80"]; s.Weight != 7 {
 			t.Errorf("the server whose weight was stored has %d, want 7", s.Weight)
@@ -108,7 +108,7 @@ func TestOwnersTagsAndAPIKeysAreUsed(t *testing.T) {
 		if status, reply, err := order.send(); status != http.StatusOK {
 			t.Errorf("the API responds to the saved key with status %d, %v: %s", status, err, reply)
 		}
-		others := d.servers()["127.0.0.3:80"].OtherMarks
+		others := d.servers()["127.0.0.3:80"].OtherAdminStates
 		if len(others) != 1 || others[0].Owner != "operator backup" || others[0].Expires.IsZero() {
 			t.Errorf("the drain of the second owner, which expires, has become %+v", others)
 		}
@@ -131,8 +131,8 @@ func TestProblemsAndGraceAreUsed(t *testing.T) {
 		for _, p := range recorded {
 			d.untilProblem(p)
 		}
-		if mark := d.servers()["127.0.0.2:80"].Mark; mark.Grace != 5*time.Minute {
-			t.Errorf("the drain with a grace of 5 minutes has become %+v", mark)
+		if adminState := d.servers()["127.0.0.2:80"].AdminState; adminState.Grace != 5*time.Minute {
+			t.Errorf("the drain with a grace of 5 minutes has become %+v", adminState)
 		}
 	})
 }
@@ -145,8 +145,8 @@ func TestRecordsOfCommandsAreUsed(t *testing.T) {
 
 	servers := d.servers()
 
-	if mark := servers["127.0.0.2:80"].Mark; !mark.Sessions {
-		t.Errorf("the drain that keeps sessions has become %+v", mark)
+	if adminState := servers["127.0.0.2:80"].AdminState; !adminState.Sessions {
+		t.Errorf("the drain that keeps sessions has become %+v", adminState)
 	}
 	weight := servers["192.0.2.1:80"].WeightOverride
 	if weight == nil || weight.Why != "new CPU" || weight.Expires.IsZero() {
@@ -193,7 +193,7 @@ func (d *runningDaemon) untilProblem(want problem.Problem) {
 
 // recalled returns what a store knows of services, as JSON.
 func recalled(t *testing.T, s *store.Store) string {
-	all := map[string]*model.Kept{}
+	all := map[string]*model.SavedService{}
 	for key, k := range s.Recall() {
 		all[key.String()] = k
 	}

@@ -100,7 +100,7 @@ func (s *site) start(services int) {
 	stop := func() { s.daemon.Process.Kill(); s.daemon.Wait() }
 	var began time.Time
 	await := func(pause time.Duration, so func(summary.Totals) bool) float64 {
-		for v := (summary.View{}); !so(v.Outlook.Totals); time.Sleep(pause) {
+		for v := (summary.View{}); !so(v.Summary.Totals); time.Sleep(pause) {
 			v, _ = api.NewClient(s.socket).View(s.Context(), summary.Query{Limit: 1})
 		}
 		return float64(time.Since(began).Milliseconds())

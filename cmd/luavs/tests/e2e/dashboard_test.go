@@ -72,7 +72,7 @@ func TestDashboardInABrowser(t *testing.T) {
 	b.shows("order", "The command was appliedWarning: this takes the last healthy server of")
 	b.enter("[data-action=cancel]", "")
 	b.until(`document.title === "✖ shop is on its sorry server – LuaVS"`)
-	if found, _ := daemon.Journal(t.Context(), history.Query{}); strings.Count(fmt.Sprintf("%+v", found), "By:maria") != 2 {
+	if found, _ := daemon.History(t.Context(), history.Query{}); strings.Count(fmt.Sprintf("%+v", found), "By:maria") != 2 {
 		t.Errorf("want two orders: %+v", found)
 	}
 	b.resize(360)

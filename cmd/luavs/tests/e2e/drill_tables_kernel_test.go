@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// The drill crosses the sites, faults and meanwhiles of this file. Add a row at the end, so that the other situations keep their names.
+// The drill crosses the sites, faults and meanwhiles of this file. Add a row at the end, so that the other situations
+// keep their names.
 
 // A drillSite says how a site differs from examples/production.
 type drillSite struct {

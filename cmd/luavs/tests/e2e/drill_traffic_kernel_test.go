@@ -194,7 +194,8 @@ func (d *drill) sendNoise() {
 	}
 }
 
-// useConnection reports a second request only if it fails. Otherwise each served client would outweigh two that cannot connect.
+// useConnection reports a second request only if it fails. Otherwise each served client would outweigh two that cannot
+// connect.
 func (d *drill) useConnection(ctx context.Context, c drillCrowd, conn net.Conn, report func(served bool)) {
 	if c.scans {
 		return

@@ -50,7 +50,7 @@ func (d *daemon) expectOutput(times int, text string, args ...string) {
 // or Cleared for their end.
 func (d *daemon) findingEvents(kind history.Kind) (names []doctor.Name) {
 	d.l.t.Helper()
-	found, err := api.NewClient(d.socket).Journal(d.l.t.Context(), history.Query{})
+	found, err := api.NewClient(d.socket).History(d.l.t.Context(), history.Query{})
 	if err != nil {
 		d.l.t.Fatal(err)
 	}
@@ -201,7 +201,8 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	d.expectOutput(1, "All is well", "status")
 }
 
-// TestExtendedKernelFindingsThatNeedAFollowUp takes away a VIP and a firewall rule while the daemon runs as it does in the unit.
+// TestExtendedKernelFindingsThatNeedAFollowUp takes away a VIP and a firewall rule while the daemon runs as it does in
+// the unit.
 func TestExtendedKernelFindingsThatNeedAFollowUp(t *testing.T) {
 	l := newLab(t)
 	const markPackets = "iptables-legacy -t mangle -A PREROUTING -d 10.10.31.100 -p tcp --dport 81 -j MARK --set-mark 7"

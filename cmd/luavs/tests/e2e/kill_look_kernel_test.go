@@ -139,8 +139,8 @@ func (k *killings) deadlinesHold() {
 			continue
 		}
 		for _, srv := range service.Servers {
-			if hostOf(srv.Addr) == s.name && (srv.Mark == nil || srv.Mark.Until.Before(s.mark.from) || srv.Mark.Until.After(s.mark.to)) {
-				k.t.Errorf("%s: %s drains as %+v says, and was told to until between %v and %v", k.did, s.name, srv.Mark, s.mark.from, s.mark.to)
+			if hostOf(srv.Addr) == s.name && (srv.AdminState == nil || srv.AdminState.Until.Before(s.mark.from) || srv.AdminState.Until.After(s.mark.to)) {
+				k.t.Errorf("%s: %s drains as %+v says, and was told to until between %v and %v", k.did, s.name, srv.AdminState, s.mark.from, s.mark.to)
 			}
 		}
 		for _, d := range service.Draining {

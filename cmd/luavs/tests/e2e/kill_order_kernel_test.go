@@ -65,7 +65,7 @@ func (k *killings) settle(o *killOrder) {
 		s, ok := k.status()
 		for _, srv := range s.Servers {
 			if srv.Addr == o.Server {
-				marked = srv.Mark != nil
+				marked = srv.AdminState != nil
 				return ok
 			}
 		}

@@ -120,7 +120,8 @@ func TestKernelSourceNATServesTheBackupItself(t *testing.T) {
 		expectServed(host, "while only the master has the VIP")
 	}
 
-	// As in a cloud, the backup now has the VIP too, and its connections start with that source. It must not answer ARP for it.
+	// As in a cloud, the backup now has the VIP too, and its connections start with that source. It must not answer ARP
+	// for it.
 	p.sh("ip netns exec %s sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2", backup.name)
 	p.ip("-n "+backup.name, "addr add %s/32 dev lo", vip)
 	expectServed(backup.name, "with the VIP on lo")

@@ -18,8 +18,8 @@ import (
 
 const poolSize = 30
 
-// TestExtendedKernelRollingReplacement replaces every server of a pool while a client sends requests. Each old server really
-// stops, so a request that still reached it would fail.
+// TestExtendedKernelRollingReplacement replaces every server of a pool while a client sends requests. Each old server
+// really stops, so a request that still reached it would fail.
 func TestExtendedKernelRollingReplacement(t *testing.T) {
 	for kind, source := range map[registrytest.Kind]string{
 		registrytest.Consul:     `source.consul { service = "web", address = %q, roots = %q, token = %q }`,

@@ -146,7 +146,7 @@ func (s *sharingSite) orderAcrossClocks() {
 		eventually(s.t, "all drain it", func() bool { return s.have(allServers - 1) })
 		for _, d := range s.lb {
 			status, _ := d.luavs.status()
-			m := status.Policies[0].Services[0].Servers[0].Mark
+			m := status.Policies[0].Services[0].Servers[0].AdminState
 			if got := fmt.Sprint(m.By, " ", m.Until.Sub(status.Now).Round(time.Minute)); got != "root on "+by.name+" 10m0s" {
 				s.t.Errorf("%s has a drain by %s", d.name, got)
 			}

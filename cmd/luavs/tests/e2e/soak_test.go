@@ -172,7 +172,7 @@ func (s *soak) status() (now part, runs uint64, err error) {
 		return now, 0, err
 	}
 	for _, p := range status.Policies {
-		now.lateP50, now.lateP99 = p.Figures.LateP50, p.Figures.LateP99
+		now.lateP50, now.lateP99 = p.Stats.LateP50, p.Stats.LateP99
 		for _, svc := range p.Services {
 			for _, srv := range svc.Servers {
 				if srv.State == model.StateUp {

@@ -134,7 +134,7 @@ ipvsadm -A -f 9 -s rr`)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return status.Policies[0].Figures.Loads
+		return status.Policies[0].Stats.Loads
 	}
 	before := loads()
 	d.cmd.Process.Signal(syscall.SIGHUP)

@@ -86,10 +86,10 @@ func (d *director) install(policies []string) {
 func (d *director) start() {
 	config := daemon.Config{
 		Director: d.name, Policies: []string{d.dir}, NoWatch: true, StateDir: "none",
-		Dataplane: daemon.Memory, PathMarks: datapath.PathMarks, Resync: 30 * time.Second,
+		Dataplane: daemon.Memory, PathMarks: datapath.DefaultFWMarks, Resync: 30 * time.Second,
 		Allow: host.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/24")}},
 	}
-	surroundings := daemon.Surroundings{World: &host.World{Simulate: d.replaceProbes}, Network: d.network, ComparesPeers: true}
+	surroundings := daemon.Surroundings{Mocks: &host.Mocks{Simulate: d.replaceProbes}, Network: d.network, ComparesPeers: true}
 	log := slog.New(slog.DiscardHandler)
 	if *showsLog {
 		log = slog.New(slog.NewTextHandler(d.t.Output(), nil)).With("director", d.name)
@@ -121,7 +121,7 @@ func (d *director) replaceProbes(c config.Config) config.Config {
 			service.PortProbe.Probe = d.probe(checks.TCP{})
 		}
 		join := service.Join
-		service.Join = func(m model.Member) (model.Server, error) {
+		service.Join = func(m model.DynamicServer) (model.Server, error) {
 			srv, err := join(m)
 			return d.withProbes(srv), err
 		}

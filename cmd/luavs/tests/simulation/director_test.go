@@ -147,14 +147,14 @@ func (d *director) start() {
 	w := d.world
 	config := daemon.Config{
 		Policies: []string{d.policyDir()}, StateDir: d.stateDir(), Director: d.name,
-		Dataplane: daemon.Memory, PathMarks: datapath.PathMarks, Resync: resyncEvery,
+		Dataplane: daemon.Memory, PathMarks: datapath.DefaultFWMarks, Resync: resyncEvery,
 		Allow: host.Permissions{
 			Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, AnySocket: true, Routes: true,
 			Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")},
 		},
 	}
 	surroundings := daemon.Surroundings{
-		World:   &host.World{HTTP: d, Dial: d.dial, Call: w.runProgram, Simulate: d.simulateChecks, Root: d.dir},
+		Mocks:   &host.Mocks{HTTP: d, Dial: d.dial, Call: w.runProgram, Simulate: d.simulateChecks, Root: d.dir},
 		Network: cluster.Options{Dial: w.etcd.Dialer(d.name), Host: w.peers.Host(d.ip)},
 	}
 	server, run, err := daemon.Simulate(config, surroundings, d.kernel, slog.New(w.log.Handler()).With("director", d.name))

@@ -47,7 +47,7 @@ func (s plainSource) List(ctx context.Context) (model.Listing, error) {
 	var list model.Listing
 	for _, n := range listedServers {
 		if !w.registry.omits(n) {
-			list.Members = append(list.Members, model.Member{Addr: w.site.addr(n), Weight: defaultWeight})
+			list.Members = append(list.Members, model.DynamicServer{Addr: w.site.addr(n), Weight: defaultWeight})
 		}
 	}
 	return list, nil

@@ -52,8 +52,8 @@ const (
 	forgottenDrain defect = "a server that is deleted and declared again during its update gets clients"
 )
 
-// knownViolations are faults of LuaVS that are not fixed yet. They fail no scenario, but TestReach fails once the fixed seeds
-// no longer meet one, so a fix has to delete its entry.
+// knownViolations are faults of LuaVS that are not fixed yet. They fail no scenario, but TestReach fails once the fixed
+// seeds no longer meet one, so a fix has to delete its entry.
 var knownViolations = []defect{forgottenDrain}
 
 // violateBy ends the story, unless the defect is known. The caller holds the lock.

@@ -145,7 +145,7 @@ func (w *world) noteDeparture(d *director, n server, shown display) {
 	case p.command != nil && time.Since(p.command.given) < slack:
 		p.cause, p.isCold = byCommand, p.command.Do == control.DoMaintenance
 		return
-	case !w.commands.leavesIn(d, n), s.Mark != nil:
+	case !w.commands.leavesIn(d, n), s.AdminState != nil:
 		return
 	case !isShown:
 		p.cause = byRemoval

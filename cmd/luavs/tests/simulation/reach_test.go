@@ -230,7 +230,8 @@ var explanations = map[string]string{
 	"max_change":   "max_change delays its removal",
 }
 
-// addStatus counts the problems that are open, and the rules of rotation that are in effect. The kernel counts the hash order.
+// addStatus counts the problems that are open, and the rules of rotation that are in effect. The kernel counts the hash
+// order.
 func (t tally) addStatus(all status.Status) {
 	if len(all.Policies) == 0 {
 		// The daemon is still starting.
@@ -265,7 +266,7 @@ func (t tally) addRules(service status.ServiceStatus) {
 		t.add(rotationRule, "table entry")
 	}
 	for _, s := range service.Servers {
-		if s.Mark != nil && service.Basis.LastGood.Choice(netip.MustParseAddrPort(s.Addr)).ReturnedWeight() > 0 {
+		if s.AdminState != nil && service.Basis.LastGood.Choice(netip.MustParseAddrPort(s.Addr)).ReturnedWeight() > 0 {
 			t.add(rotationRule, "drains and maintenance")
 		}
 	}
@@ -278,7 +279,7 @@ var activities = map[string]func(status.ServiceStatus) bool{
 	"an absence":           func(s status.ServiceStatus) bool { return len(s.Absent) > 0 },
 	"a hold-down":          onAnyServer(func(s status.ServerStatus) bool { return s.Held.After(time.Now()) }),
 	"a slow start":         onAnyServer(func(s status.ServerStatus) bool { return s.InSlowStart }),
-	"an expiring command":  onAnyServer(func(s status.ServerStatus) bool { return s.Mark != nil && !s.Mark.Expires.IsZero() }),
+	"an expiring command":  onAnyServer(func(s status.ServerStatus) bool { return s.AdminState != nil && !s.AdminState.Expires.IsZero() }),
 }
 
 func onAnyServer(is func(status.ServerStatus) bool) func(status.ServiceStatus) bool {

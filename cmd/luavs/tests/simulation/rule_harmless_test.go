@@ -132,11 +132,11 @@ func (s *workshop) noteRedeclared(d *director, n server) {
 // An interrupted job does until its timeout. Otherwise a roll leaves nothing drained, but its director has to be there
 // to say so.
 func (w *world) mayHaveLeft(shown status.ServerStatus) bool {
-	if shown.Mark == nil {
+	if shown.AdminState == nil {
 		return false
 	}
 	isSomeoneAway := len(those(w.directors, (*director).isInTouch)) < len(w.directors)
-	return slices.ContainsFunc(append(slices.Clone(shown.OtherMarks), *shown.Mark), func(m model.Mark) bool {
+	return slices.ContainsFunc(append(slices.Clone(shown.OtherAdminStates), *shown.AdminState), func(m model.AdminState) bool {
 		if m.Owner.IsRunningRoll() {
 			return w.workshop.hasStopped || w.excuses(ownerAway, isSomeoneAway)
 		}

@@ -117,7 +117,7 @@ func (w *world) judgeSavedState() {
 	w.take(step{action: crash})
 	w.pass(settleTime)
 	w.judge()
-	for _, entry := range d.admin.Journal.Find(history.Query{Since: crashedAt}).Entries {
+	for _, entry := range d.admin.History.Find(history.Query{Since: crashedAt}).Entries {
 		if entry.Kind == history.Cleared {
 			w.locked(func() { w.violate(invisible, "%v reports this only because it has crashed: %s", d, entry.Text()) })
 		}

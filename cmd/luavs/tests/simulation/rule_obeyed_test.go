@@ -217,7 +217,7 @@ func (w *world) judgeObeyed(d *director, shown display) {
 		isDue := w.isWanted(d, n, shown) && w.is(n, healthy) && w.canServe(n) && !w.hasStaleVerdict(d, n)
 		isBack := rotation[n] > 0
 		if w.site.policy.isSelective {
-			isBack = shown.servers[n].Mark == nil
+			isBack = shown.servers[n].AdminState == nil
 		}
 		if isDue && !isBack {
 			w.violate(obeyed, "%v keeps %v out of rotation, although it is healthy and nobody wants that: %s, %s", d, n, shown.servers[n].State, shown.servers[n].Reason)

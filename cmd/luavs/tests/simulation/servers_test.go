@@ -213,7 +213,7 @@ func (d *director) simulateChecks(c config.Config) config.Config {
 			d.world.locked(func() { d.world.receiver.service = service.Name })
 		}
 		join := service.Join
-		service.Join = func(m model.Member) (model.Server, error) {
+		service.Join = func(m model.DynamicServer) (model.Server, error) {
 			s, err := join(m)
 			return simulate(s), err
 		}

@@ -1,0 +1,79 @@
+package callback
+
+import (
+	"fmt"
+	"hash/crc32"
+	"io"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine/store/identity"
+)
+
+// These limits keep a code hash cheap, even if each of many functions refers to a whole inventory.
+const (
+	maxHashedValues = 200
+	maxHashedTable  = 32
+)
+
+// A HashSubject is the Go value of a Lua object that stands for the same thing in each version of a policy.
+type HashSubject interface{ Subject() string }
+
+// CodeHashOf returns the code hash of a declaration's functions and settings. It follows captured variables and small
+// tables, the nearest first. The caller holds the VM lock.
+func CodeHashOf(values ...lua.LValue) identity.CodeHash {
+	code := crc32.NewIEEE()
+	for _, v := range values {
+		if f, isFunction := v.(*lua.LFunction); isFunction {
+			io.WriteString(code, HashOfCode(f))
+		}
+	}
+
+	all := crc32.NewIEEE()
+	queue := append([]lua.LValue{}, values...)
+	for i := 0; i < min(len(queue), maxHashedValues); i++ {
+		text, parts := outline(queue[i])
+		fmt.Fprintln(all, text, len(parts))
+		queue = append(queue, parts...)
+	}
+	return identity.CodeHash{Code: uint16(code.Sum32()), Values: uint16(all.Sum32())}
+}
+
+// outline returns what a value itself adds to a code hash, and the values that it refers to.
+func outline(v lua.LValue) (text string, parts []lua.LValue) {
+	switch v := v.(type) {
+	case *lua.LFunction:
+		if IsPolicyCode(v) {
+			text = HashOfCode(v)
+		}
+		for _, u := range v.Upvalues {
+			if u != nil {
+				parts = append(parts, u.Value())
+			}
+		}
+		return text, parts
+	case *lua.LTable:
+		return "", smallContent(v)
+	case *lua.LUserData:
+		if object, ok := v.Value.(HashSubject); ok {
+			return object.Subject(), nil
+		}
+	}
+	return plainText(v), nil
+}
+
+// smallContent returns the keys and values of a table, or nothing if it is large.
+func smallContent(t *lua.LTable) (content []lua.LValue) {
+	var keys []lua.LValue
+	for k, _ := t.Next(lua.LNil); k != lua.LNil; k, _ = t.Next(k) {
+		if len(keys) == maxHashedTable {
+			return nil
+		}
+		keys = append(keys, k)
+	}
+	sortKeys(keys)
+	for _, k := range keys {
+		content = append(content, k, t.RawGet(k))
+	}
+	return content
+}

@@ -1,0 +1,59 @@
+package host
+
+import (
+	"context"
+	"net"
+	"net/http"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/check"
+	"luavs/engine/config"
+)
+
+// A Mocks takes the place of the network, of programs, of files and of the environment while a policy is
+// tested. With one, nothing leaves the process.
+type Mocks struct {
+	HTTP http.RoundTripper
+
+	// Dial connects by "tcp" or "udp".
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+
+	// Call stands for any other function, such as "exec.run", with its arguments by name.
+	Call func(ctx context.Context, name string, fields map[string]string) (check.Reply, error)
+
+	// Simulate is set if the policy runs in a whole simulated daemon, and not in a policy test. It makes the checks and
+	// sources of a loaded policy ask the world. Its data.follow then does so too.
+	Simulate func(config.Config) config.Config
+
+	Env  func(name string) (value string, set bool)
+	Root string // the directory that stands for /
+
+	// Witness observes the policies that are loaded once it is set. It may be nil.
+	Witness *SimulationHooks
+}
+
+// A SimulatedConn is a connection of a [Mocks]. It is never encrypted.
+type SimulatedConn interface {
+	// Handshake returns why TLS would fail, or nil.
+	Handshake() error
+}
+
+const simulatedKey = "luavs.simulated"
+
+// MarkSimulated records that the policy of a VM lives in a [Mocks].
+func MarkSimulated(L *lua.LState) { L.G.Registry.RawSetString(simulatedKey, lua.LTrue) }
+
+// IsSimulated reports whether [MarkSimulated] was called. It is for readers that have no [Host].
+func IsSimulated(L *lua.LState) bool {
+	return L != nil && L.G.Registry.RawGetString(simulatedKey) == lua.LTrue
+}
+
+// File returns the file with an absolute path, or an error if the policy may not read it.
+func (h *Host) File(path string) (AllowedFile, error) {
+	file, err := h.Allow.File(path)
+	if h.Mocks != nil {
+		file.folder = h.Mocks.Root + file.folder
+	}
+	return file, err
+}
