@@ -2,6 +2,7 @@ package repo
 
 import (
 	"os/exec"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -9,12 +10,12 @@ import (
 
 // mayImport has the top-level folders, and the others that each may import.
 var mayImport = map[string][]string{
-	"cmd":      {"luaapi", "engine", "checks", "ipvs"},
-	"luaapi":   {"engine", "checks", "ipvs"},
-	"engine":   {"checks", "ipvs"},
-	"checks":   nil,
-	"ipvs":     nil,
-	"docs":     nil,
+	"cmd":      {"luaapi", "engine", "checks", "ipvs", "internal"},
+	"luaapi":   {"engine", "checks", "ipvs", "internal"},
+	"engine":   {"checks", "ipvs", "internal"},
+	"checks":   {"internal"},
+	"ipvs":     {"internal"},
+	"internal": nil,
 	"examples": nil,
 }
 
@@ -29,7 +30,7 @@ func topFolder(pkg string) (folder string, ours bool) {
 func fences() map[string][]string {
 	return map[string][]string{
 		"github.com/urfave/cli":           {"luavs/cmd/luavs/cli"},
-		"github.com/yuin/gopher-lua":      {"luavs/luaapi"},
+		"github.com/yuin/gopher-lua":      {"luavs/luaapi", "luavs/internal/testkit"},
 		"layeh.com/gopher-luar":           {"luavs/luaapi"},
 		"github.com/mdlayher/netlink":     {"luavs/ipvs", "luavs/engine/ha/vrrp", "luavs/cmd/luavs/doctor"},
 		"github.com/hashicorp/serf":       {"luavs/engine/pool/discovery"},
@@ -54,57 +55,136 @@ func fences() map[string][]string {
 	}
 }
 
-// testOnly are packages that only tests import. They may import the packages that they test.
-var testOnly = []string{
-	"luavs/checks/bench",
-	"luavs/internal/testkit/checktest",
-	"luavs/internal/testkit/servertest",
-	"luavs/internal/testkit/servertest",
-	"luavs/internal/testkit/hosttest",
-	"luavs/internal/testkit/registrytest",
-	"luavs/cmd/luavs/tests/compat",
-	"luavs/docs",
-	"luavs/internal/testkit/servertest",
-	"luavs/internal/testkit/etcdtest",
-	"luavs/internal/testkit/ipvstest",
-	"luavs/examples",
-	"luavs/internal/testkit/ipvstest",
-	"luavs/internal/testkit/fieldtest",
-	"luavs/internal/testkit/policytest",
-	"luavs/internal/testkit/recorded",
-	"luavs/internal/testkit/luatest",
-	"luavs/internal/testkit/luatest",
+// isForTests reports whether a package serves only tests and benchmarks. It may then import what it tests.
+func isForTests(pkg string) bool {
+	isTestFolder := func(name string) bool { return name == "testkit" || name == "tests" || name == "bench" }
+	return slices.ContainsFunc(strings.Split(pkg, "/"), isTestFolder)
 }
 
-func TestImportsPointDown(t *testing.T) {
+// A folderImports has, for each child of one folder, the other children that it imports, and one import that shows it.
+// The folder's own package counts as a child.
+type folderImports map[string]map[string]string
+
+// importsByFolder returns the imports between the children of each folder of the product.
+func importsByFolder(imports map[string][]string) map[string]folderImports {
+	all := map[string]folderImports{}
+	for pkg, imported := range imports {
+		for _, other := range imported {
+			if _, isOurs := topFolder(other); !isOurs || isForTests(pkg) {
+				continue
+			}
+			folder := pkg
+			for !hasPrefix(other, []string{folder}) {
+				folder = path.Dir(folder)
+			}
+			from, to := childOf(folder, pkg), childOf(folder, other)
+			if all[folder] == nil {
+				all[folder] = folderImports{}
+			}
+			if all[folder][from] == nil {
+				all[folder][from] = map[string]string{}
+			}
+			all[folder][from][to] = pkg + " imports " + other
+		}
+	}
+	return all
+}
+
+// childOf returns the child of a folder that contains a package, or the folder if that is the package.
+func childOf(folder, pkg string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(pkg, folder), "/"), "/")
+	return path.Join(folder, name)
+}
+
+// route returns the imports that lead from one child to another, or nil.
+func (f folderImports) route(from, to string, seen map[string]bool) []string {
+	seen[from] = true
+	for next, example := range f[from] {
+		if next == to {
+			return []string{example}
+		}
+		if seen[next] {
+			continue
+		}
+		if rest := f.route(next, to, seen); rest != nil {
+			return append([]string{example}, rest...)
+		}
+	}
+	return nil
+}
+
+// cycles describes each child of a folder that its own imports lead back to.
+func cycles(imports map[string][]string) (all []string) {
+	for _, children := range importsByFolder(imports) {
+		for child := range children {
+			if route := children.route(child, child, map[string]bool{}); route != nil {
+				all = append(all, child+": "+strings.Join(route, ", and "))
+			}
+		}
+	}
+	return all
+}
+
+// The compiler forbids only cycles between packages. This rule keeps whole folders in layers, at every depth.
+func TestTheChildrenOfEveryFolderImportOneWay(t *testing.T) {
+	for _, cycle := range cycles(packages(t)) {
+		t.Errorf("imports lead back to %s", cycle)
+	}
+}
+
+func TestACycleBetweenFoldersIsFound(t *testing.T) {
+	imports := map[string][]string{
+		"luavs/engine/pool/roster":    {"luavs/engine/health/server"},
+		"luavs/engine/health/monitor": {"luavs/engine/pool/override", "luavs/engine/health/server"},
+	}
+	if found := cycles(imports); len(found) != 2 {
+		t.Errorf("got the cycles %q, want one for pool and one for health", found)
+	}
+}
+
+func TestTheTopLevelFoldersKeepTheirOrder(t *testing.T) {
 	for pkg, imports := range packages(t) {
 		from, _ := topFolder(pkg)
 		allowed, known := mayImport[from]
 		if !known {
 			t.Errorf("%s belongs below one of the existing top-level folders", pkg)
 		}
-		if hasPrefix(pkg, testOnly) {
+		if isForTests(pkg) {
 			continue
 		}
 		for _, imp := range imports {
-			if to, ours := topFolder(imp); ours && to != from && !slices.Contains(allowed, to) {
+			to, ours := topFolder(imp)
+			if ours && to != from && !slices.Contains(allowed, to) {
 				t.Errorf("%s must not import %s: imports point down", pkg, imp)
 			}
-			if hasPrefix(imp, testOnly) {
+			if ours && isForTests(imp) {
 				t.Errorf("%s must not import %s: it is for tests", pkg, imp)
 			}
 		}
 	}
 }
 
-// Policies make values of package model, and only the daemon and its simulations need the engine that runs them.
-func TestPoliciesDoNotDependOnTheEngine(t *testing.T) {
-	out, err := exec.Command("go", "list", "-deps", "luavs/luaapi").Output()
-	if err != nil {
-		t.Fatalf("go list: %v", err)
-	}
-	if slices.Contains(strings.Fields(string(out)), "luavs/engine") {
-		t.Error("luavs/luaapi must not depend on luavs/engine")
+// apart has packages that must not depend on certain others, even indirectly, although the order of folders allows it.
+var apart = map[string][]string{
+	// Policies make values of package model, and only the daemon and its simulations need the loop that runs them.
+	"luavs/luaapi/policy": {"luavs/engine/control"},
+
+	// The vocabulary and the interpreter know nothing of a cluster.
+	"luavs/engine/model":  {"luavs/engine/ha/cluster", "go.etcd.io/etcd/client/v3"},
+	"luavs/luaapi/lua/vm": {"luavs/engine/model", "go.etcd.io/etcd/client/v3"},
+}
+
+func TestPackagesStayApart(t *testing.T) {
+	for pkg, forbidden := range apart {
+		out, err := exec.Command("go", "list", "-deps", pkg).Output()
+		if err != nil {
+			t.Fatalf("go list: %v", err)
+		}
+		for dependency := range strings.FieldsSeq(string(out)) {
+			if slices.Contains(forbidden, dependency) {
+				t.Errorf("%s must not depend on %s", pkg, dependency)
+			}
+		}
 	}
 }
 
@@ -125,7 +205,7 @@ func TestOthersModulesStayBehindTheirFences(t *testing.T) {
 func TestChosenModulesAreUsed(t *testing.T) {
 	var used []string
 	for pkg, imports := range packages(t) {
-		if !hasPrefix(pkg, testOnly) {
+		if !isForTests(pkg) {
 			used = append(used, imports...)
 		}
 	}
