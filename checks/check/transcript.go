@@ -1,10 +1,3 @@
-// Package transcript shows what a health check sends and receives, for luavs try --verbose. The format is that of
-// curl -v: a line begins with > for what is sent, < for what is received, and * for a remark.
-//
-// Whatever a check sends may be a secret, so only its structure is shown; see package secret. Everything is
-// escaped, so a server cannot control the terminal.
-//
-// Recording a transcript never changes the result of a check.
 package check
 
 import (
@@ -21,6 +14,14 @@ import (
 
 	"luavs/internal/secret"
 )
+
+// This file shows what a health check sends and receives, for luavs try --verbose. The format is that of curl -v: a
+// line begins with > for what is sent, < for what is received, and * for a remark.
+//
+// Whatever a check sends may be a secret, so only its structure is shown; see package secret. Everything is escaped, so
+// a server cannot control the terminal.
+//
+// Recording a transcript never changes the result of a check.
 
 // maxShown is how many bytes are shown of one response.
 const maxShown = 2 << 10

@@ -1,4 +1,3 @@
-// Package capability passes the capabilities of a daemon without root (capabilities(7)) to its own child processes.
 package program
 
 import (
@@ -6,6 +5,8 @@ import (
 
 	"golang.org/x/sys/unix"
 )
+
+// This file passes the capabilities of a daemon without root (capabilities(7)) to its own child processes.
 
 // InheritableCapabilities returns the capabilities that such a daemon must name in [syscall.SysProcAttr.AmbientCaps]. A
 // thread that has started a program for a policy no longer passes on any, and the child may be forked from such a

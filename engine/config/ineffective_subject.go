@@ -1,7 +1,3 @@
-// Package ineffective has the table of settings that a policy may contain, but that do nothing, or not what they say,
-// with its other settings. luavs check and the status both show its hints.
-//
-// Its functions are pure. A combination that can be an error without breaking a released policy is one, and is not here.
 package config
 
 import (
@@ -13,6 +9,12 @@ import (
 	"luavs/internal/textfmt"
 	"luavs/ipvs/hostcheck"
 )
+
+// This file has the table of settings that a policy may contain, but that do nothing, or not what they say, with its
+// other settings. luavs check and the status both show its hints.
+//
+// Its functions are pure. A combination that can be an error without breaking a released policy is one, and is not
+// here.
 
 // A HintDirector is what the table needs to know of the machine.
 type HintDirector struct {

@@ -1,5 +1,3 @@
-// Package pause finds the jobs, remedies, windows and notifiers that an operator names, and reports their pauses in the
-// status and the event history. The pauses themselves belong to each [model.PauseSwitch].
 package jobs
 
 import (
@@ -12,6 +10,9 @@ import (
 	"luavs/engine/status"
 	"luavs/internal/textfmt"
 )
+
+// This file finds the jobs, remedies, windows and notifiers that an operator names, and reports their pauses in the
+// status and the event history. The pauses themselves belong to each [model.PauseSwitch].
 
 // maxListed is how many targets an error names.
 const maxListed = 20

@@ -5,6 +5,11 @@ import (
 	"time"
 )
 
+// This file has the rules for a server that several owners drain or keep in maintenance: which admin state is in
+// effect, and which admin states a resume ends.
+//
+// A server is out of rotation while any owner has an admin state on it.
+
 // An AdminStateSet has the admin states of one server, one for each owner. The first is in effect: it determines the
 // state, the reason and the deadline. The commands of operators and the policy come first, from newest to oldest, then
 // the admin states of service discovery, and then those of windows. An AdminStateSet never changes, so views may share

@@ -4,12 +4,13 @@
 //
 // The main types are:
 //
-//   - [config.Config], which is everything that a policy declares;
+//   - [Service], [Server] and [Check], which a policy declares;
 //   - [ServiceView], [ServerView] and [Event], which are the snapshots that a policy sees;
 //   - [Handle], through which the code of a policy calls its loop;
 //   - [SavedService], which is the state that survives a restart;
-//   - [problem.Problem], which is something that needs an operator's attention.
+//   - [Health], which counts the results of a check by rise and fall (health*.go);
+//   - [AdminState] and [Override], which operators and policies set for a server.
 //
-// Configs, views and saved states are immutable once they have been handed over, so any goroutine may read them.
-// The package has no state of its own, and must not import package engine or any package that acts for a loop.
+// Declarations, views and saved states are immutable once they have been handed over, so any goroutine may read them.
+// The package has no state of its own, and its functions are pure.
 package model

@@ -8,7 +8,7 @@ import (
 
 // pinLocalServer handles a VRRP backup director that is also a real server. With direct routing or a tunnel, the
 // packets that the master forwards to it are still addressed to the virtual IP (VIP), so the local IPVS would balance
-// them a second time. The rule therefore selects the local server for all new connections, and package vrrppin
+// them a second time. The rule therefore selects the local server for all new connections, and package localnode
 // enforces that. The server's health does not matter, because the master has already chosen it.
 func pinLocalServer(s Service, r Rotation) Rotation {
 	if len(s.BackupAt) == 0 {

@@ -1,8 +1,3 @@
-// Package coldstart remembers what a virtual server was before a start with an empty table, as after a reboot or a
-// restart of the proxy. A closure stops all servers too, so its end is treated like such a start.
-//
-// Anything may have happened during the stop, so none of this gives a server clients. It only lets a quorum continue
-// that the first results confirm, and tells an outage from a new virtual server that nobody uses yet.
 package rotation
 
 import (
@@ -12,6 +7,12 @@ import (
 
 	"luavs/engine/model"
 )
+
+// This file remembers what a virtual server was before a start with an empty table, as after a reboot or a restart of
+// the proxy. A closure stops all servers too, so its end is treated like such a start.
+//
+// Anything may have happened during the stop, so none of this gives a server clients. It only lets a quorum continue
+// that the first results confirm, and tells an outage from a new virtual server that nobody uses yet.
 
 // patience is how long a virtual server may be without a server after the start, before that counts as an outage.
 const patience = time.Minute

@@ -9,6 +9,11 @@ import (
 	"luavs/ipvs/plan"
 )
 
+// The files last_decision*.go record the decisions of policy functions, and derive from the last good one which servers
+// get clients while the function fails.
+//
+// A healthy server that the function passed over gets no clients.
+
 // RecordDecision returns the record of a decision that was made for a view. Before is the previous record, or nil.
 func RecordDecision(before *model.DecisionRecord, v *model.ServiceView, d model.Decision, at time.Time) *model.DecisionRecord {
 	r := &model.DecisionRecord{At: at, Quorum: d.Quorum, Problem: d.Problem, Choices: choices(v, d.Members), Floor: d.Floor}

@@ -1,12 +1,10 @@
-// Package state saves what must survive a restart of the daemon: the services that it owns, the
-// state of their servers, the values that policies put into the module store, and the last good
-// version of each policy file.
+// Package store saves what must survive a restart of the daemon: the services that it owns, the state of their servers,
+// the values that policies put into the module store, and the last good version of each policy file.
 //
 // # The file
 //
-// A [Store] has its own directory with three files. The daemon that uses the directory holds a lock
-// on the file lock, which contains its process ID. The file key has the 32 random bytes of
-// [secret.Key]. state.db is a bbolt file:
+// A [Store] has its own directory with three files. The daemon that uses the directory holds a lock on the file lock,
+// which contains its process ID. The file key has the 32 random bytes of [secret.Key]. state.db is a bbolt file:
 //
 //	meta      format                 "luavs 1"
 //	meta      checksum               of all other entries; missing before 0.3.0
@@ -35,7 +33,7 @@
 //
 // # Guarantees
 //
-// The process may be killed at any moment: the file then has either all changes of a write, or
-// none. If a write fails, the daemon keeps running. The Store keeps all changes in memory, retries, and
-// returns the reason from [Store.Problem] until a write succeeds.
+// The process may be killed at any moment: the file then has either all changes of a write, or none. If a write fails,
+// the daemon keeps running. The Store keeps all changes in memory, retries, and returns the reason from [Store.Problem]
+// until a write succeeds.
 package store

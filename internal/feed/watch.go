@@ -1,7 +1,7 @@
 // Package feed runs functions that watch something outside, such as a registry, and passes their values to readers.
 //
 // A failed function is restarted with backoff and jitter. It never waits for a reader: a slow reader gets only the
-// latest value. The package imports no other package of LuaVS, so all that retry can use its [Backoff].
+// latest value. Whatever retries can use its [Backoff].
 //
 // An error never hides the value before it from a reader.
 package feed

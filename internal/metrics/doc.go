@@ -1,7 +1,6 @@
 // Package metrics writes metrics in the text format of Prometheus
-// (https://prometheus.io/docs/instrumenting/exposition_formats/), and has a [Registry] for the
-// metrics that policies define.
+// (https://prometheus.io/docs/instrumenting/exposition_formats/), and has a [Registry] for the metrics that policies
+// define.
 //
-// The methods of a Registry may be called from any goroutine. The package imports no other
-// package of the project.
+// The methods of a Registry may be called from any goroutine.
 package metrics

@@ -1,10 +1,9 @@
-// Package hint says which clients get no service, or lose it when one of several servers leaves, and what
-// an operator can do about it.
+// Package hostcheck says which clients get no service, or lose it when one of several servers leaves, and what an
+// operator can do about it.
 //
-// A server leaves by weight 0, while it drains or rests, or is removed at once. Where its clients go
-// then depends on the scheduler, on persistence, and on two variables of net.ipv4.vs which only the
-// operator may set, because they apply to all services of the machine.
+// A server leaves by weight 0, while it drains or rests, or is removed at once. Where its clients go then depends on
+// the scheduler, on persistence, and on two variables of net.ipv4.vs which only the operator may set, because they
+// apply to all services of the machine.
 //
-// Its functions are pure, but for those that read variables. It must not import another package of the
-// engine.
+// Its functions are pure, but for those that read variables.
 package hostcheck

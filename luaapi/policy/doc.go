@@ -1,4 +1,4 @@
-// Package luaapi loads policy files. It turns them into declarations for the engine, and provides the Lua functions and
+// Package policy loads policy files. It turns them into declarations for the engine, and provides the Lua functions and
 // objects that policies use.
 //
 // # Where to find things
@@ -23,23 +23,18 @@
 //	directors*       vrrp, announce, their tracked checks, share, and which director is in charge
 //	window*          maintenance windows
 //	follow*          data.follow, which rolls back the declarations of an invalid item (see internal/undo)
-//	library*         loads the parts of LuaVS that are written in Lua, from the directory lib
+//	library*         loads the parts of LuaVS that are written in Lua, from luaapi/lib
 //	remedy*, roll*   the Go functions behind lib/remedy.lua and lib/roll.lua
 //	api.go           a few types and helpers for the packages that load and test policies
 //
-// A feature that needs only a callback.Env has a package of its own: internal/jobs implements every, cron, after,
-// file.watch, spawn, wait and sleep, internal/alerts implements alert, and internal/sources the module source. Package
-// checkspec reads the fields of each kind of check, stdlib has modules such as http and json, and ipvslib has the module
-// ipvs. The directory stubs has the type definitions for editors.
-//
-// The tests of checks, of the library and of running policies are in internal/tests. They share the fixture
-// internal/policytest with the tests in this directory.
+// A feature that needs only a callback.Env has a package of its own in luaapi/modules. The tests of checks, of the
+// library and of running policies are in luaapi/tests.
 //
 // # Conventions
 //
 // A function with the signature of a lua.LGFunction implements a Lua function. It reads its arguments from the Lua
-// stack, pushes its results, and returns their number. Its comment shows the call as Lua code writes it.
-// L.RaiseError raises a Lua error and does not return.
+// stack, pushes its results, and returns their number. Its comment shows the call as Lua code writes it. L.RaiseError
+// raises a Lua error and does not return.
 //
 // # Guarantees
 //
@@ -52,8 +47,4 @@
 // The VM lock (package vm) guards all Lua values, and vm.Wait releases it. A Go function therefore reads its Lua
 // arguments before it waits, and creates Lua values only afterwards. The state of servers belongs to the engine, and
 // Lua code sees immutable snapshots of it, which are called views.
-//
-// # Imports
-//
-// This package must not import luaapi/reload or anything in cmd. The packages that it uses must not import luaapi.
 package policy

@@ -2,7 +2,7 @@ package policy
 
 import lua "github.com/yuin/gopher-lua"
 
-// This file gives the tests in package luaapi_test the private names that they need. They cannot be in package luaapi,
+// This file gives the tests in package policy_test the private names that they need. They cannot be in package policy,
 // because their fixture, policytest, imports it.
 
 const (

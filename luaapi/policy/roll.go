@@ -11,7 +11,7 @@ import (
 )
 
 // roll implements roll {...}, a rolling update that drains, updates and resumes the servers of a virtual server in
-// turn. Its steps are in lib/roll.lua, the job around them is in lib/roll, and package rolling has its rules.
+// turn. Its steps are in lib/roll.lua, the job around them is in lib/roll, and package rollout has its rules.
 func (ld *loader) roll(L *lua.LState) int {
 	const name = "roll.job"
 	implementation := runLibrary(L, name, lua.LString(name), ld.internals(L))[0]

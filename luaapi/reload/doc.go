@@ -24,6 +24,4 @@
 //
 // Only [Set.Start], and then the goroutine of [Set.Run], changes which policies are active. Other goroutines send it
 // requests (request.go), or read what it has published (problems.go).
-//
-// This package connects luaapi with the engine. Only the packages in cmd may import it.
 package reload

@@ -35,7 +35,7 @@ func (w *world) runCheckCode(
 }
 
 // A runOfCheck is a context that is derived from that of a check, and ends with the same error. Package context would
-// report a timeout from package owntime as a cancellation, which takes no server down.
+// report a timeout from package pausable as a cancellation, which takes no server down.
 type runOfCheck struct {
 	context.Context
 	check context.Context

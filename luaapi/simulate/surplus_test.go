@@ -87,7 +87,7 @@ t:load "p.lua" t:wait "10s"`
 	})
 	t.Run("keepalived", func(t *testing.T) {
 		// The block url is a callable table, because url is also a module.
-		// TestASurplusArgumentOfKeepalivedsURLIsAnError in package luaapi covers it.
+		// TestASurplusArgumentOfKeepalivedsURLIsAnError in package policy covers it.
 		words := slices.DeleteFunc(stubs["keepalived.d.lua"], func(f stubbedFunction) bool { return f.name == "url" })
 		policy := `require "keepalived" after(0, function()` + pausedCallsOf(words) + "end)"
 		expectReports(t, runStory(t, policy, play), "p.lua", 2, words)

@@ -27,7 +27,7 @@ func readReadme(t *testing.T) string {
 }
 
 // pagesWithPolicies returns the text of the README and of the manual's pages, by name. It omits the two pages whose Lua
-// examples are not policies: package luaapi runs the scripts of the first, and package rehearse the tests of the second.
+// examples are not policies: package policy runs the scripts of the first, and package simulate the tests of the second.
 // It also omits the one test among the examples of the guide.
 func pagesWithPolicies(t *testing.T) map[string]string {
 	pages := map[string]string{"README": readReadme(t)}

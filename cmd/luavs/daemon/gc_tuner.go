@@ -7,6 +7,11 @@ import (
 	"time"
 )
 
+// The files gc_*.go give the garbage collector of the daemon a minimum heap, and the memory limit of its control group.
+// The environment variables GOGC and GOMEMLIMIT come first: a setting that the operator made is never changed.
+//
+// The settings belong to the whole process.
+
 // readLimitEvery is how often the memory limit of the control group is read.
 const readLimitEvery = 5 * time.Second
 

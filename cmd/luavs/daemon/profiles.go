@@ -8,7 +8,7 @@ import (
 // profiles serves Go's profiles. It leaves out the command line, which may contain secrets.
 //
 // Importing pprof also adds its routes to [http.DefaultServeMux], which the daemon never serves. Other programs may, so
-// the import does not belong in the public package admin.
+// the import does not belong in package api.
 func profiles() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/debug/pprof/", pprof.Index)

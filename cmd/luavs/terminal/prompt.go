@@ -1,8 +1,3 @@
-// Package prompt is the interactive prompt of luavs eval, on the line editor of golang.org/x/term.
-//
-// Its history is never written to disk, because code may hold secrets.
-//
-// The terminal is in raw mode only while the user types.
 package terminal
 
 import (
@@ -18,6 +13,12 @@ import (
 
 	"golang.org/x/term"
 )
+
+// This file is the interactive prompt of luavs eval, on the line editor of golang.org/x/term.
+//
+// Its history is never written to disk, because code may hold secrets.
+//
+// The terminal is in raw mode only while the user types.
 
 // A Language is what the prompt needs to know about the code that is typed.
 type Language struct {

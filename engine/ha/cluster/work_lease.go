@@ -1,11 +1,12 @@
-// Package lease times the records in which a director tells the others that it is running a job or a repair. Such a record
-// counts only while it is renewed, so no crash or rollback can block that work for long.
 package cluster
 
 import (
 	"sync"
 	"time"
 )
+
+// This file times the records in which a director tells the others that it is running a job or a repair. Such a record
+// counts only while it is renewed, so no crash or rollback can block that work for long.
 
 const (
 	// workLeaseTime is how long a lease is held after a renewal. Directors of all releases must agree on it.

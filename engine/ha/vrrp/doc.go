@@ -21,6 +21,4 @@
 // A lone director keeps its VIPs when the daemon exits, because they have a lifetime only while another director is
 // known. So does a master whose backups are ineligible (instance_last_resort.go). If the daemon itself forwards the
 // clients, the VIPs always have a lifetime; see [Forwarder].
-//
-// The package must not import the engine.
 package vrrp

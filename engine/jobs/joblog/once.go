@@ -8,7 +8,7 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-// This file accounts for the runs of a job with once, which stay due until package once has decided on them.
+// This file accounts for the runs of a job with once, which stay due until a [JobClaim] has decided on them.
 
 // electionTime is how long such a run waits for a director in charge, even without catch_up.
 const electionTime = time.Minute

@@ -1,11 +1,3 @@
-// Package once decides which director begins a run of a job with once = true.
-//
-// Every director keeps the job's schedule. The one in charge claims a run in the shared records before it begins, and
-// the others keep that run due until they see the claim. Whoever takes over can therefore make it up. A director that
-// may have missed a claim never does so, because a reported loss does less harm than a second run.
-//
-// Each director also says what it does with the job, in a record of its own. That keeps runs on different directors
-// from overlapping, and brings their results to the others.
 package joblog
 
 import (
@@ -17,6 +9,15 @@ import (
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
+
+// This file decides which director begins a run of a job with once = true.
+//
+// Every director keeps the job's schedule. The one in charge claims a run in the shared records before it begins, and
+// the others keep that run due until they see the claim. Whoever takes over can therefore make it up. A director that
+// may have missed a claim never does so, because a reported loss does less harm than a second run.
+//
+// Each director also says what it does with the job, in a record of its own. That keeps runs on different directors
+// from overlapping, and brings their results to the others.
 
 const (
 	// TurnPoll is how often to call [JobClaim.Decide] for a run that has to wait.

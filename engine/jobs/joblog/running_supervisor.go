@@ -1,5 +1,3 @@
-// Package running is the engine's side of the work of policies: their running and pending functions. The policy owns
-// that work. This package tells it of reloads and stops, and reports what they have interrupted.
 package joblog
 
 import (
@@ -10,6 +8,9 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 )
+
+// This file is the engine's side of the work of policies: their running and pending functions. The policy owns that
+// work. A [Supervisor] tells it of reloads and stops, and reports what they have interrupted.
 
 // maxInStatus is how many functions the status lists for each policy.
 const maxInStatus = 1000

@@ -1,4 +1,4 @@
-// Package rolling has the rules of a rolling update: which server is next, whether it may go now, when it has
+// Package rollout has the rules of a rolling update: which server is next, whether it may go now, when it has
 // recovered, and when the roll must stop. The command "luavs roll" and the roll job of a policy both follow them.
 //
 // Those two drivers do the draining, updating and waiting. A driver calls [Roll.Claim], and then for each batch:
@@ -7,8 +7,8 @@
 //  2. calls [Roll.BeginUpdate] once it has drained, and updates it;
 //  3. calls [Roll.EndUpdate], resumes it, and waits for [Roll.HasRecovered].
 //
-// All answers come from the status that was last passed to [Roll.Observe].
-// A machine is a list of servers: one of the rolled virtual server, followed by those that are drained with it.
+// All answers come from the status that was last passed to [Roll.Observe]. A machine is a list of servers: one of the
+// rolled virtual server, followed by those that are drained with it.
 package rollout
 
 import (

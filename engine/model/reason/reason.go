@@ -1,4 +1,4 @@
-// Package why lists the rules that can make a server anything else than up and in rotation at its declared weight.
+// Package reason lists the rules that can make a server anything else than up and in rotation at its declared weight.
 //
 // The code that applies a rule returns that rule's [Reason], and the status and all displays only pass it on. To add a
 // rule, add a row to reasons.go, and return it from the code that decides.

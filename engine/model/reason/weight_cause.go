@@ -1,5 +1,6 @@
-// Package reweight names the causes for which the weight of a server changes without a command.
 package reason
+
+// This file names the causes for which the weight of a server changes without a command.
 
 // A WeightCause says why a server that stays up has a new weight.
 type WeightCause uint8

@@ -3,7 +3,7 @@ package override
 import "slices"
 
 // This file reconciles the local commands with the shared records. Each local change is published immediately, and
-// package share resolves conflicts, so a shared record normally replaces the local one. The local one is published if
+// package cluster resolves conflicts, so a shared record normally replaces the local one. The local one is published if
 // the shared record is missing or was invalidated elsewhere, or if it has changed while this director did not share.
 
 // allKeys returns the keys that have a command here or on other directors, sorted.

@@ -1,5 +1,3 @@
-// Package departed remembers who a server was, for the events that follow its removal, such as the end of its drain.
-// Those can come after a restart, in another policy, or when its virtual server is gone too.
 package roster
 
 import (
@@ -12,6 +10,9 @@ import (
 	"luavs/engine/model/history"
 	"luavs/ipvs"
 )
+
+// This file remembers who a server was, for the events that follow its removal, such as the end of its drain. Those can
+// come after a restart, in another policy, or when its virtual server is gone too.
 
 // DepartedRetention is how long an identity is kept after it was added or renewed. That covers the delay with which the
 // problems of a server are resolved, also after a restart.

@@ -1,4 +1,3 @@
-// Package urgency orders real servers and selects their reasons for "luavs status" and "luavs top".
 package summary
 
 import (
@@ -8,6 +7,8 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
+
+// This file orders real servers and selects their reasons for "luavs status" and "luavs top".
 
 // An urgency says how soon the operator should see a server.
 type urgency int

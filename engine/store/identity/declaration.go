@@ -1,4 +1,4 @@
-// Package continuity decides which declaration of a policy continues which after an edit:
+// Package identity decides which declaration of a policy continues which after an edit:
 //
 // A declaration continues the one with its name. Without a name, it continues the one with the same trigger and scope.
 // Unchanged code, and then order, only break a tie.

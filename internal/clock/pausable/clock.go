@@ -1,4 +1,4 @@
-// Package owntime keeps the time in which code waits for its own policy out of that code's timeouts.
+// Package pausable keeps the time in which code waits for its own policy out of that code's timeouts.
 //
 // The Lua of a policy runs one task at a time. A task that waits for its turn pauses the [Clock] of its context, which
 // postpones each timeout from [WithTimeout]. However busy the policy is, a server thus gets its whole timeout: it

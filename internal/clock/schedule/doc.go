@@ -1,7 +1,5 @@
 // Package schedule says when things are due, and has what is due in order.
 //
-// A [Queue] belongs to one loop, which alone calls it: it has no goroutine, and fires only when
-// [Queue.FireDue] is called. [Runs] spreads the runs of many checks over their interval.
-//
-// The package must not know what is due, nor import another one of the engine but model.
+// A [Queue] belongs to one loop, which alone calls it: it has no goroutine, and fires only when [Queue.FireDue] is
+// called. [Runs] spreads the runs of many checks over their interval.
 package schedule

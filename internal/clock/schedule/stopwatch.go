@@ -1,7 +1,8 @@
-// Package stopwatch adds up the time during which a condition holds.
 package schedule
 
 import "time"
+
+// This file adds up the time during which a condition holds.
 
 // A Stopwatch is a value, so a copy can be read later and in another goroutine. The zero Stopwatch is stopped at zero.
 type Stopwatch struct {

@@ -1,5 +1,3 @@
-// Package quiet decides when a check or a job reads files that have changed. A shell empties a file before it writes it,
-// and git and editors delete it first, so the first change is too early.
 package filewatch
 
 import (
@@ -7,6 +5,9 @@ import (
 
 	"luavs/internal/clock/schedule"
 )
+
+// This file decides when a check or a job reads files that have changed. A shell empties a file before it writes it,
+// and git and editors delete it first, so the first change is too early.
 
 // maxWait limits the wait for a file that changes all the time, such as a log.
 const maxWait = 500 * time.Millisecond

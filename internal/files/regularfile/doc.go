@@ -1,6 +1,4 @@
 // Package regularfile reads files of limited size that users name.
 //
 // It never waits: a named pipe without a writer, a device or a directory is an error.
-//
-// It imports no other package of LuaVS.
 package regularfile

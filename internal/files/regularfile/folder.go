@@ -13,6 +13,11 @@ import (
 	"sync"
 )
 
+// This file reads files in the directory of a policy, such as server lists and shared code.
+//
+// A [Folder] gives access to this directory and those below it, and to nothing outside: neither by path nor by symbolic
+// link. It remembers which files were requested, found or not, so that a change of one of them reloads the policy.
+
 const (
 	// MaxFolderFileSize is the size of the largest file that is read, in bytes.
 	MaxFolderFileSize = 4 << 20

@@ -1,5 +1,4 @@
 // Package textfile reads texts as Windows, spreadsheets and older editors save them.
 //
-// It changes a text only where its meaning is certain, and opens no file. It imports no other package
-// of LuaVS.
+// It changes a text only where its meaning is certain, and opens no file.
 package textfile

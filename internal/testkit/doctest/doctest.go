@@ -1,13 +1,12 @@
-// Package docs gives the project's tests access to the manual. It is for those tests only:
-// it is not part of the Go API of LuaVS, and may change in any release.
+// Package doctest gives the project's tests access to the manual.
 //
-// A test finds a part of a page by a named marker, so that headings and prose can be
-// rewritten freely. A marker is an HTML comment on a line of its own:
+// A test finds a part of a page by a named marker, so that headings and prose can be rewritten freely. A marker is an
+// HTML comment on a line of its own:
 //
 //	<!-- test: name -->
 //
-// It marks the code block, table or paragraph that follows it. To mark more than that,
-// close the range with a second comment:
+// It marks the code block, table or paragraph that follows it. To mark more than that, close the range with a second
+// comment:
 //
 //	<!-- end: name -->
 package doctest

@@ -1,4 +1,4 @@
-// Package fieldtest runs table tests of the functions that read [args.Fields]. Only tests import it.
+// Package fieldtest runs table tests of the functions that read [args.Fields].
 package fieldtest
 
 import (

@@ -9,6 +9,11 @@ import (
 	"luavs/ipvs"
 )
 
+// The files notation*.go read and write IPVS tables in a short notation, for tests of the engine.
+//
+// "1 wrr: 1=3 2=0" is the service tcp 10.0.0.1:80 with the destinations 192.168.0.1:80 of weight 3 and 192.168.0.2:80
+// of weight 0.
+
 // Table parses services, one on each line. A letter after a weight is the forwarding method: l is
 // local, d is direct routing, none is NAT.
 func Table(text string) ipvs.Table {

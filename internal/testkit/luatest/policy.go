@@ -1,4 +1,3 @@
-// Package envtest has a fake policy for the tests of features that work with a [callback.Env].
 package luatest
 
 import (
@@ -13,6 +12,8 @@ import (
 	"luavs/luaapi/bind/callback"
 	"luavs/luaapi/bind/host"
 )
+
+// This file has a fake policy for the tests of features that work with a [callback.Env].
 
 // A Policy records what a feature declares. It has the standard modules, and no engine.
 type Policy struct {

@@ -1,4 +1,4 @@
-// Package policytest is the fixture for tests that load a whole policy, in luaapi and in luaapi/internal/tests.
+// Package policytest is the fixture for tests that load a whole policy, as in luaapi/policy and luaapi/tests.
 //
 // [Load] returns what a policy declares, and [LoadError] says why it is rejected. [WithActivePolicy] runs it in a real
 // engine, in virtual time:
@@ -9,6 +9,6 @@
 //		l.ExpectMembers("after a failure", "192.168.0.2:80*1")
 //	})
 //
-// This package imports luaapi, so a test in that directory must be in package luaapi_test to use it. A helper that
-// only one package needs belongs with the tests of that package.
+// A test in luaapi/policy must be in package policy_test to use it. A helper that only one package needs belongs with
+// the tests of that package.
 package policytest

@@ -1,4 +1,3 @@
-// Package filetest changes files for tests, by commands like those of a shell.
 package servertest
 
 import (
@@ -7,6 +6,8 @@ import (
 	"strings"
 	"testing"
 )
+
+// This file changes files for tests, by commands like those of a shell.
 
 // A Tree is a directory whose files a test changes.
 type Tree struct {

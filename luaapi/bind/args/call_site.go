@@ -1,7 +1,3 @@
-// Package callsite distinguishes the arguments that are written in a Lua call from those that Lua adds. If the last
-// argument is another call or "...", Lua passes all of its values, so a function can receive more arguments than the
-// author sees in the line. A Go function cannot tell these apart on its stack, so the package reads the caller's
-// bytecode.
 package args
 
 import (
@@ -12,6 +8,10 @@ import (
 	"luavs/luaapi/lua/bytecode"
 	"luavs/luaapi/lua/vm"
 )
+
+// This file distinguishes the arguments that are written in a Lua call from those that Lua adds. If the last argument
+// is another call or "...", Lua passes all of its values, so a function can receive more arguments than the author sees
+// in the line. A Go function cannot tell these apart on its stack, so it reads the caller's bytecode.
 
 // A CallSite describes the source text that calls the running Go function. It is the zero value if there is no such text,
 // as for a callback or a metamethod.

@@ -1,5 +1,5 @@
-// Package script has what a feature of the policy language needs of the policy that uses it: to declare and
-// to report mistakes while the file loads, and to call the policy's functions afterwards.
+// Package callback has what a feature of the policy language needs of the policy that uses it: to declare and to report
+// mistakes while the file loads, and to call the policy's functions afterwards.
 //
 // A feature that gets an [Env] keeps its own state, and cannot see that of the loader or of other features.
 //

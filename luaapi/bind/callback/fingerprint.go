@@ -1,9 +1,3 @@
-// Package fingerprint hashes Lua values with everything that they refer to: the code of functions, their
-// upvalues, and the global variables that they read. Comments, layout, file names and the names of local
-// variables do not count. It runs no code of the policy.
-//
-// Fingerprints cover secrets, so they never leave the process; see engine/ha/cluster/ballot_key.go. Only the much
-// shorter code hashes do.
 package callback
 
 import (
@@ -19,6 +13,13 @@ import (
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/bytecode"
 )
+
+// This file hashes Lua values with everything that they refer to: the code of functions, their upvalues, and the global
+// variables that they read. Comments, layout, file names and the names of local variables do not count. It runs no code
+// of the policy.
+//
+// Fingerprints cover secrets, so they never leave the process; see engine/ha/cluster/ballot_key.go. Only the much
+// shorter code hashes do.
 
 // A Hasher hashes values of one VM. They must not change while it is in use.
 type Hasher struct {

@@ -1,5 +1,3 @@
-// Package calltime gives the network calls of Lua code their default timeouts. Inside a health check, these follow from
-// the deadline of the check, which the context of the task carries.
 package host
 
 import (
@@ -8,6 +6,9 @@ import (
 
 	"luavs/internal/clock/pausable"
 )
+
+// This file gives the network calls of Lua code their default timeouts. Inside a health check, these follow from the
+// deadline of the check, which the context of the task carries.
 
 const (
 	// usualTimeout is the default time limit of a call outside a check.

@@ -1,4 +1,3 @@
-// Package netfault turns the errors of connections into the failures that Lua code sees.
 package host
 
 import (
@@ -11,6 +10,8 @@ import (
 
 	"luavs/checks"
 )
+
+// This file turns the errors of connections into the failures that Lua code sees.
 
 // NetworkFailure returns the error of a connection as one line, with its cause. The result is nil or a [*Failure].
 func NetworkFailure(err error, timeout time.Duration) error {

@@ -1,5 +1,3 @@
-// Package csvrow knows which line of which CSV file each row of data.load came from, so that an error in a loop over
-// the rows can name that line. The rows themselves stay plain tables. Callers must hold the VM lock.
 package host
 
 import (
@@ -11,6 +9,9 @@ import (
 	"luavs/internal/textfmt"
 	"luavs/luaapi/lua/vm"
 )
+
+// This file knows which line of which CSV file each row of data.load came from, so that an error in a loop over the
+// rows can name that line. The rows themselves stay plain tables. Callers must hold the VM lock.
 
 const (
 	csvIndexSlot vm.Slot[CSVIndex] = "luavs.csvrow"

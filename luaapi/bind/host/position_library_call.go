@@ -1,10 +1,11 @@
-// Package libcall records which constructor of the Lua library a policy is calling.
-//
-// A constructor such as notify.alertmanager is written in Lua on top of a Go function, in that case notify.webhook. The
-// Go function reads the record, so that its messages can use the name that the policy has called.
 package host
 
 import lua "github.com/yuin/gopher-lua"
+
+// This file records which constructor of the Lua library a policy is calling.
+//
+// A constructor such as notify.alertmanager is written in Lua on top of a Go function, in that case notify.webhook. The
+// Go function reads the record, so that its messages can use the name that the policy has called.
 
 const libraryCallSlot = "luavs.libcall"
 

@@ -1,5 +1,3 @@
-// Package processes applies limits { processes } to the programs of a policy. A program beyond the limit normally
-// fails. keepalived has no such limit, so the built-in library lets its scripts wait in a queue instead.
 package host
 
 import (
@@ -8,6 +6,9 @@ import (
 	"sync"
 	"time"
 )
+
+// This file applies limits { processes } to the programs of a policy. A program beyond the limit normally fails.
+// keepalived has no such limit, so the built-in library lets its scripts wait in a queue instead.
 
 // reserveDivisor keeps a quarter of the slots from the waiting scripts. They would otherwise take each slot that becomes
 // free, and the policy's own checks and repairs, which do not wait, would fail until the queue is empty.

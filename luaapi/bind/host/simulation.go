@@ -1,7 +1,3 @@
-// Package simhooks reports facts about a simulated policy that cannot be seen from outside its VM: that it has had
-// an error which its author did not raise, and that it depends on a response or on the state of a virtual server.
-//
-// A policy in production has no hooks, and the functions of this package then do nothing.
 package host
 
 import (
@@ -13,6 +9,11 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/lua/vm"
 )
+
+// This file reports facts about a simulated policy that cannot be seen from outside its VM: that it has had an error
+// which its author did not raise, and that it depends on a response or on the state of a virtual server.
+//
+// A policy in production has no hooks, and the functions here then do nothing.
 
 // SimulationHooks receive the facts. They are called with the VM lock held, and must not block.
 type SimulationHooks struct {

@@ -1,5 +1,3 @@
-// Package storereads remembers what each policy function has read from the store, so that a director can repeat the
-// decisions that another has made outdated, and luavs test --faults can name a missing vs:decide().
 package host
 
 import (
@@ -13,6 +11,9 @@ import (
 	"luavs/engine/store"
 	"luavs/ipvs"
 )
+
+// This file remembers what each policy function has read from the store, so that a director can repeat the decisions
+// that another has made outdated, and luavs test --faults can name a missing vs:decide().
 
 // A StoreQuery is a call of store.get, or of store.keys if IsPrefix is true.
 type StoreQuery struct {

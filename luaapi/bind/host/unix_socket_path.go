@@ -1,4 +1,3 @@
-// Package unixsocket names Unix sockets and connects to them, for the Lua modules tcp and http.
 package host
 
 import (
@@ -7,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 )
+
+// This file names Unix sockets and connects to them, for the Lua modules tcp and http.
 
 const (
 	examplePath = "/run/app.sock"

@@ -1,7 +1,3 @@
-// Package dropped notices that an action of a policy has failed, and that the policy does not read its result.
-//
-// Whoever calls a function of the policy decides what follows, with [StopAtDropped] or [ReportDropped]. Nothing follows
-// in other functions, such as checks and set-up code.
 package misuse
 
 import (
@@ -15,6 +11,11 @@ import (
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/vm"
 )
+
+// This file notices that an action of a policy has failed, and that the policy does not read its result.
+//
+// Whoever calls a function of the policy decides what follows, with [StopAtDropped] or [ReportDropped]. Nothing follows
+// in other functions, such as checks and set-up code.
 
 // Results says whether anybody reads what a function returns.
 type Results bool

@@ -1,5 +1,8 @@
 // Package misuse warns of wrong calls that raise no error, and so would go unnoticed. Each line of a policy gets a
 // warning only once for each function.
+//
+// It also finds surplus arguments (surplus*.go), failed actions whose results are dropped (dropped.go), and reads of
+// values that no policy function watches (unwatched.go).
 package misuse
 
 import (

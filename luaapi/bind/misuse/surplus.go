@@ -1,10 +1,3 @@
-// Package surplus finds the arguments that a function of LuaVS does not take, which Lua itself would drop in silence.
-//
-// The editor definitions say how many arguments each function takes, so a new function is covered as soon as it has
-// one. A call without surplus arguments costs one comparison.
-//
-// Only arguments that a policy has written out count. The further results of a call such as gsub, the values of "...",
-// and what a callback receives are dropped in silence, because Lua code relies on that.
 package misuse
 
 import (
@@ -13,6 +6,14 @@ import (
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/lua/vm"
 )
+
+// This file finds the arguments that a function of LuaVS does not take, which Lua itself would drop in silence.
+//
+// The editor definitions say how many arguments each function takes, so a new function is covered as soon as it has
+// one. A call without surplus arguments costs one comparison.
+//
+// Only arguments that a policy has written out count. The further results of a call such as gsub, the values of "...",
+// and what a callback receives are dropped in silence, because Lua code relies on that.
 
 const surplusSlot vm.Slot[watcher] = "luavs.surplus"
 

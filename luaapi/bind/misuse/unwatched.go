@@ -1,4 +1,3 @@
-// Package unwatched notices when a policy function reads a value whose changes do not call that function again.
 package misuse
 
 import (
@@ -11,6 +10,8 @@ import (
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/vm"
 )
+
+// This file notices when a policy function reads a value whose changes do not call that function again.
 
 // UnwatchedReads records such values for one call of a policy function. The VM lock guards it.
 type UnwatchedReads struct {

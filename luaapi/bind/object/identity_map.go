@@ -1,4 +1,3 @@
-// Package identity gives each thing one Lua object, so that the object works as the key of a table.
 package object
 
 import (
@@ -9,6 +8,8 @@ import (
 
 	"luavs/internal/undo"
 )
+
+// This file gives each thing one Lua object, so that the object works as the key of a table.
 
 // minSweep is the size below which a [IdentityMap] is not worth cleaning up.
 const minSweep = 64

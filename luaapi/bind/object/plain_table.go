@@ -1,5 +1,3 @@
-// Package plaindata makes plain tables, and lets pairs and JSON treat an [View], such as rs.stats, as one. The
-// objects of an [Class] are not plain data: their fields run code, and refer to each other.
 package object
 
 import (
@@ -8,6 +6,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 )
+
+// This file makes plain tables, and lets pairs and JSON treat a [View], such as rs.stats, as one. The objects of a
+// [Class] are not plain data: their fields run code, and refer to each other.
 
 // StringTable returns a table with the entries of a map.
 func StringTable(L *lua.LState, fields map[string]string) *lua.LTable {

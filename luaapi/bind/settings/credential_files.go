@@ -1,8 +1,3 @@
-// Package credentials lists the files with passwords, tokens, keys and certificates that a policy declares.
-//
-// These files are not saved with a policy, so they can break between two loads of the same text. A broken one is
-// normally an error of the policy, which protects a running director from a bad change. A starting director has nothing
-// to protect, so it excuses the error: the policy runs, and only what needs the file fails until the file is repaired.
 package settings
 
 import (
@@ -14,6 +9,12 @@ import (
 	"luavs/internal/undo"
 	"luavs/luaapi/lua/vm"
 )
+
+// This file lists the files with passwords, tokens, keys and certificates that a policy declares.
+//
+// These files are not saved with a policy, so they can break between two loads of the same text. A broken one is
+// normally an error of the policy, which protects a running director from a bad change. A starting director has nothing
+// to protect, so it excuses the error: the policy runs, and only what needs the file fails until the file is repaired.
 
 // A CredentialFile is a file with credentials.
 type CredentialFile struct {

@@ -1,5 +1,3 @@
-// Package example supplies addresses that stand in for those that an importer cannot read, so that the rest of a
-// virtual server still reaches the policy. They are reserved for documentation, so no client uses them.
 package emit
 
 import (
@@ -7,6 +5,9 @@ import (
 
 	"luavs/ipvs"
 )
+
+// This file supplies addresses that stand in for those that an importer cannot read, so that the rest of a virtual
+// server still reaches the policy. They are reserved for documentation, so no client uses them.
 
 // ExampleAddresses hands out a different address each time, so that two stand-ins do not conflict. The zero value is
 // ready for use.

@@ -1,11 +1,12 @@
-// Package rolecheck recognises a check that passes only for the database servers of one role, and names the check of
-// LuaVS that tells the other servers from failed ones. It only advises, because a path does not prove who responds.
 package emit
 
 import (
 	"slices"
 	"strings"
 )
+
+// This file recognises a check that passes only for the database servers of one role, and names the check of LuaVS that
+// tells the other servers from failed ones. It only advises, because a path does not prove who responds.
 
 // patroniPort is the default port of Patroni's API, where the path / also asks for the primary.
 const patroniPort = 8008

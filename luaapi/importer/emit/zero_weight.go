@@ -1,11 +1,12 @@
-// Package zeroweight says where LuaVS removes a server that keepalived or ldirectord would keep at weight 0, so that
-// both importers report the same rule as the engine applies.
 package emit
 
 import (
 	"luavs/ipvs"
 	"luavs/ipvs/hostcheck"
 )
+
+// This file says where LuaVS removes a server that keepalived or ldirectord would keep at weight 0, so that both
+// importers report the same rule as the engine applies.
 
 // ZeroWeightDifference returns the text of a note for a virtual server that keeps idle servers at weight 0, or "" if
 // LuaVS does the same. It assumes the default sysctls, because the import may run on another machine.

@@ -6,6 +6,9 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
+// This file lets code that is compiled at run time, as by load, count towards the memory limit of a policy. The code of
+// files does not count, because it cannot grow, and policies share that of the built-in library.
+
 // mark ends the list of calls of marked code, and matches no instruction. gopher-lua has no field for such a fact, and
 // a set of the marked functions would keep them alive.
 var mark = lua.DbgCall{Pc: -1}

@@ -1,7 +1,8 @@
-// Package vmslot keeps Go values in the registry of a VM, which its threads share and its Lua code cannot reach.
 package vm
 
 import lua "github.com/yuin/gopher-lua"
+
+// This file keeps Go values in the registry of a VM, which its threads share and its Lua code cannot reach.
 
 // A Slot names the place of one *T in each VM.
 type Slot[T any] string

@@ -1,5 +1,3 @@
-// Package polled lets the poller run the probes of lib/check. A probe is a coroutine there, which yields when it needs
-// data, so a run costs no goroutine, context or timer. CONTRIBUTING.md says what such a probe may use.
 package checklib
 
 import (
@@ -8,6 +6,9 @@ import (
 	"luavs/checks"
 	"luavs/checks/poller"
 )
+
+// This file lets the poller run the probes of lib/check. A probe is a coroutine there, which yields when it needs data,
+// so a run costs no goroutine, context or timer. CONTRIBUTING.md says what such a probe may use.
 
 // PolledKinds are the checks of the library whose probes can run here.
 var PolledKinds = []string{"amqp", "ftp", "imap", "ldap", "memcached", "nntp", "pop3", "redis", "smtp"}

@@ -1,8 +1,3 @@
-// Package repairs lets the directors of a pair see each other's runs of a remedy for shared cases. A run continues on
-// its director after a failover, so the new master has to wait for it.
-//
-// A cluster has none of this. A run with once = true ends there with the leadership, and any other run accepts a second
-// repair, because the director that has lost etcd could tell nobody.
 package halib
 
 import (
@@ -16,6 +11,12 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
 )
+
+// This file lets the directors of a pair see each other's runs of a remedy for shared cases. A run continues on its
+// director after a failover, so the new master has to wait for it.
+//
+// A cluster has none of this. A run with once = true ends there with the leadership, and any other run accepts a second
+// repair, because the director that has lost etcd could tell nobody.
 
 const (
 	// topicPrefix begins the topic of each remedy.

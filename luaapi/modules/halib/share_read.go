@@ -17,6 +17,12 @@ import (
 	"luavs/luaapi/bind/settings"
 )
 
+// The files share*.go read share {...} and the flag --share, and implement the module leader.
+//
+// An etcd without TLS or without a user needs insecure = true. Reading opens no connection.
+//
+// A job of leader.run is cancelled when leadership is lost.
+
 const (
 	maxObservers = 99
 	defaultLease = 5 * time.Second

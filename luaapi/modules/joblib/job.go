@@ -1,5 +1,5 @@
-// Package jobs runs functions of a policy later or concurrently: every, cron, after and file.watch in a
-// [Scheduler], and spawn, wait and sleep in [Tasks]. The engine keeps the time of jobs.
+// Package joblib runs functions of a policy later or concurrently: every, cron, after and file.watch in a [Scheduler],
+// and spawn, wait and sleep in [Tasks]. The engine keeps the time of jobs.
 //
 // The names of a policy's jobs are unique.
 package joblib

@@ -1,5 +1,3 @@
-// Package pause keeps the pauses of jobs, remedies, windows and notifiers in the store of their policy. The store is
-// their only owner: it saves them, replicates them to the other directors, and drops them when they expire.
 package joblib
 
 import (
@@ -9,6 +7,9 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/store"
 )
+
+// This file keeps the pauses of jobs, remedies, windows and notifiers in the store of their policy. The store is their
+// only owner: it saves them, replicates them to the other directors, and drops them when they expire.
 
 // A PauseSwitch implements [model.PauseSwitch].
 type PauseSwitch struct {

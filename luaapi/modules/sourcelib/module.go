@@ -1,5 +1,5 @@
-// Package sources implements the module source: it reads source.KIND {...} and the field servers_from, and
-// runs the sources that are functions of the policy. Each kind has a file and a row in [kinds].
+// Package sourcelib implements the module source: it reads source.KIND {...} and the field servers_from, and runs the
+// sources that are functions of the policy. Each kind has a file and a row in [kinds].
 //
 // An invalid entry does not invalidate its list, and no name lookup holds the VM lock.
 package sourcelib

@@ -5,6 +5,12 @@ import (
 	"fmt"
 )
 
+// The files binary*.go encode numbers and strings in binary formats, and decode them. A format uses the letters of
+// string.pack in Lua 5.3, without alignment (! and X) and without sizes that depend on the machine (h, l, j, n and T,
+// and i, I and s without a number).
+//
+// Numbers are float64, and strings are string.
+
 // Limits of a format.
 const (
 	maxFormat = 256     // length of a format in bytes

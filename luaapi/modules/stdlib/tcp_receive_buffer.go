@@ -1,5 +1,3 @@
-// Package inbound holds the data that a TCP connection has received, and divides it as Lua code asks. The module tcp
-// and package polled share it, so that a probe gets the same data and the same reasons from both.
 package stdlib
 
 import (
@@ -10,6 +8,9 @@ import (
 	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/host"
 )
+
+// This file holds the data that a TCP connection has received, and divides it as Lua code asks. The module tcp and the
+// polled checks of package checklib share it, so that a probe gets the same data and the same reasons from both.
 
 // MaxReceived bounds the received data of a connection that Lua code has not read, in bytes.
 const MaxReceived = 64 << 10

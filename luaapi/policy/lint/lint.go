@@ -1,8 +1,8 @@
-// Package objectuse finds out from the text of a Lua file what it does with servers and events, including in lines that
-// run only during an outage.
+// Package lint finds out from the text of a Lua file what it does with servers and events, including in lines that run
+// only during an outage.
 //
-// It follows an object from where LuaVS provides it through variables, loops and the parameters of named functions.
-// A variable counts as an object only if everything that the file assigns to it is one; its name means nothing.
+// It follows an object from where LuaVS provides it through variables, loops and the parameters of named functions. A
+// variable counts as an object only if everything that the file assigns to it is one; its name means nothing.
 //
 //	walk.go       the variables, calls and indexing of a file
 //	callbacks.go  what functions receive

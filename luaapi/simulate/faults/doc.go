@@ -1,5 +1,5 @@
-// Package faultsearch chooses and evaluates the scenarios of luavs test --faults. It simulates nothing itself: each
-// scenario is the text of a Lua test, which package rehearse plays.
+// Package faults chooses and evaluates the scenarios of luavs test --faults. It simulates nothing itself: each scenario
+// is the text of a Lua test, which package simulate plays.
 //
 // The search begins with scenarios that follow from the declarations of the policy. Every call and wait that it then
 // sees for the first time leads to more scenarios, in which that call fails or that wait is interrupted. Nothing is

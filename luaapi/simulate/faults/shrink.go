@@ -1,7 +1,8 @@
-// Package shrink makes a failing sequence of steps as short as it can, so that a person can understand the failure.
 package faults
 
 import "slices"
+
+// This file makes a failing sequence of steps as short as it can, so that a person can understand the failure.
 
 // Shrink returns a part of items, in their order, that still fails, and from which no single item can be left out. The
 // caller knows that items fails as a whole. The argument is not changed.

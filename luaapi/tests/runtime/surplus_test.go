@@ -20,7 +20,7 @@ import (
 // Lua ignores surplus arguments, so a misplaced option would silently have no effect. LuaVS rejects such an
 // argument while the policy loads, and logs a warning later.
 //
-// A test in package rehearse calls every function with one argument too many. This file covers the details.
+// A test in package simulate calls every function with one argument too many. This file covers the details.
 
 // surplusWarning matches a warning in the log, and captures its position and its message.
 var surplusWarning = regexp.MustCompile(`msg="` + misuse.Ignored + `" policy=\S+ at=(\S+) err="(.*)"`)

@@ -1,7 +1,7 @@
-// Package probe sends neighbour requests and TCP SYNs, and reports the replies.
+// Package packet sends neighbour requests and TCP SYNs, and reports the replies.
 //
-// It uses packet sockets, so it needs no entry in the IPVS table, and sees replies that the director's
-// firewall or source validation would drop. It needs CAP_NET_RAW.
+// It uses packet sockets, so it needs no entry in the IPVS table, and sees replies that the director's firewall or
+// source validation would drop. It needs CAP_NET_RAW.
 //
 // It changes no settings and completes no connection.
 package packet

@@ -1,4 +1,4 @@
-// Package released guards what users have built on: its tests fail when a policy, a script or a program of the last
+// Package compat guards what users have built on: its tests fail when a policy, a script or a program of the last
 // release would no longer work, or the stored data of any release would not open whole. It holds no code that LuaVS
 // runs, and nothing imports it.
 //

@@ -102,7 +102,7 @@ func scriptHTTP(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// A request is sent without package admin, whose client would follow a change of the server.
+// A request is sent without package api, whose client would follow a change of the server.
 type request struct {
 	addr                    string // IP and port, or the absolute path of a socket
 	method, path, body, key string

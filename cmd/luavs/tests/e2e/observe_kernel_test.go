@@ -16,7 +16,7 @@ import (
 )
 
 // The virtual servers of these tests have rare checks, so only the traffic can reveal a fault. How soon it does is
-// tested in virtual time in package engine, and measured by make bench-loss.
+// tested in virtual time in package control, and measured by make bench-loss.
 
 // persistentClients repeat their SYN four times.
 var persistentClients = clientProfile{rate: 30, timeout: 20 * time.Second}

@@ -169,6 +169,9 @@ var apart = map[string][]string{
 	// Policies make values of package model, and only the daemon and its simulations need the loop that runs them.
 	"luavs/luaapi/policy": {"luavs/engine/control"},
 
+	// Whatever waits for a socket, a pipe or a change of a file would stop the virtual clock.
+	"luavs/luaapi/simulate": {"luavs/luaapi/reload"},
+
 	// The vocabulary and the interpreter know nothing of a cluster.
 	"luavs/engine/model":  {"luavs/engine/ha/cluster", "go.etcd.io/etcd/client/v3"},
 	"luavs/luaapi/lua/vm": {"luavs/engine/model", "go.etcd.io/etcd/client/v3"},

@@ -1,2 +1,0 @@
-// Package logtest records what a test logs or prints. Only tests may import it.
-package servertest
