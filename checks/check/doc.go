@@ -2,5 +2,5 @@
 // notes how far it came, the faults that decide what a result blames, and the [Identity] by which a check is known
 // after a reload.
 //
-//	It opens no connection and starts nothing.
+// It opens no connection and starts nothing.
 package check
