@@ -9,7 +9,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
@@ -74,7 +74,7 @@ func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bo
 		return result, true
 	}
 	result.State = model.StateMaintenance
-	result.Reason = t.Name + " is " + summary.ClosureText(current)
+	result.Reason = t.Name + " is " + assess.ClosureText(current)
 	if o.Do == DoClose {
 		result.Warning = closureWarnings(current, guests, t.adminStates.Of(model.OwnerClosure))
 	}

@@ -12,6 +12,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/testkit/etcdtest"
@@ -22,7 +23,7 @@ import (
 
 var closeWeb, reopenWeb = Order{Do: DoClose, Service: "web"}, Order{Do: DoReopen, Service: "web"}
 
-func conditionOf(t *testing.T, e *Engine) summary.Condition {
+func conditionOf(t *testing.T, e *Engine) assess.Condition {
 	t.Helper()
 	s := firstServiceStatus(t, e)
 	return summary.OfService("", &s).Condition
@@ -169,7 +170,7 @@ func TestAPolicyThatRepeatsItsClosureDoesNotPostponeThePage(t *testing.T) {
 			advance(21 * time.Minute)
 		}
 
-		if got := conditionOf(t, e); got != summary.Bad {
+		if got := conditionOf(t, e); got != assess.Bad {
 			t.Errorf("the condition is %s", got)
 		}
 		if got, want := closureEvents(e), "close by "+history.ByPolicy; got != want {
@@ -206,7 +207,7 @@ func TestAClosureThatLosesItsEndGetsAWholeHour(t *testing.T) {
 		must(t, config.Handle.Close(t.Context(), ipvstest.VIP(1), model.AdminState{}))
 		advance(21 * time.Minute)
 
-		if got := conditionOf(t, e); got != summary.Hand {
+		if got := conditionOf(t, e); got != assess.Hand {
 			t.Errorf("the condition is %s", got)
 		}
 	})
@@ -243,7 +244,7 @@ func TestTheClosureOfAWindowIsNeverOverdue(t *testing.T) {
 		advance(90 * time.Minute)
 		_, err := e.Order(t.Context(), reopenWeb)
 
-		if got := conditionOf(t, e); got != summary.Hand {
+		if got := conditionOf(t, e); got != assess.Hand {
 			t.Errorf("the condition is %s", got)
 		}
 		if !strings.Contains(errorText(err), "luavs pause") {

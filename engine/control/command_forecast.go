@@ -9,7 +9,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
@@ -33,8 +33,8 @@ type Forecast struct {
 
 // An Effect is one sentence of a [Forecast]. Its Condition is empty if that is neither good nor bad, or not known.
 type Effect struct {
-	Condition summary.Condition `json:"condition,omitempty"`
-	Text      string            `json:"text"`
+	Condition assess.Condition `json:"condition,omitempty"`
+	Text      string           `json:"text"`
 
 	// gist is the part of the effect that does not change by itself, with complete lists. It is empty if no change of
 	// the effect is a reason to refuse the order.

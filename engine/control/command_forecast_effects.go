@@ -12,7 +12,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/rotation"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
@@ -21,7 +21,7 @@ import (
 
 // warn adds one of the warnings that the command would return.
 func (p *supposition) warn(warning, gist string) {
-	p.warnings = append(p.warnings, Effect{Condition: summary.Warn, Text: "Warning: " + warning, gist: gist})
+	p.warnings = append(p.warnings, Effect{Condition: assess.Warn, Text: "Warning: " + warning, gist: gist})
 }
 
 // effects says who would get new clients and what would become of open connections, and adds the warnings.
@@ -57,7 +57,7 @@ func (p *supposition) effects(ctx context.Context) (all []Effect, err error) {
 }
 
 // effect returns a sentence whose first argument is the name of the virtual server.
-func (p *supposition) effect(condition summary.Condition, format string, more ...any) Effect {
+func (p *supposition) effect(condition assess.Condition, format string, more ...any) Effect {
 	text := fmt.Sprintf(format, append([]any{p.facts.Decl.Name}, more...)...)
 	return Effect{Condition: condition, Text: text, gist: text}
 }
@@ -95,16 +95,16 @@ func (p *supposition) newClients(r rotation.Rotation) Effect {
 		names = append(names, name)
 	}
 	if len(names) == 0 {
-		return p.effect(summary.Bad, "New clients of %s will be refused.")
+		return p.effect(assess.Bad, "New clients of %s will be refused.")
 	}
 
-	e := p.effect(summary.Bad, "New clients of %s will go to %s.", shortList(names))
+	e := p.effect(assess.Bad, "New clients of %s will go to %s.", shortList(names))
 	if healthy > 0 {
 		pool := textfmt.Count(len(p.facts.Servers), "server")
-		e = p.effect(summary.Warn, "New clients of %s will go to %d of %s: %s.", servers, pool, shortList(names))
+		e = p.effect(assess.Warn, "New clients of %s will go to %d of %s: %s.", servers, pool, shortList(names))
 	}
 	if healthy == len(names) && r.Quorum != model.QuorumLost && !p.isAtRisk {
-		e.Condition = summary.Well
+		e.Condition = assess.Well
 	}
 	e.gist = p.facts.Decl.Name + strings.Join(names, ",")
 	return e
@@ -139,10 +139,10 @@ func (p *supposition) openConnections(decided []rotation.Departure) (all []Effec
 	}
 
 	for _, limit := range slices.Sorted(maps.Keys(names)) {
-		condition, fate, within := summary.Hand, "may finish", ""
+		condition, fate, within := assess.Hand, "may finish", ""
 		switch {
 		case limit == 0:
-			condition, fate = summary.Warn, "will be cut immediately"
+			condition, fate = assess.Warn, "will be cut immediately"
 		case limit != neverCut:
 			fate, within = "will be cut within ", textfmt.ShortDuration(limit.Round(time.Second))
 		}

@@ -14,7 +14,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 	"luavs/ipvs/proxy"
@@ -71,13 +71,13 @@ func (e *Engine) stream(ctx context.Context, which selection) (status.Stream, er
 	all.OnlyVIPs = err == nil && len(all.VIPs) > 0 && !balances
 
 	annotate := e.problemAnnotator(all.Policies, all.Now)
-	all.SetOpen(annotate(summary.DirectorProblems(all.Status)))
+	all.SetOpen(annotate(assess.DirectorProblems(all.Status)))
 	flapping := flappingProblems(e.History(), all.Now)
 	all.Services = func(policy string) iter.Seq2[status.ServiceStatus, error] {
 		return loops[policy].serviceStatuses(ctx, which, flapping, func(s *status.ServiceStatus) {
 			showClusterDrains(s, e.group.Load())
 			e.showListener(s)
-			s.Open = annotate(summary.OfService(policy, s).Open)
+			s.Open = annotate(assess.OfService(policy, s).Open)
 		})
 	}
 	return all, err

@@ -18,7 +18,7 @@ import (
 	"luavs/ipvs/sorrypage"
 )
 
-// This file finds the problems that only a loop knows of. Package summary adds those that follow from the status.
+// This file finds the problems that only a loop knows of. Package assess adds those that follow from the status.
 
 // A problemSet collects problems, in the order of their urgency.
 type problemSet []problem.Problem

@@ -12,7 +12,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
@@ -97,7 +97,7 @@ func (e *Engine) survey(ctx context.Context) (tracker.Survey, error) {
 		Startups:   map[problem.Key]model.Startup{},
 		Rows:       map[string]model.RowSummary{},
 		OnceJobs:   map[problem.Key]time.Time{},
-		PeerNames:  summary.PeerNamesOf(all.Status),
+		PeerNames:  assess.PeerNamesOf(all.Status),
 	}
 	for _, p := range all.Policies {
 		found.Policies[p.Name] = true
@@ -109,7 +109,7 @@ func (e *Engine) survey(ctx context.Context) (tracker.Survey, error) {
 		found.Undecided = append(found.Undecided, s.Undecided...)
 		// The message about the end of an outage names the primary, even if no problem is left.
 		if len(s.Open) > 0 || len(s.View.Primaries) > 0 {
-			found.Rows[s.Service] = summary.Summarize(&s)
+			found.Rows[s.Service] = assess.Brief(&s)
 		}
 		for _, srv := range s.View.Servers {
 			if srv.Startup != nil {

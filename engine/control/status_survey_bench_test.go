@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"testing"
 
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
@@ -36,7 +36,7 @@ func BenchmarkSurveyOfAnOutage(b *testing.B) {
 	b.Run("Summaries", func(b *testing.B) {
 		for b.Loop() {
 			for _, s := range all.Policies[0].Services {
-				summary.Summarize(&s)
+				assess.Brief(&s)
 			}
 		}
 	})

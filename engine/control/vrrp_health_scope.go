@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"luavs/engine/ha/vrrp"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
@@ -39,7 +39,7 @@ func userTest(specs []vrrp.Spec) serviceTest {
 	for _, spec := range specs {
 		vips = append(vips, vrrp.Status{ID: spec.ID, Addresses: spec.Addresses})
 	}
-	holders := summary.VIPHoldersOf(vips)
+	holders := assess.VIPHoldersOf(vips)
 	return func(key ipvs.ServiceKey) bool {
 		if key.IsMonitor() {
 			return false

@@ -13,14 +13,14 @@ import (
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
 // Offers returns what this director would serve as master, for the comparison with its peers.
 func (e *Engine) Offers(ctx context.Context, vips []vrrp.Status) (cluster.Offers, error) {
 	offers := cluster.Offers{Services: map[string]cluster.OfferedService{}}
-	holders := summary.VIPHoldersOf(vips)
+	holders := assess.VIPHoldersOf(vips)
 	err := e.readLoops(ctx, everyLoop, func(l policyLoop) {
 		offers.HasNotifier = offers.HasNotifier || len(l.config.notifiers) > 0
 		isOwn := addressTest(l.monitors.Machine)
@@ -39,7 +39,7 @@ func (e *Engine) Offers(ctx context.Context, vips []vrrp.Status) (cluster.Offers
 	return offers, err
 }
 
-func (s *service) offered(holders summary.VIPHolders, isOwn func(netip.Addr) bool) cluster.OfferedService {
+func (s *service) offered(holders assess.VIPHolders, isOwn func(netip.Addr) bool) cluster.OfferedService {
 	addr := s.key().Addr.Addr()
 	d := cluster.OfferedService{Name: s.decl.Name, Addr: addr, CheckLag: s.longestTimeToFall()}
 	d.Ability = s.ability()

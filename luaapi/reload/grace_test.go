@@ -13,6 +13,7 @@ import (
 	"luavs/engine/config"
 	"luavs/engine/control"
 	"luavs/engine/model"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
@@ -367,7 +368,7 @@ func TestTheStatusSaysWhatAStopWaitsFor(t *testing.T) {
 
 		verdict := new(summary.Tally).Summary(p.status())
 		expect(p.t, "verdict", verdict.String(), "LuaVS is stopping. Waiting for job nightly")
-		expect(p.t, "condition", verdict.Condition, summary.Well)
+		expect(p.t, "condition", verdict.Condition, assess.Well)
 	})
 }
 

@@ -13,7 +13,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 )
 
 // This file has what tests observe of a site. Each failure ends the test, because later steps build on earlier ones.
@@ -110,5 +110,5 @@ func (d *director) expectProblemsAfter(wait time.Duration, want ...problem.Name)
 	d.Helper()
 	time.Sleep(wait)
 	current := status.Status{Now: time.Now(), Policies: []status.PolicyStatus{{}}, Share: d.group.Status()}
-	expectProblems(d, summary.DirectorProblems(current), want...)
+	expectProblems(d, assess.DirectorProblems(current), want...)
 }

@@ -17,7 +17,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/ipvs/sorrypage"
@@ -143,7 +143,7 @@ func (d *daemon) standings(s status.ServiceStatus, key ipvs.ServiceKey) (all []s
 		addr, _ := netip.ParseAddrPort(srv.Addr)
 		weight, inTable := weights[addr]
 		delete(weights, addr)
-		why := fmt.Sprintf("%v for %s", srv.State, summary.Age(time.Since(srv.Since)))
+		why := fmt.Sprintf("%v for %s", srv.State, phrase.Age(time.Since(srv.Since)))
 		if srv.Reason != "" {
 			why += ": " + srv.Reason
 		}

@@ -8,7 +8,7 @@ import (
 	"luavs/engine/control"
 	"luavs/engine/model"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 )
 
 // AllServers is the address under which the result of close and reopen describes a whole virtual server.
@@ -57,7 +57,7 @@ func Reopened(all Server) (pending string, err error) {
 	}
 	switch s := all.Service; {
 	case s.Closure != nil:
-		return "", errors.New("it is " + terminal.Line(summary.ClosureText(s)))
+		return "", errors.New("it is " + terminal.Line(assess.ClosureText(s)))
 	case !hasWorkingServer(s):
 		return "no healthy real server is in rotation", nil
 	case s.Quorum == model.QuorumLost:

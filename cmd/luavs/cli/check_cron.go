@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"luavs/engine/model"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/phrase"
 	"luavs/internal/clock/schedule"
 )
 
@@ -23,7 +23,7 @@ func (g cronGaps) hints(s model.Service) (texts []string) {
 			if isEvery || retried || g.longest(c.Schedule) < time.Hour {
 				continue
 			}
-			gap := summary.Age(g.longest(c.Schedule))
+			gap := phrase.Age(g.longest(c.Schedule))
 			if c.Slow == 0 {
 				texts = withNew(texts, fmt.Sprintf(`the cron schedule of check %q pauses for about %s, and a server that it takes down stays out meanwhile; `+
 					`add downinter = "1m" to recheck it sooner`, c.ID, gap))

@@ -12,6 +12,7 @@ import (
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 	"luavs/engine/status/summary"
 )
 
@@ -21,7 +22,7 @@ import (
 type page struct {
 	out     io.Writer
 	columns int // It is 0 for a pipe.
-	domain  summary.Domain
+	domain  phrase.Domain
 	peers   model.PeerNames
 	partial string // This line has not ended yet.
 

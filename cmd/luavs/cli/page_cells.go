@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 // conditionStyles lacks the empty condition, which is plain.
-var conditionStyles = map[summary.Condition]terminal.Style{
-	summary.Bad: terminal.Red, summary.Warn: terminal.Yellow, summary.Hand: terminal.Cyan, summary.Well: terminal.Green,
+var conditionStyles = map[assess.Condition]terminal.Style{
+	assess.Bad: terminal.Red, assess.Warn: terminal.Yellow, assess.Hand: terminal.Cyan, assess.Well: terminal.Green,
 }
 
 // printSpans prints a line of a terminal that is not wrapped.
@@ -22,7 +23,7 @@ func (p *page) printSpans(spans ...terminal.Span) {
 }
 
 // printTitled prints a sentence in a terminal, whose first words have the style of a condition.
-func (p *page) printTitled(c summary.Condition, title, rest string) {
+func (p *page) printTitled(c assess.Condition, title, rest string) {
 	style := cmp.Or(conditionStyles[c], terminal.Bold)
 	title = terminal.Line(title)
 	for _, line := range terminal.Wrap(terminal.Line(title+rest), p.columns) {
@@ -84,5 +85,5 @@ func ageOf(t, now time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return summary.Age(now.Sub(t))
+	return phrase.Age(now.Sub(t))
 }

@@ -16,6 +16,8 @@ import (
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/engine/status/summary"
 )
 
@@ -131,9 +133,9 @@ type jsonStatus struct {
 }
 
 type jsonHealth struct {
-	Condition summary.Condition `json:"condition"`
-	Title     string            `json:"title"`
-	Text      string            `json:"text"`
+	Condition assess.Condition `json:"condition"`
+	Title     string           `json:"title"`
+	Text      string           `json:"text"`
 }
 
 // printJSONStatus prints the virtual servers that a query selects, with the overall health of all.
@@ -167,7 +169,7 @@ func (o *statusOptions) printSelected(ctx context.Context, w *page, client *api.
 		health = healthOf(found)
 	}
 	others := countUnhealthy(overall) - countUnhealthy(health)
-	if health.Condition == summary.Well && overall.Condition != summary.Well {
+	if health.Condition == assess.Well && overall.Condition != assess.Well {
 		health.Title = fmt.Sprintf("No problem in what matches %q", q.Find)
 		health.Headline.Title = health.Title
 	}
@@ -209,7 +211,7 @@ func servicesOf(s status.Status) (all []status.ServiceStatus) {
 	return all
 }
 
-func countUnhealthy(o summary.Summary) int { return o.Services[summary.Bad] + o.Services[summary.Warn] }
+func countUnhealthy(o summary.Summary) int { return o.Services[assess.Bad] + o.Services[assess.Warn] }
 
 // withoutOtherFindings drops the diagnosed problems that are only about virtual servers which a status omits.
 func withoutOtherFindings(s status.Status) status.Status {
@@ -220,7 +222,7 @@ func withoutOtherFindings(s status.Status) status.Status {
 			isShown[name] = true
 		}
 	}
-	s.Open = slices.DeleteFunc(summary.DirectorProblems(s), func(p problem.Problem) bool {
+	s.Open = slices.DeleteFunc(assess.DirectorProblems(s), func(p problem.Problem) bool {
 		namesServices := len(p.Services) > 0
 		return namesServices && !isShown[status.FindingName(p.Name)]
 	})
@@ -282,7 +284,7 @@ func overallHealth(ctx context.Context, client *api.Client, q summary.Query, ofS
 // printSummary prints the worst virtual servers in short, for a terminal that has no room for all.
 func printSummary(w *page, v summary.View) {
 	o := v.Summary
-	if o.Condition != summary.Well {
+	if o.Condition != assess.Well {
 		o.Text, o.Headline.Text = "", "" // Each cause follows with its reason.
 	}
 	w.glance = glanceAt(w, summary.View{Summary: o}, nil)
@@ -301,7 +303,7 @@ func printSummary(w *page, v summary.View) {
 		}
 	}
 	for _, r := range v.Rows[:min(len(v.Rows), maxSummaryRows)] {
-		if r.Condition == summary.Bad && !r.FailingOpen {
+		if r.Condition == assess.Bad && !r.FailingOpen {
 			r.Summary += "; clients are affected"
 		}
 		terminal.Fprintln(w, r.Name, r.Summary)
@@ -313,13 +315,13 @@ func printSummary(w *page, v summary.View) {
 			w.printParts("  ", t.What(v.Now)+"; "+t.Did, w.domain.List(t.Names, t.Count))
 		}
 	}
-	terminal.Fprintf(w, "%d of %s healthy. For details, run luavs status with a NAME, --trouble or --all.\n", o.Services[summary.Well], count(countServices(o), "virtual server"))
+	terminal.Fprintf(w, "%d of %s healthy. For details, run luavs status with a NAME, --trouble or --all.\n", o.Services[assess.Well], count(countServices(o), "virtual server"))
 	printAffected(w, v.Rows)
 }
 
 // printAffected names the virtual servers that are not healthy. It ends a long status, whose beginning scrolls away.
 func printAffected(w *page, rows []summary.ServiceSummary) {
-	names := map[summary.Condition][]string{}
+	names := map[assess.Condition][]string{}
 	var failingOpen []string
 	for _, r := range rows {
 		if r.FailingOpen {
@@ -329,14 +331,14 @@ func printAffected(w *page, rows []summary.ServiceSummary) {
 		}
 	}
 	var sentences []string
-	if bad := names[summary.Bad]; len(bad) > 0 {
-		sentences = append(sentences, "Clients are affected in "+summary.ListWithin(bad, maxAffectedNames)+".")
+	if bad := names[assess.Bad]; len(bad) > 0 {
+		sentences = append(sentences, "Clients are affected in "+phrase.ListWithin(bad, maxAffectedNames)+".")
 	}
 	if len(failingOpen) > 0 {
-		sentences = append(sentences, "Clients still go to failing servers in "+summary.ListWithin(failingOpen, maxAffectedNames)+".")
+		sentences = append(sentences, "Clients still go to failing servers in "+phrase.ListWithin(failingOpen, maxAffectedNames)+".")
 	}
-	if warned := names[summary.Warn]; len(warned) > 0 {
-		sentences = append(sentences, "Attention is needed in "+summary.ListWithin(warned, maxAffectedNames)+".")
+	if warned := names[assess.Warn]; len(warned) > 0 {
+		sentences = append(sentences, "Attention is needed in "+phrase.ListWithin(warned, maxAffectedNames)+".")
 	}
 	if len(sentences) > 0 {
 		terminal.Fprintln(w, strings.Join(sentences, " "))

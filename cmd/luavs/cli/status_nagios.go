@@ -18,6 +18,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/ipvs"
 )
@@ -46,11 +47,11 @@ const (
 func (s pluginState) String() string { return [...]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}[s] }
 
 // pluginStateOf maps the overall health to a state. Drains and maintenance are intended, so they are OK.
-func pluginStateOf(c summary.Condition) pluginState {
+func pluginStateOf(c assess.Condition) pluginState {
 	switch c {
-	case summary.Bad:
+	case assess.Bad:
 		return pluginCritical
-	case summary.Warn:
+	case assess.Warn:
 		return pluginWarning
 	}
 	return pluginOK
@@ -196,7 +197,7 @@ func withOwnProblems(s status.Status) status.Status {
 		selected[service.Name], selected[service.Service] = true, true
 	}
 	own := []problem.Problem{} // with nil, the problems would be derived from the findings again
-	for _, p := range summary.DirectorProblems(s) {
+	for _, p := range assess.DirectorProblems(s) {
 		isAboutHost := len(p.Services) == 0 && p.Name != problem.AlertFiring
 		p.Services = slices.DeleteFunc(slices.Clone(p.Services), func(name string) bool { return !selected[name] })
 		if isAboutHost || len(p.Services) > 0 {
@@ -221,7 +222,7 @@ func performanceData(health summary.Summary) string {
 	totals := health.Totals
 	return strings.Join([]string{
 		fmt.Sprintf("servers_up=%d;;;0;%d", totals.Up, totals.Servers),
-		fmt.Sprintf("services_affected=%d;;;0", health.Services[summary.Bad]),
+		fmt.Sprintf("services_affected=%d;;;0", health.Services[assess.Bad]),
 		fmt.Sprintf("critical_problems=%d;;;0", problems[problem.Critical]),
 		fmt.Sprintf("warning_problems=%d;;;0", problems[problem.Warning]),
 		fmt.Sprintf("active_connections=%d;;;0", totals.Connections),

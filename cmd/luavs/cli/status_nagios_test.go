@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 )
 
 func TestThePluginIgnoresFindingsOfOtherVirtualServers(t *testing.T) {
@@ -26,7 +26,7 @@ func TestThePluginIgnoresFindingsOfOtherVirtualServers(t *testing.T) {
 			Policies: []status.PolicyStatus{{Name: "web.lua", Services: []status.ServiceStatus{web}}},
 			Findings: []status.Finding{{Name: "vip-missing", Severity: status.SeverityProblem, Services: c.affected}},
 		}
-		selected.Open = summary.DirectorProblems(selected)
+		selected.Open = assess.DirectorProblems(selected)
 		if got := healthOf(withOwnProblems(selected)).Title; got != c.want {
 			t.Errorf("a finding about %v: got %q, want %q", c.affected, got, c.want)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/ipvs"
 )
@@ -64,7 +65,7 @@ func TestSuspectIsShown(t *testing.T) {
 func TestASuspectIsNoProofThatAllIsWell(t *testing.T) {
 	for age, want := range map[time.Duration]string{0: "suspect: refused (web1)", 2 * time.Minute: "suspect for over a minute, but not down: refused (web1)"} {
 		s := withSuspect(time.Now().Add(-age))
-		if got := summary.OfService("", &s); got.Condition != summary.Warn || got.Problem != want {
+		if got := summary.OfService("", &s); got.Condition != assess.Warn || got.Problem != want {
 			t.Errorf("suspect for %v: got %s, %q; want a warning, %q", age, got.Condition, got.Problem, want)
 		}
 	}

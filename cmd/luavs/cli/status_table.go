@@ -13,6 +13,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
@@ -185,11 +186,11 @@ func serviceNote(s *status.ServiceStatus, r summary.ServiceSummary) terminal.Spa
 	switch {
 	case s.Leaving:
 		return terminal.Cyan.Of("will be deleted once its connections have drained")
-	case s.Closure != nil && r.Condition != summary.Bad:
+	case s.Closure != nil && r.Condition != assess.Bad:
 		return terminal.Cyan.Of("closed")
 	case s.FailingOpen:
 		return style.Of("failing open")
-	case r.Condition == summary.Bad && !s.Monitor:
+	case r.Condition == assess.Bad && !s.Monitor:
 		return style.Of(strings.TrimPrefix(strings.TrimPrefix(r.Summary, "is "), "has "))
 	case !s.Settled:
 		return terminal.Plain.Of("waiting for first check results")

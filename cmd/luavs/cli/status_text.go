@@ -14,13 +14,14 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
 // printStatus prints a status as text. A pipe gets every line, and a terminal gets those that its [glance] does not
 // replace.
 func printStatus(w *page, current status.Status, now time.Time, style rotationStyle) {
-	problems := summary.DirectorProblems(current)
+	problems := assess.DirectorProblems(current)
 	printProblems(w, "", problems, now, isOfDaemon)
 	printLines(w, summary.FailoverHints(current))
 	printLines(w, summary.HintLines(current.Findings))
@@ -37,12 +38,12 @@ func printStatus(w *page, current status.Status, now time.Time, style rotationSt
 			terminal.Fprintf(w, "  HINT %s\n", text)
 		}
 		printProblems(w, "  ", problems, now, func(of problem.Problem) bool { return of.Policy == p.Name })
-		byCondition := map[summary.Condition][]int{}
+		byCondition := map[assess.Condition][]int{}
 		for i := range p.Services {
 			c := summary.OfService(p.Name, &p.Services[i]).Condition
 			byCondition[c] = append(byCondition[c], i)
 		}
-		for _, c := range summary.Conditions {
+		for _, c := range assess.Conditions {
 			for _, i := range byCondition[c] {
 				printService(w, w.shorten(p.Services[i]), now, style)
 			}

@@ -18,6 +18,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
@@ -123,7 +124,7 @@ func (o *whyOptions) explainServers(w *page, client *api.Client, stories []serve
 }
 
 func findServers(current status.Status, server, service string) (found []serverStory) {
-	directorProblems := summary.DirectorProblems(current)
+	directorProblems := assess.DirectorProblems(current)
 	for _, p := range current.Policies {
 		for _, s := range p.Services {
 			lines := sync.OnceValue(func() []summary.ServerLine { return summary.LinesOf(&s, current.Now) })

@@ -15,6 +15,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
@@ -30,7 +31,7 @@ type serviceStory struct {
 	Differs  []string               `json:"differs,omitempty"`
 	Decision *status.DecisionStatus `json:"decision"`
 	Clients  status.Clients         `json:"clients,omitzero"`
-	Closure  string                 `json:"closure,omitempty"` // see [summary.ClosureText]
+	Closure  string                 `json:"closure,omitempty"` // see [assess.ClosureText]
 	storyContext
 
 	fallback string                         // the address that was asked about, if it is in rotation without being a real server
@@ -72,8 +73,8 @@ func storyOf(all status.Status, policy string, s *status.ServiceStatus) serviceS
 	story := serviceStory{
 		Service: s.Service, Name: s.Name, Policy: policy, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs,
 		Decision: s.Decision, Open: summary.OfService(policy, s).Open, servers: map[string]status.ServerStatus{},
-		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed, storyContext: contextOf(summary.DirectorProblems(all), policy, s),
-		Closure: summary.ClosureText(s),
+		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed, storyContext: contextOf(assess.DirectorProblems(all), policy, s),
+		Closure: assess.ClosureText(s),
 	}
 	for _, srv := range s.Servers {
 		story.servers[srv.Addr] = srv

@@ -9,6 +9,7 @@ import (
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 	"luavs/engine/status/summary"
 )
 
@@ -39,7 +40,7 @@ func (s serverStory) servicesText() string {
 	for _, port := range s.allPorts() {
 		services = append(services, port.Name)
 	}
-	return summary.ListWithin(slices.Compact(services), maxServiceNames)
+	return phrase.ListWithin(slices.Compact(services), maxServiceNames)
 }
 
 // spanOfAges gives two ages only if they differ by more than the checks of one machine usually do.

@@ -13,6 +13,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
@@ -31,7 +32,7 @@ func findVIPs(current status.Status, name string) (found []vipStory) {
 			continue
 		}
 		story := vipStory{VIP: vip, Readiness: summary.ReadinessText(current.Share)}
-		for _, p := range summary.DirectorProblems(current) {
+		for _, p := range assess.DirectorProblems(current) {
 			if p.VIP == vip.String() {
 				story.Problems = append(story.Problems, p)
 			}

@@ -12,6 +12,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/internal/metrics"
 	"luavs/luaapi/reload"
@@ -52,7 +53,7 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 	var figures allFigures
 	var tally summary.Tally
 	var problems problemCounts
-	problems.add(summary.DirectorProblems(all.Status))
+	problems.add(assess.DirectorProblems(all.Status))
 	servicesByPolicy := map[string]int{}
 	err = all.Each(func(p *status.PolicyStatus, s status.ServiceStatus) {
 		row := summary.OfService(p.Name, &s)
@@ -214,7 +215,7 @@ func durationMetric(policies []status.PolicyStatus) metrics.Family {
 // verdictMetrics returns the overall health of the director, with one series for each possible condition.
 func verdictMetrics(o summary.Summary) []metrics.Family {
 	verdict := newGauge("luavs_verdict", "1 for the condition of the director, as in the first line of luavs status.")
-	for _, c := range summary.Conditions {
+	for _, c := range assess.Conditions {
 		verdict.Add(boolValue(c == o.Condition), "condition", string(c))
 	}
 	return []metrics.Family{verdict}

@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/internal/metrics"
 	"luavs/ipvs/plan"
@@ -18,7 +19,7 @@ import (
 // formats the samples only while it sends them.
 type serviceFigures struct {
 	policy, service, name string
-	condition             summary.Condition
+	condition             assess.Condition
 
 	// isBalancing is false for a virtual server that only monitors its servers, or that is being removed.
 	isBalancing bool
@@ -89,7 +90,7 @@ func serverFiguresOf(service *status.ServiceStatus, s *status.ServerStatus, with
 		serving:  s.Serving,
 		suspect:  s.Suspect != nil,
 		standby:  s.Standby,
-		failed:   summary.IsDown(service, s),
+		failed:   assess.IsDown(service, s),
 	}
 	if s.IsForcedButDead() {
 		figures.state = model.StateDown

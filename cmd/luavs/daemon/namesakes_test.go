@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/engine/model/problem"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -60,7 +60,7 @@ func TestAlertsInFilesOfOneNameHaveTheirOwnKeys(t *testing.T) {
 
 		must(s.T, err)
 		keys := map[problem.Key]bool{}
-		for _, p := range summary.DirectorProblems(all.Status) {
+		for _, p := range assess.DirectorProblems(all.Status) {
 			if p.Name == problem.AlertFiring {
 				keys[p.Key()] = true
 			}

@@ -23,6 +23,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/engine/store"
 	"luavs/internal/metrics"
@@ -246,7 +247,7 @@ func (r *rig) openProblems() ([]problem.Problem, summary.Summary) {
 func (r *rig) expectWell(when string) {
 	r.Helper()
 	problems, overall := r.openProblems()
-	if overall.Condition != summary.Well {
+	if overall.Condition != assess.Well {
 		r.Fatalf("%s: the overall health is %v, want well; the problems are %+v", when, overall, problems)
 	}
 }

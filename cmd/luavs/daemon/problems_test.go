@@ -16,6 +16,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/internal/testkit/servertest"
 )
@@ -70,9 +71,9 @@ func (r *rig) expectComplete(name problem.Name, start time.Time) {
 		r.Errorf("it began at %v, want a time between %v and now", p.Since, start)
 	}
 
-	acceptable := []summary.Condition{summary.Bad}
+	acceptable := []assess.Condition{assess.Bad}
 	if p.Severity != problem.Critical {
-		acceptable = append(acceptable, summary.Warn)
+		acceptable = append(acceptable, assess.Warn)
 	}
 	if !slices.Contains(acceptable, overall.Condition) {
 		r.Errorf("a %s problem makes the overall health %s, want one of %v", p.Severity, overall.Condition, acceptable)

@@ -10,7 +10,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -54,7 +54,7 @@ func expectSilenceable(t *testing.T, names ...problem.Name) {
 					r.Errorf("got %+v, want the problem to reach no reader", got)
 				}
 				problems, overall := r.openProblems()
-				if len(problems) == 0 && overall.Condition == summary.Warn {
+				if len(problems) == 0 && overall.Condition == assess.Warn {
 					r.Errorf("the overall health is %v, want no warning without a problem", overall)
 				}
 			})

@@ -9,12 +9,12 @@ import (
 	"luavs/cmd/luavs/doctor"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 )
 
 // omittedVIPs finds the virtual servers whose address was forgotten in the addresses of a vrrp.
 type omittedVIPs struct {
-	holders summary.VIPHolders
+	holders assess.VIPHolders
 
 	// isAbsent reports whether the address of a virtual server is missing on this director, and that is not silenced.
 	isAbsent func(*status.ServiceStatus, netip.Addr) bool
@@ -38,7 +38,7 @@ func omittedVIPsOfIPVS(director status.Status) omittedVIPs {
 		}
 	}
 	isAbsent := func(s *status.ServiceStatus, _ netip.Addr) bool { return missing[s.Name] || missing[s.Service] }
-	return omittedVIPs{summary.VIPHoldersOf(director.VIPs), isAbsent}
+	return omittedVIPs{assess.VIPHoldersOf(director.VIPs), isAbsent}
 }
 
 // omittedVIPsOfProxy goes by the addresses of the machine, because no diagnosis runs under the proxy.
@@ -48,7 +48,7 @@ func omittedVIPsOfProxy(director status.Status, own func() map[netip.Addr]bool) 
 			slices.Contains(s.Silence, problem.Name(doctor.VIPMissing))
 		return !isSilenced && !addr.IsLoopback() && !own()[addr.WithZone("")]
 	}
-	return omittedVIPs{summary.VIPHoldersOf(director.VIPs), isAbsent}
+	return omittedVIPs{assess.VIPHoldersOf(director.VIPs), isAbsent}
 }
 
 // hint returns the advice for a virtual server, or "".

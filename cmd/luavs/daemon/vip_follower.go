@@ -8,7 +8,7 @@ import (
 	"luavs/engine/control"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 )
 
 // lastFollowTimeout is how long a shutdown waits for the IPVS table to reflect the final state of the VIPs.
@@ -84,7 +84,7 @@ func (f *vipFollower) follow(ctx context.Context) {
 		if f.lost != nil {
 			f.lost.follow(vips)
 		}
-		f.group.ReportVIPs(summary.VIPStates(vips))
+		f.group.ReportVIPs(assess.VIPStates(vips))
 		// FollowVIPs fails only when the daemon is stopping, and then there is no later chance to retry.
 		f.engine.FollowVIPs(ctx, vips)
 	}

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
 func TestOnlyAPipeCountsTheServersOfAFloatingIP(t *testing.T) {
 	s := screen{width: 80, height: 24}
 	s.view = summary.View{Small: true, VIPs: []vrrp.Status{{Name: "web"}}, Summary: summary.Summary{
-		Headline: summary.Headline{Condition: summary.Well, Title: "All is well", Text: "web1 holds 10.0.0.1"},
+		Headline: summary.Headline{Condition: assess.Well, Title: "All is well", Text: "web1 holds 10.0.0.1"},
 		Directors: []summary.DirectorLine{
 			{Name: "web1", Role: vrrp.Master}, {Name: "web2", Role: vrrp.Backup}, {Name: "web3", Role: vrrp.Backup, Note: "nginx up"},
 		},

@@ -11,6 +11,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
@@ -77,8 +78,8 @@ func TestFailedServersComeFirstWithTheirWholeNames(t *testing.T) {
 }
 
 func TestLongNamesDoNotHideTheReason(t *testing.T) {
-	down := summary.Trouble{State: model.StateDown, Names: []string{longName(1), longName(2), longName(3)}, Count: 7, Reason: "refused"}
-	row := summary.ServiceSummary{Name: "checkout.production.example.net", Service: "tcp 10.0.0.1:80", Troubles: []summary.Trouble{down}}
+	down := assess.Trouble{State: model.StateDown, Names: []string{longName(1), longName(2), longName(3)}, Count: 7, Reason: "refused"}
+	row := summary.ServiceSummary{Name: "checkout.production.example.net", Service: "tcp 10.0.0.1:80", Troubles: []assess.Trouble{down}}
 	drawn := drawnText(&screen{width: 80, height: 24, view: summary.View{Rows: []summary.ServiceSummary{row}}})
 	for _, want := range []string{row.Name + " " + row.Service, "7 servers down for 0s: refused", longName(1) + " and 6 more"} {
 		if !strings.Contains(drawn, want) {
@@ -188,7 +189,7 @@ func TestWhatTheScreenShows(t *testing.T) {
 		},
 		"and 7 more": func(s *screen) { s.view = summary.View{More: 7} },
 		"It has no server.": func(s *screen) {
-			s.view = summary.View{Rows: []summary.ServiceSummary{{Condition: summary.Bad, Summary: "has no server"}}}
+			s.view = summary.View{Rows: []summary.ServiceSummary{{Condition: assess.Bad, Summary: "has no server"}}}
 		},
 		"a.lua . web 0/0 0 0 0.0 . mail 0/0 0 0 0.0 b.lua": func(s *screen) {
 			rows := []summary.ServiceSummary{{Policy: "a.lua", Name: "web"}, {Policy: "a.lua", Name: "mail"}, {Policy: "b.lua"}}
@@ -219,12 +220,12 @@ func TestTheCauseOfAnOutageComesFirst(t *testing.T) {
 		"no note":   func(*summary.Summary) {},
 	} {
 		s := &screen{width: 80, height: 24}
-		down := summary.Trouble{State: model.StateDown, Count: 2, Reason: cause}
-		s.view.Rows = []summary.ServiceSummary{{Condition: summary.Bad, Troubles: []summary.Trouble{down}}}
+		down := assess.Trouble{State: model.StateDown, Count: 2, Reason: cause}
+		s.view.Rows = []summary.ServiceSummary{{Condition: assess.Bad, Troubles: []assess.Trouble{down}}}
 		s.view.Summary = summary.Summary{
-			Condition: summary.Bad,
+			Condition: assess.Bad,
 			Text:      cause,
-			Services:  map[summary.Condition]int{summary.Bad: 1},
+			Services:  map[assess.Condition]int{assess.Bad: 1},
 			Open:      []summary.ProblemGroup{{Problem: problem.Problem{Service: shopKey}}},
 		}
 		addNote(&s.view.Summary)

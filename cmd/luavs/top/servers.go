@@ -7,6 +7,7 @@ import (
 
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 	"luavs/engine/status/summary"
 )
 
@@ -21,7 +22,7 @@ const (
 )
 
 // layOutServers gives the names all the width that they need. Addresses are shown if that leaves room for the reasons.
-func layOutServers(v *status.ServiceStatus, servers []summary.ServerLine, domain summary.Domain, now time.Time, columns int) serverLayout {
+func layOutServers(v *status.ServiceStatus, servers []summary.ServerLine, domain phrase.Domain, now time.Time, columns int) serverLayout {
 	name, address, state := terminal.Width(v.Name), 0, terminal.Width("STATE")
 	for _, srv := range servers {
 		name, state = max(name, terminal.Width(domain.Trim(srv.Name))), max(state, terminal.Width(stateText(srv, now)))
@@ -54,7 +55,7 @@ func stateText(l summary.ServerLine, now time.Time) string {
 	if l.Since.IsZero() {
 		return l.State
 	}
-	return l.State + " " + summary.Age(now.Sub(l.Since))
+	return l.State + " " + phrase.Age(now.Sub(l.Since))
 }
 
 // servers returns a heading and one line for each real server, with the details of the selected one.

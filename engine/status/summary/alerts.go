@@ -1,6 +1,9 @@
 package summary
 
-import "luavs/engine/model/problem"
+import (
+	"luavs/engine/model/problem"
+	"luavs/engine/status/assess"
+)
 
 // firstAlert returns the first firing alert of a policy that has a severity.
 func firstAlert(all []problem.Problem, severity problem.Severity) (problem.Problem, bool) {
@@ -12,6 +15,6 @@ func firstAlert(all []problem.Problem, severity problem.Severity) (problem.Probl
 	return problem.Problem{}, false
 }
 
-func alertVerdict(c Condition, alert problem.Problem) verdict {
+func alertVerdict(c assess.Condition, alert problem.Problem) verdict {
 	return directorVerdict(c, "Alert "+alert.Subject()+" "+alert.Effect, alert.Evidence)
 }

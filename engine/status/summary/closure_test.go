@@ -6,6 +6,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 func TestVerdictsOnClosures(t *testing.T) {
@@ -39,7 +40,7 @@ func TestAnOverdueClosureIsNoLackOfServers(t *testing.T) {
 	s := service("a", "mm")
 	s.Closure = &model.Closure{Overdue: true}
 
-	if r := OfService("", &s); r.Condition != Bad || r.hasOutage() {
+	if r := OfService("", &s); r.Condition != assess.Bad || r.hasOutage() {
 		t.Errorf("got %+v", r)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"luavs/engine/model/history"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 // Details are what a view shows of its open virtual server, beside the status.
@@ -19,12 +20,12 @@ type Details struct {
 
 // ServerDetails are the words and figures of one real server that its status does not have.
 type ServerDetails struct {
-	State     string    `json:"state"`               // see [status.ServerStatus.StateText]
-	Condition Condition `json:"condition,omitempty"` // as in its [ServerLine]
-	Reason    string    `json:"reason"`              // see [status.ServerStatus.StateReason]
-	Checks    []string  `json:"checks,omitempty"`    // see [status.CheckStatus.Label]
-	Outages   int       `json:"outages"`             // in the last week
-	Downtime  float64   `json:"downtime_seconds"`    // of those
+	State     string           `json:"state"`               // see [status.ServerStatus.StateText]
+	Condition assess.Condition `json:"condition,omitempty"` // as in its [ServerLine]
+	Reason    string           `json:"reason"`              // see [status.ServerStatus.StateReason]
+	Checks    []string         `json:"checks,omitempty"`    // see [status.CheckStatus.Label]
+	Outages   int              `json:"outages"`             // in the last week
+	Downtime  float64          `json:"downtime_seconds"`    // of those
 }
 
 func detailsOf(r ServiceSummary, s *status.ServiceStatus, now time.Time) *Details {

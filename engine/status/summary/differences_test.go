@@ -9,6 +9,7 @@ import (
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 func statusWith(differences ...cluster.Difference) status.Status {
@@ -43,7 +44,7 @@ func TestAHintNamesEachDifference(t *testing.T) {
 		if got := FailoverLosses(s.Share); (got != nil) != test.isLoss {
 			t.Errorf("%s got the losses %q", test.want, got)
 		}
-		if got := overdueDifferences(s.Share); got != nil {
+		if got, found := assess.FirstNamed(assess.DirectorProblems(s), problem.PeerDiffers); found {
 			t.Errorf("%s got the problem %+v, want only a hint", test.want, got)
 		}
 		s.Silenced = []status.FindingName{"peer-differs"}
@@ -58,7 +59,7 @@ func TestOverdueDifferencesAreOneProblemInsteadOfHints(t *testing.T) {
 		cluster.Difference{Kind: cluster.DiffersInService, Services: []string{"db"}, IsOverdue: true},
 		cluster.Difference{Kind: cluster.DiffersInAbility, Services: []string{"web"}, IsOverdue: true},
 	)
-	got := problem.EvidenceOf(DirectorProblems(s), problem.PeerDiffers)
+	got := problem.EvidenceOf(assess.DirectorProblems(s), problem.PeerDiffers)
 	if want := []string{"lb2 lacks db; lb2 cannot serve web"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

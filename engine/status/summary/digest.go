@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"luavs/engine/status/phrase"
 )
 
 // A Digest describes an incident as the dashboard does: by virtual server, with how many of its servers are affected,
@@ -50,7 +52,7 @@ const (
 // Lines returns a line for each virtual server or other subject, which begins with prefix and is followed by advice.
 // Subjects of which the same is said share a line, as when one machine fails behind several virtual servers.
 func (d Digest) Lines(prefix string) (lines []string) {
-	entries := merge(d.entries, withHosts)
+	entries := merge(d.entries, phrase.WithHosts)
 	for i, e := range entries {
 		if i == maxDigestLines {
 			return append(lines, prefix+Digest{entries: entries[i:]}.Headline(maxDigestLine))
@@ -66,11 +68,11 @@ func (d Digest) Lines(prefix string) (lines []string) {
 }
 
 // IsSingle reports whether the first of [Digest.Lines] says everything but the advice.
-func (d Digest) IsSingle() bool { return len(merge(d.entries, withHosts)) == 1 }
+func (d Digest) IsSingle() bool { return len(merge(d.entries, phrase.WithHosts)) == 1 }
 
 // Line returns the whole digest in one line, with as much detail as fits in about so many bytes.
 func (d Digest) Line(room int) string {
-	for _, level := range []detail{withHosts, withAges} {
+	for _, level := range []phrase.Detail{phrase.WithHosts, phrase.WithAges} {
 		if line := d.sentences(level); len(line) <= room {
 			return line
 		}
@@ -83,7 +85,7 @@ func (d Digest) Line(room int) string {
 func (d Digest) Headline(room int) string {
 	cause := d.mainCause()
 	rest := room - len(d.lead)
-	for _, line := range []string{d.sentences(withCauses), d.sentences(withEffects) + cause, d.namesOnly(rest) + cause} {
+	for _, line := range []string{d.sentences(phrase.WithCauses), d.sentences(phrase.WithEffects) + cause, d.namesOnly(rest) + cause} {
 		if len(line) <= rest {
 			return d.lead + line
 		}
@@ -94,13 +96,13 @@ func (d Digest) Headline(room int) string {
 // Title is like [Digest.Headline], but leaves out the causes too.
 func (d Digest) Title(room int) string {
 	rest := room - len(d.lead)
-	if line := d.sentences(withEffects); len(line) <= rest {
+	if line := d.sentences(phrase.WithEffects); len(line) <= rest {
 		return d.lead + line
 	}
 	return d.lead + d.namesOnly(rest)
 }
 
-func (d Digest) sentences(level detail) string {
+func (d Digest) sentences(level phrase.Detail) string {
 	var texts []string
 	for _, e := range merge(d.entries, level) {
 		texts = append(texts, strings.TrimSuffix(e.text(level), "."))
@@ -114,13 +116,13 @@ func (d Digest) mainCause() string {
 	commonest, total := "", 0
 	for _, e := range d.entries {
 		for _, g := range e.groups {
-			total += g.count
-			if g.reason == "" || g.reason == otherCauses {
+			total += g.Count
+			if g.Reason == "" || g.Reason == phrase.OtherCauses {
 				continue
 			}
-			servers[g.reason] += g.count
-			if servers[g.reason] > servers[commonest] {
-				commonest = g.reason
+			servers[g.Reason] += g.Count
+			if servers[g.Reason] > servers[commonest] {
+				commonest = g.Reason
 			}
 		}
 	}
@@ -139,8 +141,8 @@ func (d Digest) mainCause() string {
 
 // namesOnly says what has happened to the most urgent subjects, and only names the others.
 func (d Digest) namesOnly(room int) string {
-	entries := merge(d.entries, withEffects)
-	line := entries[0].textWithin(withEffects, room)
+	entries := merge(d.entries, phrase.WithEffects)
+	line := entries[0].textWithin(phrase.WithEffects, room)
 	var others []string
 	for _, e := range entries[1:] {
 		for _, subject := range e.subjects {
@@ -151,5 +153,5 @@ func (d Digest) namesOnly(room int) string {
 		return line
 	}
 	line += ". Others: "
-	return line + ListWithin(others, room-len(line))
+	return line + phrase.ListWithin(others, room-len(line))
 }

@@ -6,45 +6,15 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/model"
-	"luavs/engine/model/problem"
-	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
-
-// Summarize returns what messages repeat of the row of a virtual server, whose status must have its open problems.
-func Summarize(s *status.ServiceStatus) model.RowSummary {
-	r := rowOfServers(s)
-	summary := model.RowSummary{Summary: "has " + r.upText() + r.weightlessText(), Reason: r.Reason, Primary: servingPrimary(s.View)}
-	_, isAffected := firstNamed(s.Open, problem.ServiceAffected)
-	if !isAffected || s.Closure != nil || isRefusedByKernel(s) || hasProxyOutage(s) {
-		return summary
-	}
-	summary.BriefOutage = strings.Join(r.outageCauses(s, withCauses), "; ")
-	for _, t := range r.mainTroubles() {
-		if t.State == model.StateDown {
-			summary.Explained = append(summary.Explained, t.Reason)
-		}
-	}
-	return summary
-}
-
-// servingPrimary returns the name of the only primary, or "" if that has failed or gets no clients.
-func servingPrimary(v *model.ServiceView) string {
-	if v == nil || len(v.Primaries) != 1 {
-		return ""
-	}
-	primary, a := v.Server(v.Primaries[0]), v.Assess(v.Primaries[0])
-	if primary == nil || a.Failed || !a.Serving {
-		return ""
-	}
-	return primary.Name
-}
 
 func (r *ServiceSummary) entry(now time.Time) entry {
 	e := entry{subjects: []string{r.Name}, effect: r.Summary, policyReason: r.Reason}
 	for _, t := range r.Troubles {
-		g := t.group()
-		g.age = t.ageText(now)
+		g := t.Group()
+		g.Age = t.AgeText(now)
 		e.groups = append(e.groups, g)
 	}
 	var evidence []string
@@ -52,7 +22,7 @@ func (r *ServiceSummary) entry(now time.Time) entry {
 		if g.Server == "" {
 			evidence = append(evidence, g.Evidence)
 		} else {
-			e.groups = append(e.groups, serverGroup{state: g.Effect, reason: g.Evidence, names: g.servers, count: g.Count})
+			e.groups = append(e.groups, phrase.ServerGroup{State: g.Effect, Reason: g.Evidence, Names: g.servers, Count: g.Count})
 		}
 	}
 	e.evidence = checks.Printable(strings.Join(evidence, "; "), maxEvidence)
@@ -69,7 +39,7 @@ func (v View) Line(room int) string {
 	var d Digest
 	for _, r := range v.Rows {
 		isInTitle := len(o.diagnosed) > 0 && r.Diagnosed && len(r.Open) == 0
-		if slices.Contains([]Condition{Bad, Warn}, r.Condition) && !isInTitle {
+		if slices.Contains([]assess.Condition{assess.Bad, assess.Warn}, r.Condition) && !isInTitle {
 			d.entries = append(d.entries, r.entry(v.Now))
 		}
 	}

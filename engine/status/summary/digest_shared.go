@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"luavs/engine/status/phrase"
 )
 
 // A machine can be behind dozens of virtual servers, whose names would push its own out of sight. This file puts it first.
@@ -30,19 +32,19 @@ func sharedServers(statements []Statement) string {
 	if !areShared || statements[0].Server == "" {
 		return ""
 	}
-	return ListWithin(slices.Sorted(maps.Keys(servers)), maxLead) + ": "
+	return phrase.ListWithin(slices.Sorted(maps.Keys(servers)), maxLead) + ": "
 }
 
 // line returns the entry in full. With many subjects, it reads "web1 down: refused. a, b, c, d have 1 of 2 servers up".
 func (e entry) line() string {
 	if !e.isAboutServers || len(e.subjects) <= fewNames {
-		return e.text(withHosts)
+		return e.text(phrase.WithHosts)
 	}
 	var news []string
 	for _, g := range e.groups {
-		text := g.list() + " " + agree(g.state, g.count)
-		if g.reason != "" {
-			text += ": " + g.reason
+		text := g.List() + " " + phrase.Agree(g.State, g.Count)
+		if g.Reason != "" {
+			text += ": " + g.Reason
 		}
 		news = append(news, text)
 	}
@@ -51,5 +53,5 @@ func (e entry) line() string {
 		separator = ", in "
 	}
 	e.groups = nil
-	return strings.Join(news, "; ") + separator + e.text(withHosts)
+	return strings.Join(news, "; ") + separator + e.text(phrase.WithHosts)
 }

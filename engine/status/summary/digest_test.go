@@ -8,6 +8,8 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 func downIn(service, summary, reason string, servers ...string) (all []Statement) {
@@ -69,7 +71,7 @@ func TestAVerbAgreesWithItsSubjects(t *testing.T) {
 		"serves its clients again": "serve their clients again",
 		"down: its disk is full":   "down: its disk is full",
 	} {
-		if one, two := agree(effect, 1), agree(effect, 2); one != effect || two != want {
+		if one, two := phrase.Agree(effect, 1), phrase.Agree(effect, 2); one != effect || two != want {
 			t.Errorf("%s: got %q and %q", effect, one, two)
 		}
 	}
@@ -80,7 +82,7 @@ func TestAListFillsItsRoom(t *testing.T) {
 	for room, want := range map[int]string{
 		34: "checkout, search, accounts, images", 27: "checkout, search and 2 more", 26: "checkout and 3 more", -1: "checkout and 3 more",
 	} {
-		if got := ListWithin(names, room); got != want {
+		if got := phrase.ListWithin(names, room); got != want {
 			t.Errorf("in %d bytes: got %q, want %q", room, got, want)
 		}
 	}
@@ -107,7 +109,7 @@ func TestAFindingNamesAllItsVirtualServers(t *testing.T) {
 	for i := range s.Policies[0].Services {
 		s.Policies[0].Services[i].Findings = []status.FindingName{"forwarding-off"}
 	}
-	alert := OpeningLine(FindingProblems(s.Findings)[0], model.RowSummary{}, nil, room)
+	alert := OpeningLine(assess.FindingProblems(s.Findings)[0], model.RowSummary{}, nil, room)
 	for _, line := range []string{alert, lineOf(s, room)} {
 		if !strings.HasPrefix(line, "Clients of "+names+" are affected") {
 			t.Errorf("got %q", line)
@@ -124,7 +126,7 @@ func TestAnOutageGivesEachCauseOnce(t *testing.T) {
 	s.Open = OfService("", &s).Open
 	var all []Statement
 	for _, p := range s.Open {
-		all = append(all, Opening(p, Summarize(&s), nil))
+		all = append(all, Opening(p, assess.Brief(&s), nil))
 	}
 
 	line := DigestOf(all).Line(maxDigestLine)

@@ -11,7 +11,8 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/internal/textfmt"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 // A DirectorLine is one of the directors that have the same VIPs.
@@ -23,8 +24,8 @@ type DirectorLine struct {
 	Since time.Time `json:"since,omitzero"`
 
 	// Note says what it holds, or whether it could take over. Condition is empty if that is not known.
-	Note      string    `json:"note"`
-	Condition Condition `json:"condition,omitempty"`
+	Note      string           `json:"note"`
+	Condition assess.Condition `json:"condition,omitempty"`
 
 	// summary follows the name in a headline, as in "has yielded". It is empty if the director is not worth naming there.
 	summary string
@@ -41,23 +42,20 @@ const (
 	pairSize    = 2
 )
 
-// maxHeldAddresses is how many VIPs the line of a master names.
-const maxHeldAddresses = 2
-
 // directorLinesOf returns this director and its peers, or nil unless their VIPs are all on one side. Only directors without
 // virtual servers may be more than a pair. The rest is left to [VIPText] and [ShareText].
 func directorLinesOf(s status.Status) []DirectorLine {
 	if !hasDirectorLines(s) {
 		return nil
 	}
-	own := addressesOf(s.VIPs)
+	own := phrase.AddressesOf(s.VIPs)
 	ofPeer := slices.DeleteFunc(slices.Clone(own), func(addr netip.Addr) bool { return peerLacks(s.Share, addr) })
-	peers := peerLines(s, holdsText(ofPeer))
+	peers := peerLines(s, phrase.HoldsText(ofPeer))
 	isPresent := func(l DirectorLine) bool { return !l.isAbsent }
 	if s.VIPs[0].State == vrrp.Master && !slices.ContainsFunc(peers, isPresent) {
 		peers[len(peers)-1].Note += ", so there is no backup"
 	}
-	lines := append([]DirectorLine{ownLine(s, holdsText(own))}, peers...)
+	lines := append([]DirectorLine{ownLine(s, phrase.HoldsText(own))}, peers...)
 	if s.OnlyVIPs {
 		addTracked(lines, s)
 	}
@@ -67,7 +65,7 @@ func directorLinesOf(s status.Status) []DirectorLine {
 // firstUnreadyDirector returns the first line with a warning. A director that is stopping has no use for them.
 func firstUnreadyDirector(s status.Status) (DirectorLine, bool) {
 	lines := directorLinesOf(s)
-	i := slices.IndexFunc(lines, func(l DirectorLine) bool { return l.Condition == Warn && l.summary != "" })
+	i := slices.IndexFunc(lines, func(l DirectorLine) bool { return l.Condition == assess.Warn && l.summary != "" })
 	if i < 0 || s.Stopping != nil {
 		return DirectorLine{}, false
 	}
@@ -80,31 +78,12 @@ func (l DirectorLine) verdict() verdict {
 	return verdict{condition: l.Condition, title: l.title(), text: l.Name + ": " + l.Note, topic: aboutDirectorLine}
 }
 
-func addressesOf(vips []vrrp.Status) (all []netip.Addr) {
-	for _, vip := range vips {
-		for _, a := range vip.Addresses {
-			all = append(all, a.Prefix.Addr())
-		}
-	}
-	return all
-}
-
 // peerLacks reports whether the peer has listed its VIPs, and has left out one that it would list.
 func peerLacks(s *cluster.Status, vip netip.Addr) bool {
 	if s == nil || len(s.PeerVIPs) == 0 || vip.IsLinkLocalUnicast() {
 		return false
 	}
 	return !slices.Contains(s.PeerVIPs, vip.String())
-}
-
-func holdsText(vips []netip.Addr) string { return "holds " + addressesText(vips) }
-
-func addressesText(vips []netip.Addr) string {
-	var texts []string
-	for _, vip := range vips {
-		texts = append(texts, vip.String())
-	}
-	return cmp.Or(textfmt.ShortList(texts, maxHeldAddresses, ", "), "no address")
 }
 
 func hasDirectorLines(s status.Status) bool {
@@ -129,19 +108,19 @@ func ownLine(s status.Status, holds string) DirectorLine {
 	isMaster := vip.State == vrrp.Master
 	switch {
 	case isMaster && vip.Unfit != "":
-		l.Note, l.Condition, l.summary = holds+", but is ineligible: "+vip.Unfit, Warn, "is ineligible"
+		l.Note, l.Condition, l.summary = holds+", but is ineligible: "+vip.Unfit, assess.Warn, "is ineligible"
 	case isMaster && isIncomplete(s):
-		l.Note, l.Condition, l.summary = holds+", but "+servesPart, Warn, servesPart
+		l.Note, l.Condition, l.summary = holds+", but "+servesPart, assess.Warn, servesPart
 	case isMaster:
-		l.Note, l.Condition = holds, Well
+		l.Note, l.Condition = holds, assess.Well
 	case vip.Fit && isIncomplete(s):
-		l.Note, l.Condition, l.summary = "eligible, but would not serve everything", Warn, isNotReady
+		l.Note, l.Condition, l.summary = "eligible, but would not serve everything", assess.Warn, isNotReady
 	case vip.Fit:
-		l.Note, l.Condition = readyText, Well
+		l.Note, l.Condition = readyText, assess.Well
 	case !vip.Yield.Since.IsZero():
-		l.Note, l.Condition, l.summary = notReadyText+yieldText(vip.Yield, s.Now), Hand, "has yielded"
+		l.Note, l.Condition, l.summary = notReadyText+yieldText(vip.Yield, s.Now), assess.Hand, "has yielded"
 	case vip.Unfit != "":
-		l.Note, l.Condition, l.summary = notReadyText+vip.Unfit, Warn, isNotReady
+		l.Note, l.Condition, l.summary = notReadyText+vip.Unfit, assess.Warn, isNotReady
 	default:
 		l.Note = notReadyText + starting
 	}
@@ -161,7 +140,7 @@ func isIncomplete(s status.Status) bool { return len(ownLosses(s.Share)) > 0 }
 
 // yieldText has an age of its own, because a director can yield long after it has become backup.
 func yieldText(y vrrp.Yield, now time.Time) string {
-	text := "yielded " + Age(now.Sub(y.Since)) + " ago by " + y.By
+	text := "yielded " + phrase.Age(now.Sub(y.Since)) + " ago by " + y.By
 	if y.Why != "" {
 		text += ": " + y.Why
 	}
@@ -197,16 +176,16 @@ func peerLine(s status.Status, vip vrrp.Status, peer *cluster.Peer, holds string
 		l.addShare(*peer, s.VIPs, holds)
 	}
 	if vip.State == vrrp.Master && l.Role == vrrp.Master {
-		l.Condition, l.summary = Warn, "is master too"
+		l.Condition, l.summary = assess.Warn, "is master too"
 	}
 	isReached := peer != nil && isInTouch(*peer)
 	if vip.LostPeer.IsValid() && !isReached {
-		lost := lossOf(vip.LostPeer, DirectorProblems(s))
+		lost := lossOf(vip.LostPeer, assess.DirectorProblems(s))
 		l.Role = unknownRole
 		if !lost.Silenced { // The age of a silenced problem is not kept.
 			l.Since = lost.Since
 		}
-		l.Note, l.Condition, l.summary = "lost contact", Warn, "is unreachable"
+		l.Note, l.Condition, l.summary = "lost contact", assess.Warn, "is unreachable"
 		l.isAbsent = true
 		l.shows = []problem.Name{problem.PeerGone, problem.PeerUnreachable}
 	}
@@ -216,7 +195,7 @@ func peerLine(s status.Status, vip vrrp.Status, peer *cluster.Peer, holds string
 // lossOf returns the problem that VRRP has lost a director. That of the last one to be lost has no part.
 func lossOf(peer netip.Addr, problems []problem.Problem) problem.Problem {
 	isAboutOther := func(p problem.Problem) bool { return p.Part != "" && p.Part != peer.String() }
-	lost, _ := firstNamed(slices.DeleteFunc(slices.Clone(problems), isAboutOther), problem.PeerGone)
+	lost, _ := assess.FirstNamed(slices.DeleteFunc(slices.Clone(problems), isAboutOther), problem.PeerGone)
 	return lost
 }
 
@@ -228,7 +207,7 @@ func isInTouch(peer cluster.Peer) bool {
 func peerByVRRP(vip vrrp.Status, holds string) DirectorLine {
 	switch {
 	case vip.Master.IsValid():
-		return DirectorLine{Name: vip.Master.String(), Role: vrrp.Master, Note: holds, Condition: Well}
+		return DirectorLine{Name: vip.Master.String(), Role: vrrp.Master, Note: holds, Condition: assess.Well}
 	case vip.LostPeer.IsValid():
 		return DirectorLine{Name: vip.LostPeer.String(), Role: unknownRole, Note: "not heard by VRRP"}
 	case !vip.Peer.IsValid():
@@ -253,14 +232,14 @@ func (l *DirectorLine) addShare(peer cluster.Peer, vips []vrrp.Status, holds str
 	case peer.State == cluster.PeerBehind:
 		l.addReadiness(peer, holds)
 		l.Note += ", catching up"
-	case peer.State == cluster.PeerStopped && peerProblem(peer, vips) == "":
-		l.Role, l.Note, l.Condition, l.summary = unknownRole, "has shut down", Warn, "has stopped"
+	case peer.State == cluster.PeerStopped && assess.PeerProblem(peer, vips) == "":
+		l.Role, l.Note, l.Condition, l.summary = unknownRole, "has shut down", assess.Warn, "has stopped"
 		l.isAbsent = true
 	case l.Role == unknownRole:
-		l.Note, l.Condition, l.summary = "not heard", Warn, "is unreachable"
+		l.Note, l.Condition, l.summary = "not heard", assess.Warn, "is unreachable"
 		l.isAbsent = true
 	default:
-		l.Note, l.Condition, l.summary = l.Note+", out of sync", Warn, "does not share commands"
+		l.Note, l.Condition, l.summary = l.Note+", out of sync", assess.Warn, "does not share commands"
 	}
 }
 
@@ -271,18 +250,18 @@ func (l *DirectorLine) addReadiness(peer cluster.Peer, holds string) {
 		return
 	}
 	l.Role, l.Note, l.Condition = vrrp.Backup, strings.TrimPrefix(phrase, "is "), condition
-	isAmiss := condition == Warn || condition == Hand
+	isAmiss := condition == assess.Warn || condition == assess.Hand
 	switch {
 	case peer.Takeover.IsMaster:
 		l.Role, l.Note = vrrp.Master, strings.Replace(phrase, "holds the VIPs", holds, 1)
 		if isAmiss {
-			l.Condition, l.summary = Warn, "is ineligible"
+			l.Condition, l.summary = assess.Warn, "is ineligible"
 		}
 		if peer.Takeover.IsIncomplete {
-			l.Condition, l.summary = Warn, servesPart
+			l.Condition, l.summary = assess.Warn, servesPart
 		}
 	case isAmiss: // After a yield too, the site would not survive the loss of its master unharmed.
-		l.Condition, l.summary = Warn, isNotReady
+		l.Condition, l.summary = assess.Warn, isNotReady
 	}
 }
 

@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 )
 
 func TestTheDomainIsWhatAllHostNamesShare(t *testing.T) {
-	for names, want := range map[string]Domain{
+	for names, want := range map[string]phrase.Domain{
 		"a.example.net":                           ".example.net",
 		"a.fra.example.net a.ams.example.net":     ".example.net",
 		"a.example.net a.myexample.net":           ".net",

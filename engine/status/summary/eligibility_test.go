@@ -7,6 +7,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 // luavs fit gets its rows as JSON, which leaves out the list of problems.
@@ -28,7 +29,7 @@ func TestOnlyAnOutageMakesAVirtualServerUnfitAfterJSON(t *testing.T) {
 
 		why, _ := received.WhyUnfit("db")
 
-		if isUnfit := why != ""; isUnfit != wantUnfit || received.Rows[0].Condition != Bad {
+		if isUnfit := why != ""; isUnfit != wantUnfit || received.Rows[0].Condition != assess.Bad {
 			t.Errorf("got the reason %q, want a bad condition with unfit = %v: %s", why, wantUnfit, text)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 func keptWith(reason string) status.ServerStatus {
@@ -32,7 +33,7 @@ func TestFailingOpenBeginsWithItsCause(t *testing.T) {
 		var tally Tally
 		tally.Add(row)
 
-		if got := tally.titleOf(Bad); got != want {
+		if got := tally.titleOf(assess.Bad); got != want {
 			t.Errorf("the headline is %q, want %q", got, want)
 		}
 		if got := Opening(row.Open[0], model.RowSummary{}, nil).String(); !strings.HasPrefix(got, want) {
@@ -43,7 +44,8 @@ func TestFailingOpenBeginsWithItsCause(t *testing.T) {
 
 func TestALongCauseLeavesRoomInTheHeadline(t *testing.T) {
 	got := failingOpenRow(keptWith(strings.Repeat("x", 1000))).Summary
-	if len(got) > 2*maxLeadingCause || !strings.HasSuffix(got, "failing open") {
+	const maxLength = 160
+	if len(got) > maxLength || !strings.HasSuffix(got, "failing open") {
 		t.Error(got)
 	}
 }
@@ -62,7 +64,7 @@ func TestTheHeadlineHasTheCauseThatVirtualServersShare(t *testing.T) {
 	} {
 		tally.Add(step.next)
 
-		if got := tally.titleOf(Bad); got != step.want {
+		if got := tally.titleOf(assess.Bad); got != step.want {
 			t.Errorf("got %q, want %q", got, step.want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 )
 
 // maxFindings is how many findings a summary has.
@@ -47,7 +48,7 @@ func affectedBy(findings []problem.Problem) (services []string) {
 		}
 		services = append(services, p.Services...)
 	}
-	return distinct(services)
+	return phrase.Distinct(services)
 }
 
 // findingsText explains the first of some findings, and names the other kinds.
@@ -62,15 +63,11 @@ func findingsText(findings []problem.Problem) string {
 	if len(others) == 0 {
 		return first.Text()
 	}
-	others = distinct(others)
+	others = phrase.Distinct(others)
 	return first.Text() + "; also found: " + history.List(others, len(others))
 }
 
-// diagnosedSummary is the summary of a virtual server with such problems.
-func diagnosedSummary(problems []status.FindingName) string {
-	var names []string
-	for _, name := range problems {
-		names = append(names, string(name))
-	}
-	return "does not serve all clients: " + history.List(names, len(names))
+// Remedy returns what to do about a problem, in one line.
+func Remedy(p problem.Problem) string {
+	return status.Finding{Fix: p.Fix, FixOn: p.FixOn, Advice: p.Advice}.Remedy()
 }

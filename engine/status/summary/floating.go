@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"luavs/checks"
-	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
-	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -21,61 +21,6 @@ const (
 	maxTracked = 3 // checks of one vrrp that the line of a director names
 	maxHolders = 3 // that a headline names
 )
-
-// failedService returns the failure of the first tracked check without a weight, or "". A check with a weight may be a
-// mere preference.
-func failedService(vip vrrp.Status) string {
-	for _, t := range vip.Tracked {
-		hasWeight := t.Weight != 0 || t.WeightAdvised
-		if !hasWeight && t.Failure() != "" {
-			return t.Failure()
-		}
-	}
-	return ""
-}
-
-// floatingProblems is [vipProblems] for a director whose clients use the tracked service itself.
-func floatingProblems(vip vrrp.Status, shared *cluster.Status) []problem.Problem {
-	hasHandedOver := vip.State == vrrp.Backup && !vip.Yield.Since.IsZero() && !vip.LeftToStopped
-	if hasHandedOver {
-		// Like a drained server, the service may be stopped on purpose.
-		vip.Tracked = nil
-	}
-	all := vipProblems(vip)
-	failure := failedService(vip)
-	isLastDirector := vip.State == vrrp.Master || vip.LeftToStopped
-	if !isLastDirector || failure == "" {
-		return all
-	}
-	holds := holdsText(addressesOf([]vrrp.Status{vip}))
-	p := problem.New(problem.VIPUnserved, failure+"; this director still "+holds+", because no other has taken over")
-	p.VIP, p.VIPName = vip.String(), vip.Name
-	yielded := yieldedPeer(shared)
-	switch {
-	case vip.LeftToStopped:
-		p.Evidence = failure + "; LuaVS has stopped on the host that " + holds + ", so nothing checks the service there"
-		p.Advice = "Start LuaVS on that host, and repair the tracked service here."
-	case yielded != "":
-		p.Advice = fmt.Sprintf(adviceAfterYield, yielded, vip.Name)
-	}
-	return append(all, p)
-}
-
-const adviceAfterYield = "Repair the tracked service here. " +
-	"%s has yielded, and takes the VIPs only if its service works and you run luavs resume %s there."
-
-// yieldedPeer returns the name of a peer that has yielded, or "".
-func yieldedPeer(shared *cluster.Status) string {
-	if shared == nil {
-		return ""
-	}
-	for _, peer := range shared.Peers {
-		if peer.Takeover.Readiness == cluster.ReadinessYielded {
-			return peer.Name
-		}
-	}
-	return ""
-}
 
 // trackedText returns a text such as "nginx up". It omits a failure that is already the reason for being ineligible, and
 // begins with the other failures, so that a long list does not hide them.
@@ -102,7 +47,7 @@ func addTracked(lines []DirectorLine, s status.Status) {
 			own = append(own, text)
 		}
 	}
-	texts := []string{strings.Join(distinct(own), ", ")}
+	texts := []string{strings.Join(phrase.Distinct(own), ", ")}
 	if s.Share != nil {
 		for _, peer := range s.Share.Peers {
 			texts = append(texts, peer.Takeover.Tracked)
@@ -122,11 +67,11 @@ func holdersText(s status.Status) string {
 	for _, vip := range s.VIPs {
 		holder := holderOf(vip, s)
 		holders = append(holders, holder)
-		held[holder] = append(held[holder], addressesOf([]vrrp.Status{vip})...)
+		held[holder] = append(held[holder], phrase.AddressesOf([]vrrp.Status{vip})...)
 	}
 	var texts []string
-	for _, holder := range distinct(holders) {
-		texts = append(texts, holder+" "+addressesText(held[holder]))
+	for _, holder := range phrase.Distinct(holders) {
+		texts = append(texts, holder+" "+phrase.AddressesText(held[holder]))
 	}
 	return textfmt.ShortList(texts, maxHolders, "; ")
 }
@@ -139,7 +84,7 @@ func holderOf(vip vrrp.Status, s status.Status) string {
 	case vip.State == vrrp.Master:
 		return ownName(s) + " holds"
 	case vip.Master.IsValid():
-		return PeerNamesOf(s).In(vip.Master.String()) + " holds"
+		return assess.PeerNamesOf(s).In(vip.Master.String()) + " holds"
 	case vip.ID == 0:
 		return ownName(s) + " does not hold"
 	}

@@ -12,6 +12,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 // floatingSite returns lb1, the master of some healthy directors whose VIP follows nginx, after some changes.
@@ -72,9 +73,12 @@ func TestOnlyAVIPOnAFailedServiceIsAnOutage(t *testing.T) {
 		"the same with virtual servers":    {floatingSite(2, balance, yieldHere, handOverToLast, stopNginx), names{failed}},
 	} {
 		var got names
-		for _, p := range DirectorProblems(tt.site) {
+		for _, p := range assess.DirectorProblems(tt.site) {
 			got = append(got, p.Name)
-			if failedService(tt.site.VIPs[0]) != "" && strings.Contains(p.Advice, "resume") {
+			isDecisive := func(track vrrp.Tracked) bool {
+				return track.Weight == 0 && !track.WeightAdvised && track.Failure() != ""
+			}
+			if slices.ContainsFunc(tt.site.VIPs[0].Tracked, isDecisive) && strings.Contains(p.Advice, "resume") {
 				t.Errorf("%s: %s advises a resume, which repairs no service: %s", name, p.Name, p.Advice)
 			}
 		}
@@ -163,7 +167,7 @@ func TestAnOutageNamesThePeerThatHasYielded(t *testing.T) {
 	yieldThere := func(s *status.Status) { s.Share.Peers[1].Takeover.Readiness = cluster.ReadinessYielded }
 	const want = "lb3 has yielded, and takes the VIPs only if its service works and you run luavs resume site there."
 
-	outage, _ := firstNamed(DirectorProblems(floatingSite(3, stopNginx, yieldThere)), problem.VIPUnserved)
+	outage, _ := assess.FirstNamed(assess.DirectorProblems(floatingSite(3, stopNginx, yieldThere)), problem.VIPUnserved)
 
 	if !strings.HasSuffix(outage.Advice, want) {
 		t.Errorf("got the advice %q, want one that ends with %q", outage.Advice, want)

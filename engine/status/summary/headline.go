@@ -10,14 +10,16 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 // A Headline is the verdict as the terminal and the dashboard show it. It names all that is wrong, and leaves the causes
 // to the lines and problems below it. Scripts read the verdict of an [Summary] instead, so these words may change.
 type Headline struct {
 	// Condition is that of the summary.
-	Condition Condition `json:"condition"`
-	Title     string    `json:"title"`
+	Condition assess.Condition `json:"condition"`
+	Title     string           `json:"title"`
 
 	// Text says whether clients are served, if that is known.
 	Text string `json:"text"`
@@ -38,7 +40,7 @@ func (o *Summary) addGlance(s status.Status, rows []ServiceSummary) {
 	switch {
 	case s.Stopping != nil:
 		o.Headline = Headline{o.Condition, o.Title, o.Text}
-	case o.Condition == Bad:
+	case o.Condition == assess.Bad:
 		o.Headline = o.outageHeadline(rows)
 	default:
 		o.Headline = o.calmHeadline(s, rows)
@@ -51,26 +53,26 @@ func (o *Summary) outageHeadline(rows []ServiceSummary) Headline {
 	for _, r := range rows {
 		switch {
 		case r.FailingOpen:
-			outages.add(r.Name, failsOpen) // The lines of its servers have the cause.
-		case r.Condition == Bad:
+			outages.add(r.Name, assess.FailsOpen) // The lines of its servers have the cause.
+		case r.Condition == assess.Bad:
 			outages.add(r.Name, r.Summary)
 		}
 	}
-	isMonitor := func(r ServiceSummary) bool { return r.Condition == Bad && r.Monitor }
+	isMonitor := func(r ServiceSummary) bool { return r.Condition == assess.Bad && r.Monitor }
 	isIsolation := func(g ProblemGroup) bool { return g.Name == problem.Isolated }
 	isVacancy := func(g ProblemGroup) bool { return g.Name == problem.NoMaster && g.Evidence == o.Text }
 	isUnserved := func(g ProblemGroup) bool { return g.Name == problem.VIPUnserved && g.Evidence == o.Text }
 	switch {
 	case slices.ContainsFunc(o.Open, isIsolation):
-		return Headline{Bad, o.Title, o.asSeenHere(AffectedText(nil))}
+		return Headline{assess.Bad, o.Title, o.asSeenHere(AffectedText(nil))}
 	case slices.ContainsFunc(o.Open, isVacancy):
-		return Headline{Bad, o.Title, AffectedText(nil)}
+		return Headline{assess.Bad, o.Title, AffectedText(nil)}
 	case slices.ContainsFunc(o.Open, isUnserved):
-		return Headline{Bad, o.Title, AffectedText(nil) + ", unless the check is wrong"}
+		return Headline{assess.Bad, o.Title, AffectedText(nil) + ", unless the check is wrong"}
 	case o.topic != aboutRows || len(outages) == 0:
-		return Headline{Bad, o.Title, o.Text}
+		return Headline{assess.Bad, o.Title, o.Text}
 	}
-	h := Headline{Condition: Bad, Title: strings.Join(outages.texts("virtual server"), ", ")}
+	h := Headline{Condition: assess.Bad, Title: strings.Join(outages.texts("virtual server"), ", ")}
 	if !slices.ContainsFunc(rows, isMonitor) { // A critical monitor has no clients of its own.
 		h.Text = o.asSeenHere(o.outageClientsText(rows))
 	}
@@ -82,8 +84,8 @@ func (o *Summary) outageHeadline(rows []ServiceSummary) Headline {
 func (o *Summary) outageClientsText(rows []ServiceSummary) string {
 	var outcomes clauses
 	for _, r := range rows {
-		if r.Condition == Bad {
-			outcomes.add(r.Name, string(cmp.Or(r.outcome, areAffected)))
+		if r.Condition == assess.Bad {
+			outcomes.add(r.Name, string(cmp.Or(r.outcome, assess.AreAffected)))
 		}
 	}
 	first := outcomes[0]
@@ -92,7 +94,7 @@ func (o *Summary) outageClientsText(rows []ServiceSummary) string {
 		return AffectedText(nil)
 	case len(outcomes) > 1:
 		return outcomesText(outcomes)
-	case outcome(first.summary) == areAffected:
+	case assess.Outcome(first.summary) == assess.AreAffected:
 		return AffectedText(nil)
 	case len(first.subjects) > 1:
 		return "Their clients " + first.summary
@@ -122,7 +124,7 @@ func (o *Summary) calmHeadline(s status.Status, rows []ServiceSummary) Headline 
 		h.Title, h.Text = strings.Join(append([]string{o.Title}, titles...), ", "), o.Text
 		return h
 	}
-	if o.Condition != Well {
+	if o.Condition != assess.Well {
 		titles = append(titles, troubleTitles(rows, o.Domain)...)
 	}
 	h.Title = cmp.Or(strings.Join(titles, ", "), o.Title)
@@ -171,8 +173,8 @@ func (o *Summary) clientsText(s status.Status, rows []ServiceSummary) string {
 	case slices.ContainsFunc(rows, isClosed):
 		return closedClientsText(rows)
 	case len(stillServing) > 0:
-		return o.Domain.List(stillServing, len(stillServing)) + " still " + agree("gets clients", len(stillServing)) + "; " + servers
-	case o.Condition == Well || !isKnownToBeServed(s, o.Open, rows):
+		return o.Domain.List(stillServing, len(stillServing)) + " still " + phrase.Agree("gets clients", len(stillServing)) + "; " + servers
+	case o.Condition == assess.Well || !isKnownToBeServed(s, o.Open, rows):
 		return servers
 	}
 	return "Clients are served; " + servers
@@ -191,7 +193,7 @@ func forcedAgainstChecks(rows []ServiceSummary) (count int, withClients []string
 			}
 		}
 	}
-	return count, distinct(withClients)
+	return count, phrase.Distinct(withClients)
 }
 
 // textOfNoProblem returns Text, unless that is the error of a file, which displays show in full below.
@@ -242,7 +244,7 @@ func checksConfirmRotation(lines []ServerLine) bool {
 
 // hasUnloadedFile reports whether a policy file was rejected, and has no earlier version that is still active.
 func hasUnloadedFile(s status.Status) bool {
-	return slices.ContainsFunc(DirectorProblems(s), func(p problem.Problem) bool {
+	return slices.ContainsFunc(assess.DirectorProblems(s), func(p problem.Problem) bool {
 		isItsPolicy := func(policy status.PolicyStatus) bool { return policy.Name == p.Part }
 		return p.Name == problem.PolicyRejected && !slices.ContainsFunc(s.Policies, isItsPolicy)
 	})

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -31,22 +33,22 @@ func (all *clauses) add(subject, summary string) {
 // texts returns a text such as "web1 and web2 are down" for each clause. The noun is for counting subjects.
 func (all clauses) texts(noun string) (texts []string) {
 	for _, c := range all {
-		names := distinct(c.subjects)
-		subject := joinWithAnd(names)
+		names := phrase.Distinct(c.subjects)
+		subject := phrase.JoinWithAnd(names)
 		if len(names) > 1 && len(subject) > maxSubjectWidth {
 			subject = textfmt.Count(len(names), noun)
 		}
-		texts = append(texts, subject+" "+agree(c.summary, len(names)))
+		texts = append(texts, subject+" "+phrase.Agree(c.summary, len(names)))
 	}
 	return texts
 }
 
 // troubleTitles names the servers that do not simply work, the worst first, and then the virtual servers that have a
 // problem which no line shows.
-func troubleTitles(rows []ServiceSummary, d Domain) []string {
+func troubleTitles(rows []ServiceSummary, d phrase.Domain) []string {
 	var servers, services clauses
 	open := slices.DeleteFunc(slices.Clone(rows), isClosed) // All servers of the others are out.
-	for _, c := range Conditions {
+	for _, c := range assess.Conditions {
 		for _, r := range open {
 			for _, l := range r.Lines {
 				if l.Condition == c && l.summary != "" {
@@ -82,5 +84,5 @@ func whereText(line ServerLine, rows []ServiceSummary) string {
 	if !isMixed {
 		return ""
 	}
-	return " (" + strings.Join(distinct(services), ", ") + ")"
+	return " (" + strings.Join(phrase.Distinct(services), ", ") + ")"
 }

@@ -12,6 +12,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 // machines is like [site], but the servers of all virtual servers are called web1, web2 and so on.
@@ -22,7 +23,7 @@ func machines(services ...string) status.Status {
 		for j := range service.Servers {
 			srv := &service.Servers[j]
 			srv.Name = fmt.Sprint("web", j+1)
-			srv.Serving = srv.Serving || isUp(srv) && !srv.IsWeightless()
+			srv.Serving = srv.Serving || assess.IsUp(srv) && !srv.IsWeightless()
 		}
 	}
 	return s
@@ -130,7 +131,7 @@ func TestHeadlines(t *testing.T) {
 		if got := fmt.Sprintf("%s: %s. %s", h.Condition, h.Title, h.Text); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
-		if o.Condition != h.Condition || o.Condition != Well && o.Title == "All is well" {
+		if o.Condition != h.Condition || o.Condition != assess.Well && o.Title == "All is well" {
 			t.Errorf("%s: monitoring gets %s: %v", want, o.Condition, o)
 		}
 	}
@@ -194,7 +195,7 @@ func TestAnOutageSaysOnlyWhatIsKnownOfClients(t *testing.T) {
 		},
 	} {
 		h := viewOfAll(t, c.site).Summary.Headline
-		if got := h.Title + ". " + h.Text; got != c.want || h.Condition != Bad {
+		if got := h.Title + ". " + h.Text; got != c.want || h.Condition != assess.Bad {
 			t.Errorf("got  %s: %s\nwant bad: %s", h.Condition, got, c.want)
 		}
 	}
@@ -206,7 +207,7 @@ func TestHeadlineOfAMasterThatIsStartingAndLacksAService(t *testing.T) {
 		peer.Takeover = cluster.Takeover{Readiness: cluster.ReadinessStarting, IsMaster: true, IsIncomplete: true}
 	})
 	h := viewOfAll(t, s).Summary.Headline
-	if h.Condition != Warn || h.Title != "lb2 does not serve everything" {
+	if h.Condition != assess.Warn || h.Title != "lb2 does not serve everything" {
 		t.Errorf("got %+v", h)
 	}
 }

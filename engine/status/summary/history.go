@@ -5,9 +5,10 @@ import (
 	"time"
 
 	"luavs/engine/model/history"
+	"luavs/engine/status/phrase"
 )
 
-func eventOf(e history.Entry, d Domain) Event {
+func eventOf(e history.Entry, d phrase.Domain) Event {
 	event := Event{ID: e.ID, At: e.At, Kind: e.Kind, Text: e.Text(), Did: e.DidText()}
 	short := d.TrimEntry(e)
 	event.What, event.Who = short.Parts(1)

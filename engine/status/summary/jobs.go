@@ -7,6 +7,8 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -43,8 +45,8 @@ func (o *Summary) noteStop(stop *status.Stopping) {
 		return
 	}
 	const title = "LuaVS is stopping"
-	waiting := "Waiting for " + cmp.Or(textfmt.ShortList(stop.WaitsFor, maxReasons, ", "), "its shutdown to complete")
-	if o.Condition == Well || o.Condition == Hand {
+	waiting := "Waiting for " + cmp.Or(textfmt.ShortList(stop.WaitsFor, phrase.MaxReasons, ", "), "its shutdown to complete")
+	if o.Condition == assess.Well || o.Condition == assess.Hand {
 		o.Title, o.Text = title, waiting
 		o.topic = aboutDirector
 		return

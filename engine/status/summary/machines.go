@@ -9,6 +9,8 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
 )
@@ -64,8 +66,8 @@ func newMachine(ip netip.Addr, problems []problem.Problem) *Machine {
 		}
 		m.latest = schedule.Latest(m.latest, p.Since)
 	}
-	names, given = distinct(names), distinct(given)
-	m.Services, m.Reason = distinct(m.Services), textfmt.ShortList(distinct(reasons), maxReasons, "; ")
+	names, given = phrase.Distinct(names), phrase.Distinct(given)
+	m.Services, m.Reason = phrase.Distinct(m.Services), textfmt.ShortList(phrase.Distinct(reasons), phrase.MaxReasons, "; ")
 	switch {
 	case len(names) == 1:
 		m.Name = names[0]
@@ -75,14 +77,9 @@ func newMachine(ip netip.Addr, problems []problem.Problem) *Machine {
 	return m
 }
 
-func distinct(texts []string) []string {
-	slices.SortFunc(texts, compareNames)
-	return slices.Compact(texts)
-}
-
 // text returns a sentence such as "1 machine down for 4m: connection refused (web1 in blog, shop)".
 func (m *Machine) text(now time.Time) string {
-	return fmt.Sprintf("1 machine down for %s: %s (%s in %s)", ageRange(m.since, m.latest, now), m.Reason, m.Name, history.List(m.Services, len(m.Services)))
+	return fmt.Sprintf("1 machine down for %s: %s (%s in %s)", phrase.AgeRange(m.since, m.latest, now), m.Reason, m.Name, history.List(m.Services, len(m.Services)))
 }
 
 // A machineCounter has the IP address of each server that is down, by the reason.
@@ -98,7 +95,7 @@ func (c machineCounter) add(all []problem.Problem) {
 
 // serversText counts the servers of a trouble, and also their machines if those are fewer: a machine is one server
 // in each of its virtual servers.
-func (c machineCounter) serversText(t Trouble) string {
+func (c machineCounter) serversText(t assess.Trouble) string {
 	ips := c[t.Reason]
 	machines := len(slices.Compact(slices.SortedFunc(slices.Values(ips), netip.Addr.Compare)))
 	if t.State != model.StateDown || len(ips) != t.Count || machines == t.Count {
@@ -115,7 +112,7 @@ type downServers struct {
 
 func (d *downServers) add(all []problem.Problem) {
 	for _, p := range all {
-		if p.Name != problem.ServerDown || len(d.ips) > maxReasons {
+		if p.Name != problem.ServerDown || len(d.ips) > phrase.MaxReasons {
 			continue
 		}
 		d.problems = append(d.problems, p)
@@ -127,18 +124,18 @@ func (d *downServers) add(all []problem.Problem) {
 
 // sentences returns one for each machine and for each other server, and how many servers they name. It returns none
 // unless a machine is down in several virtual servers, and all that is down fits in a verdict.
-func (d *downServers) sentences(domain Domain, now time.Time) (texts []string, servers int) {
+func (d *downServers) sentences(domain phrase.Domain, now time.Time) (texts []string, servers int) {
 	problems := domain.TrimProblems(d.problems)
 	machines := FailedMachines(problems)
-	if len(machines) == 0 || len(d.ips) > maxReasons {
+	if len(machines) == 0 || len(d.ips) > phrase.MaxReasons {
 		return nil, 0
 	}
 	var others []string
 	for _, p := range problems {
 		m := machines[p.Addr]
 		switch {
-		case m == nil && len(others) < maxReasons:
-			others = append(others, fmt.Sprintf("1 server down for %s: %s (%s)", Age(now.Sub(p.Since)), p.Evidence, p.Subject()))
+		case m == nil && len(others) < phrase.MaxReasons:
+			others = append(others, fmt.Sprintf("1 server down for %s: %s (%s)", phrase.Age(now.Sub(p.Since)), p.Evidence, p.Subject()))
 			servers++
 		case m != nil && !slices.Contains(texts, m.text(now)):
 			texts = append(texts, m.text(now))

@@ -9,6 +9,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
@@ -31,7 +32,7 @@ func TestALateRoleCheckGetsAdviceBesideADeadPrimary(t *testing.T) {
 			srv.Destination.Addr = netip.AddrPortFrom(netip.IPv6Loopback(), uint16(i))
 			s.View.Servers = append(s.View.Servers, srv)
 		}
-		outage, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
+		outage, _ := assess.FirstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 		if strings.Contains(outage.Evidence, "raise its timeout") != tt.wantsAdvice {
 			t.Errorf("%+v: got %s", tt, outage.Evidence)
 		}
@@ -66,7 +67,7 @@ func TestAnOutageHasItsCause(t *testing.T) {
 	} {
 		s := service("a", c.letters)
 		c.edit(&s)
-		outage, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
+		outage, _ := assess.FirstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 		if outage.Evidence != c.want {
 			t.Errorf("got  %s\nwant %s", outage.Evidence, c.want)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -18,7 +19,7 @@ func pauseLines(s status.Status) []string {
 	var notifiers, others []string
 	for _, policy := range s.Policies {
 		for _, p := range policy.Pauses {
-			line := fmt.Sprintf("%s %s is paused for another %s, by %s", p.Kind, p.Name, Age(p.Until.Sub(s.Now)), cmp.Or(p.By, "an operator"))
+			line := fmt.Sprintf("%s %s is paused for another %s, by %s", p.Kind, p.Name, phrase.Age(p.Until.Sub(s.Now)), cmp.Or(p.By, "an operator"))
 			if p.Why != "" {
 				line += ": " + p.Why
 			}

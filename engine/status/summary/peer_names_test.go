@@ -11,6 +11,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 func TestWhichAddressesHaveTheNameOfAPeer(t *testing.T) {
@@ -32,7 +33,7 @@ func TestWhichAddressesHaveTheNameOfAPeer(t *testing.T) {
 		s := asPair(status.Status{}, tt.change)
 		s.Share.VIPReports = []cluster.VIPReport{{IsCurrent: true, States: map[string]cluster.VIPState{tt.declares: cluster.VIPHeld}}}
 
-		if got := PeerNamesOf(s); !maps.Equal(got, tt.want) {
+		if got := assess.PeerNamesOf(s); !maps.Equal(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, got, tt.want)
 		}
 	}

@@ -6,12 +6,12 @@ import (
 
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
+	"luavs/engine/status/phrase"
 )
 
 const (
 	maxCauses   = 5 // of one kind of problem that are told apart
 	maxSubjects = 3 // that a group names
-	otherCauses = "other reasons"
 )
 
 // A ProblemGroup is the problems of one kind that have the same evidence. It has the fields of the first, and the
@@ -64,7 +64,7 @@ func (groups *problemGroups) groupFor(p problem.Problem) *ProblemGroup {
 	}
 	isOverflow := causes == maxCauses
 	if isOverflow {
-		p.Effect, p.Evidence = cmp.Or(p.Name.Kind().Effect, p.Effect), otherCauses
+		p.Effect, p.Evidence = cmp.Or(p.Name.Kind().Effect, p.Effect), phrase.OtherCauses
 		p.Fix, p.FixOn = nil, ""
 	}
 	*groups = append(*groups, ProblemGroup{Problem: p, isOverflow: isOverflow})
@@ -89,7 +89,7 @@ func (g *ProblemGroup) add(p problem.Problem) {
 // Line returns the group in one line, for a place that already shows its policy, virtual server or VIP.
 func (g ProblemGroup) Line() string { return g.lineWithout("") }
 
-func (g ProblemGroup) lineWithout(d Domain) string {
+func (g ProblemGroup) lineWithout(d phrase.Domain) string {
 	switch {
 	case g.Server != "":
 		return g.Statement() + " (" + d.List(g.servers, g.Count) + ")"

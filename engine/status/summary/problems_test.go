@@ -10,6 +10,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
@@ -26,7 +27,7 @@ func TestAPeerThatRunsWithoutShareIsAProblem(t *testing.T) {
 		"stopped, beside a third":  {cluster.PeerStopped, vrrp.Status{Master: peer.Addr().Next()}, false},
 		"sharing, and also master": {cluster.PeerAgrees, vrrp.Status{Master: peer.Addr()}, false},
 	} {
-		got := DirectorProblems(status.Status{
+		got := assess.DirectorProblems(status.Status{
 			Policies: []status.PolicyStatus{{}}, VIPs: []vrrp.Status{c.vip},
 			Share: &cluster.Status{Peers: []cluster.Peer{{Address: peer, State: c.state}}},
 		})
@@ -59,7 +60,7 @@ func TestAStandbyThatTheKernelFailsToRemoveIsNotDown(t *testing.T) {
 			Rejected: &ipvs.Entry{Destinations: []ipvs.DestinationEntry{{Destination: d}}},
 		})
 
-		_, got := firstNamed(OfService("db.lua", &s).Open, problem.ServerDown)
+		_, got := assess.FirstNamed(OfService("db.lua", &s).Open, problem.ServerDown)
 
 		if got != c.want {
 			t.Errorf("%s: server-down is open: %v, want %v", name, got, c.want)
@@ -74,7 +75,7 @@ func TestALostQuorumSaysWhetherClientsAreServed(t *testing.T) {
 	} {
 		s := service("a", servers)
 
-		got, isAffected := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
+		got, isAffected := assess.FirstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 
 		if !isAffected || got.BelowQuorum != want {
 			t.Errorf("%s: got %+v, want BelowQuorum = %v", servers, got, want)

@@ -1,12 +1,13 @@
 package summary
 
 import (
-	"cmp"
 	"strings"
 
 	"luavs/checks"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 // simulatedReason is why a director whose vrrp is simulated can never take over.
@@ -22,7 +23,7 @@ func Routers(vips []vrrp.Status) []cluster.Router {
 		readiness, reason := readinessOf(vip)
 		routers = append(routers, cluster.Router{
 			ID:          vip.ID,
-			VIPs:        reportKeys(vip),
+			VIPs:        assess.ReportKeys(vip),
 			IsMaster:    vip.State == vrrp.Master && !vip.Simulated,
 			IsSimulated: vip.Simulated,
 			Readiness:   readiness,
@@ -59,7 +60,7 @@ func ReadinessText(s *cluster.Status) string {
 	for _, peer := range s.Peers {
 		text, _ := peerReadiness(peer)
 		if text != "" {
-			parts = append(parts, peerName(peer)+" "+text)
+			parts = append(parts, phrase.PeerName(peer)+" "+text)
 		}
 	}
 	if parts == nil {
@@ -71,7 +72,7 @@ func ReadinessText(s *cluster.Status) string {
 // peerReadiness returns a phrase that follows the name of a peer, such as "is ready to take over", or "" if the peer
 // has no VIP in common with this director. The condition is only for the colour of the phrase, and is empty if
 // nothing is known.
-func peerReadiness(peer cluster.Peer) (string, Condition) {
+func peerReadiness(peer cluster.Peer) (string, assess.Condition) {
 	t := peer.Takeover
 	obstacle, condition := obstacleIn(t)
 	switch {
@@ -82,46 +83,36 @@ func peerReadiness(peer cluster.Peer) (string, Condition) {
 	case t.IsMaster && obstacle != "":
 		return "holds the VIPs, but " + obstacle, condition
 	case t.IsMaster && t.IsIncomplete:
-		return "holds the VIPs, but does not serve everything", Warn
+		return "holds the VIPs, but does not serve everything", assess.Warn
 	case t.IsMaster:
-		return "holds the VIPs", Well
+		return "holds the VIPs", assess.Well
 	case obstacle != "":
 		return "is not ready to take over: it " + obstacle, condition
 	case t.IsIncomplete:
-		return "is eligible, but would not serve everything", Warn
+		return "is eligible, but would not serve everything", assess.Warn
 	}
-	return "is ready to take over", Well
+	return "is ready to take over", assess.Well
 }
 
 // obstacleIn returns a phrase such as "is ineligible (no server is up)", or "".
-func obstacleIn(t cluster.Takeover) (string, Condition) {
+func obstacleIn(t cluster.Takeover) (string, assess.Condition) {
 	switch t.Readiness {
 	case cluster.ReadinessStarting:
 		return "is " + starting, ""
 	case cluster.ReadinessYielded:
-		return "has yielded" + inParentheses(t.Reason), Hand
+		return "has yielded" + phrase.InParentheses(t.Reason), assess.Hand
 	case cluster.ReadinessIneligible:
-		return "is ineligible" + inParentheses(t.Reason), Warn
+		return "is ineligible" + phrase.InParentheses(t.Reason), assess.Warn
 	}
-	return "", Well
+	return "", assess.Well
 }
 
-func inParentheses(reason string) string {
-	if reason == "" {
-		return ""
-	}
-	return " (" + reason + ")"
-}
-
-func unknownReadiness(state cluster.PeerState) (string, Condition) {
+func unknownReadiness(state cluster.PeerState) (string, assess.Condition) {
 	switch state {
 	case cluster.PeerAgrees, cluster.PeerBehind:
 		return "is not compared, because it runs another release", ""
 	case cluster.PeerStopped:
-		return "is not ready to take over: it has stopped", Warn
+		return "is not ready to take over: it has stopped", assess.Warn
 	}
-	return "may not be ready to take over: it " + peerStateTexts[state], Warn
+	return "may not be ready to take over: it " + peerStateTexts[state], assess.Warn
 }
-
-// peerName returns the name of a peer, or its address until it has been heard.
-func peerName(peer cluster.Peer) string { return cmp.Or(peer.Name, peerTitle(peer)) }

@@ -6,6 +6,7 @@ import (
 
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/status/assess"
 )
 
 func TestTheReadinessOfAPeerIsSaidInOneLine(t *testing.T) {
@@ -36,7 +37,7 @@ func TestAPeerThatLacksAVirtualServerIsNotCalledReady(t *testing.T) {
 		true:  "holds the VIPs, but does not serve everything",
 	} {
 		peer := cluster.Peer{Takeover: cluster.Takeover{Readiness: cluster.ReadinessReady, IsMaster: isMaster, IsIncomplete: true}}
-		if got, condition := peerReadiness(peer); got != want || condition != Warn {
+		if got, condition := peerReadiness(peer); got != want || condition != assess.Warn {
 			t.Errorf("got %q and %q, want %q as a warning", got, condition, want)
 		}
 	}

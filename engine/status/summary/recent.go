@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
+	"luavs/engine/status/phrase"
 )
 
 // maxRecent is how many events fit beside the servers of a small site.
@@ -27,7 +28,7 @@ var newsOfPeer = map[history.Kind][]problem.Name{
 var kindsWithoutReason = []history.Kind{history.Up, history.Drained, history.Standby, history.Refused}
 
 // recentEvents returns the last things that happened to a site, the newest first, each in one short text.
-func recentEvents(entries []history.Entry, d Domain) (recent []Event) {
+func recentEvents(entries []history.Entry, d phrase.Domain) (recent []Event) {
 	for i, e := range slices.Backward(entries) {
 		name, evidence, _ := strings.Cut(e.Reason, ": ")
 		isAboutPeer := slices.Contains(newsOfPeer[e.Kind], problem.Name(name))

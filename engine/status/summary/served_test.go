@@ -10,6 +10,7 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 	"luavs/ipvs/proxy"
 )
 
@@ -80,62 +81,62 @@ func TestAreClientsServed(t *testing.T) {
 	for _, c := range []struct {
 		name, servers string
 		edit          edit
-		row, director Condition
+		row, director assess.Condition
 		critical      problem.Name
 		isUnfit       bool
 	}{
-		{name: "most have failed, and left", servers: ".xxx", row: Warn, director: Warn},
-		{name: "a minority stays", servers: "..X", row: Warn, director: Warn},
-		{name: "most stay, with little weight", servers: ".XX", edit: scheduled("wrr", 3), row: Warn, director: Warn},
-		{name: "half stay", servers: ".X", row: Bad, director: Bad, critical: problem.ServiceAffected},
-		{name: "a heavy one stays", servers: "X..", edit: scheduled("wrr", 2), row: Bad, director: Bad, critical: problem.ServiceAffected},
-		{name: "a removed one stays", servers: "S.x", edit: droppedWhileDown(scheduled("wrr")), row: Bad, director: Bad, critical: affected},
-		{name: "all stay", servers: "XX", row: Bad, director: Bad, critical: problem.ServiceAffected, isUnfit: true},
+		{name: "most have failed, and left", servers: ".xxx", row: assess.Warn, director: assess.Warn},
+		{name: "a minority stays", servers: "..X", row: assess.Warn, director: assess.Warn},
+		{name: "most stay, with little weight", servers: ".XX", edit: scheduled("wrr", 3), row: assess.Warn, director: assess.Warn},
+		{name: "half stay", servers: ".X", row: assess.Bad, director: assess.Bad, critical: problem.ServiceAffected},
+		{name: "a heavy one stays", servers: "X..", edit: scheduled("wrr", 2), row: assess.Bad, director: assess.Bad, critical: problem.ServiceAffected},
+		{name: "a removed one stays", servers: "S.x", edit: droppedWhileDown(scheduled("wrr")), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "all stay", servers: "XX", row: assess.Bad, director: assess.Bad, critical: problem.ServiceAffected, isUnfit: true},
 
-		{name: "a dead one draws the clients", servers: "X..", edit: counted(0, 96, 2, 2), row: Bad, director: Bad, critical: affected},
-		{name: "all of a few", servers: "X..", edit: counted(0, 5, 0, 0), row: Bad, director: Bad, critical: affected},
-		{name: "most of a few, by chance", servers: "X..", edit: counted(0, 4, 1, 1), row: Warn, director: Warn},
-		{name: "a frozen one draws just over half", servers: "X..", edit: counted(3, 12, 4, 4), row: Bad, director: Bad, critical: affected},
-		{name: "more than its share, but under half", servers: "X..", edit: counted(3, 450, 275, 275), row: Warn, director: Warn},
-		{name: "the only two clients", servers: "X......", edit: counted(0, 2), row: Warn, director: Warn},
-		{name: "it gets its share", servers: "X..", edit: counted(0, 30, 30, 30), row: Warn, director: Warn},
-		{name: "all clients stick to a healthy one", servers: ".XX", edit: counted(0, 50, 0, 0), row: Warn, director: Warn},
-		{name: "too few to tell", servers: ".XX", edit: counted(0, 9, 0, 0), row: Bad, director: Bad, critical: affected},
-		{name: "the others hang", servers: ".XX", edit: counted(7, 50, 0, 0), row: Bad, director: Bad, critical: affected},
-		{name: "or retry slowly", servers: ".XX", edit: counted(0, 50, 2, 2), row: Bad, director: Bad, critical: affected},
+		{name: "a dead one draws the clients", servers: "X..", edit: counted(0, 96, 2, 2), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "all of a few", servers: "X..", edit: counted(0, 5, 0, 0), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "most of a few, by chance", servers: "X..", edit: counted(0, 4, 1, 1), row: assess.Warn, director: assess.Warn},
+		{name: "a frozen one draws just over half", servers: "X..", edit: counted(3, 12, 4, 4), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "more than its share, but under half", servers: "X..", edit: counted(3, 450, 275, 275), row: assess.Warn, director: assess.Warn},
+		{name: "the only two clients", servers: "X......", edit: counted(0, 2), row: assess.Warn, director: assess.Warn},
+		{name: "it gets its share", servers: "X..", edit: counted(0, 30, 30, 30), row: assess.Warn, director: assess.Warn},
+		{name: "all clients stick to a healthy one", servers: ".XX", edit: counted(0, 50, 0, 0), row: assess.Warn, director: assess.Warn},
+		{name: "too few to tell", servers: ".XX", edit: counted(0, 9, 0, 0), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "the others hang", servers: ".XX", edit: counted(7, 50, 0, 0), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "or retry slowly", servers: ".XX", edit: counted(0, 50, 2, 2), row: assess.Bad, director: assess.Bad, critical: affected},
 
-		{name: "fo with dead spares", servers: ".XX", edit: scheduled("fo", 10, 9, 8), row: Warn, director: Warn},
-		{name: "fo with a dead favourite", servers: "X..", edit: scheduled("fo", 10, 9, 8), row: Bad, director: Bad, critical: affected},
-		{name: "fo with a tie", servers: ".X", edit: scheduled("fo"), row: Warn, director: Warn},
-		{name: "ovf with dead spares", servers: ".XX", edit: scheduled("ovf", 10, 9, 8), row: Warn, director: Warn},
-		{name: "ovf with a dead favourite", servers: "X..", edit: scheduled("ovf", 10, 9, 8), row: Bad, director: Bad, critical: affected},
-		{name: "rr with a heavy minority", servers: "X..", edit: scheduled("rr", 9), row: Warn, director: Warn},
-		{name: "rr with a light majority", servers: ".XX", edit: scheduled("rr", 9), row: Bad, director: Bad, critical: affected},
+		{name: "fo with dead spares", servers: ".XX", edit: scheduled("fo", 10, 9, 8), row: assess.Warn, director: assess.Warn},
+		{name: "fo with a dead favourite", servers: "X..", edit: scheduled("fo", 10, 9, 8), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "fo with a tie", servers: ".X", edit: scheduled("fo"), row: assess.Warn, director: assess.Warn},
+		{name: "ovf with dead spares", servers: ".XX", edit: scheduled("ovf", 10, 9, 8), row: assess.Warn, director: assess.Warn},
+		{name: "ovf with a dead favourite", servers: "X..", edit: scheduled("ovf", 10, 9, 8), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "rr with a heavy minority", servers: "X..", edit: scheduled("rr", 9), row: assess.Warn, director: assess.Warn},
+		{name: "rr with a light majority", servers: ".XX", edit: scheduled("rr", 9), row: assess.Bad, director: assess.Bad, critical: affected},
 
-		{name: "the proxy retries", servers: "X.", edit: proxied("tcp", checks.Refused), row: Warn, director: Warn},
-		{name: "it retries twice", servers: "XX.", edit: proxied("tcp", checks.Refused), row: Warn, director: Warn},
-		{name: "it runs out of attempts", servers: "XXX.", edit: proxied("tcp", checks.Refused), row: Bad, director: Bad, critical: affected},
-		{name: "it retries for a removed server", servers: "S.x", edit: droppedWhileDown(proxied("tcp", checks.Refused)), row: Warn, director: Warn},
-		{name: "it passes on an error page", servers: "X.", edit: proxied("tcp", checks.Status), row: Bad, director: Bad, critical: affected},
-		{name: "it loses datagrams", servers: "X.", edit: proxied("udp", checks.Refused), row: Bad, director: Bad, critical: affected},
-		{name: "it has failed some clients", servers: ".", edit: reported(proxy.Report{Failed: 9}), row: Well, director: Well},
-		{name: "it fails most", servers: ".", edit: reported(proxy.Report{Outage: "fails"}), row: Bad, director: Bad, critical: affected},
-		{name: "it has no other server", servers: "X", edit: proxied("tcp", checks.Refused), row: Bad, director: Bad, critical: affected, isUnfit: true},
+		{name: "the proxy retries", servers: "X.", edit: proxied("tcp", checks.Refused), row: assess.Warn, director: assess.Warn},
+		{name: "it retries twice", servers: "XX.", edit: proxied("tcp", checks.Refused), row: assess.Warn, director: assess.Warn},
+		{name: "it runs out of attempts", servers: "XXX.", edit: proxied("tcp", checks.Refused), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "it retries for a removed server", servers: "S.x", edit: droppedWhileDown(proxied("tcp", checks.Refused)), row: assess.Warn, director: assess.Warn},
+		{name: "it passes on an error page", servers: "X.", edit: proxied("tcp", checks.Status), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "it loses datagrams", servers: "X.", edit: proxied("udp", checks.Refused), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "it has failed some clients", servers: ".", edit: reported(proxy.Report{Failed: 9}), row: assess.Well, director: assess.Well},
+		{name: "it fails most", servers: ".", edit: reported(proxy.Report{Outage: "fails"}), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "it has no other server", servers: "X", edit: proxied("tcp", checks.Refused), row: assess.Bad, director: assess.Bad, critical: affected, isUnfit: true},
 
-		{name: "both directors are barred", servers: ".", edit: noMaster(ownVIP, barred, nil), row: Bad, director: Bad, critical: vacant},
-		{name: "from another VIP", servers: ".", edit: noMaster("10.0.0.9/32", barred, nil), row: Well, director: Bad, critical: vacant},
-		{name: "the last survivor is barred", servers: ".", edit: noMaster(ownVIP, survivor, nil), row: Bad, director: Bad, critical: vacant},
-		{name: "the master has resigned", servers: ".", edit: noMaster(ownVIP, vrrp.Status{}, nil), row: Bad, director: Bad, critical: vacant},
-		{name: "it is dead or cut off", servers: ".", edit: silent(nil), row: Warn, director: Warn},
-		{name: "so is keepalived", servers: ".", edit: noMaster(ownVIP, vrrp.Status{SilentMaster: other}, nil), row: Warn, director: Warn},
-		{name: "share reaches it", servers: ".", edit: silent(peerAt("10.0.1.3:1", cluster.PeerAgrees)), row: Warn, director: Warn},
-		{name: "share uses the same cable", servers: ".", edit: silent(peerAt("10.0.0.3:1", cluster.PeerUnreachable)), row: Warn, director: Warn},
-		{name: "it is gone from two networks", servers: ".", edit: silent(peerAt("10.0.1.3:1", cluster.PeerUnreachable)), row: Bad, director: Bad, critical: vacant},
-		{name: "it has left etcd", servers: ".", edit: silent(&cluster.Status{Missing: []string{"lb2"}}), row: Bad, director: Bad, critical: vacant},
+		{name: "both directors are barred", servers: ".", edit: noMaster(ownVIP, barred, nil), row: assess.Bad, director: assess.Bad, critical: vacant},
+		{name: "from another VIP", servers: ".", edit: noMaster("10.0.0.9/32", barred, nil), row: assess.Well, director: assess.Bad, critical: vacant},
+		{name: "the last survivor is barred", servers: ".", edit: noMaster(ownVIP, survivor, nil), row: assess.Bad, director: assess.Bad, critical: vacant},
+		{name: "the master has resigned", servers: ".", edit: noMaster(ownVIP, vrrp.Status{}, nil), row: assess.Bad, director: assess.Bad, critical: vacant},
+		{name: "it is dead or cut off", servers: ".", edit: silent(nil), row: assess.Warn, director: assess.Warn},
+		{name: "so is keepalived", servers: ".", edit: noMaster(ownVIP, vrrp.Status{SilentMaster: other}, nil), row: assess.Warn, director: assess.Warn},
+		{name: "share reaches it", servers: ".", edit: silent(peerAt("10.0.1.3:1", cluster.PeerAgrees)), row: assess.Warn, director: assess.Warn},
+		{name: "share uses the same cable", servers: ".", edit: silent(peerAt("10.0.0.3:1", cluster.PeerUnreachable)), row: assess.Warn, director: assess.Warn},
+		{name: "it is gone from two networks", servers: ".", edit: silent(peerAt("10.0.1.3:1", cluster.PeerUnreachable)), row: assess.Bad, director: assess.Bad, critical: vacant},
+		{name: "it has left etcd", servers: ".", edit: silent(&cluster.Status{Missing: []string{"lb2"}}), row: assess.Bad, director: assess.Bad, critical: vacant},
 
-		{name: "a hint", servers: ".", edit: finding(status.SeverityHint, false), row: Well, director: Well},
-		{name: "a suspicion", servers: ".", edit: finding(status.SeverityHint, true), row: Warn, director: Warn},
-		{name: "a loss", servers: ".", edit: finding(status.SeverityProblem, false), row: Bad, director: Bad, critical: "vip-missing"},
+		{name: "a hint", servers: ".", edit: finding(status.SeverityHint, false), row: assess.Well, director: assess.Well},
+		{name: "a suspicion", servers: ".", edit: finding(status.SeverityHint, true), row: assess.Warn, director: assess.Warn},
+		{name: "a loss", servers: ".", edit: finding(status.SeverityProblem, false), row: assess.Bad, director: assess.Bad, critical: "vip-missing"},
 	} {
 		s := site(c.servers)
 		service := &s.Policies[0].Services[0]
@@ -143,7 +144,7 @@ func TestAreClientsServed(t *testing.T) {
 		if c.edit != nil {
 			c.edit(&s)
 		}
-		service.ShowVIP(s.VIPs, DirectorProblems(s))
+		service.ShowVIP(s.VIPs, assess.DirectorProblems(s))
 		service.Findings = status.Diagnosis{Findings: s.Findings}.ProblemsOf(service.Name, service.Service)
 
 		v, err := Look(status.StreamOf(s), nil, Query{Limit: 1})
@@ -166,9 +167,9 @@ func TestAnOutageInTheProxyIsShownWithItsCauseAndCure(t *testing.T) {
 	s.Proxy = &proxy.Report{Outage: "the cause", Advice: "The cure."}
 	row := OfService("p.lua", s)
 	s.Open = row.Open
-	outage, _ := firstNamed(row.Open, problem.ServiceAffected)
+	outage, _ := assess.FirstNamed(row.Open, problem.ServiceAffected)
 
-	alert := Opening(outage, Summarize(s), nil)
+	alert := Opening(outage, assess.Brief(s), nil)
 
 	if !strings.Contains(alert.String(), "the cause") || !strings.Contains(strings.Join(alert.Advice, " "), "The cure.") {
 		t.Errorf("the alert is %q, with the advice %q", alert, alert.Advice)

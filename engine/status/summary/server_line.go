@@ -8,6 +8,8 @@ import (
 	"luavs/engine/model/problem"
 	"luavs/engine/model/reason"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 // A ServerLine is a real server or a sorry server in one line. The terminal and the dashboard only lay it out.
@@ -18,9 +20,9 @@ type ServerLine struct {
 	// State is [status.ServerStatus.StateText], or "primary", "forced" or "failing" in place of "up", or "closed" in
 	// place of "maintenance". A guest is "serving" or "draining".
 	// Condition is empty for a server that neither works nor has failed, such as a standby.
-	State     string    `json:"state"`
-	Condition Condition `json:"condition,omitempty"`
-	Since     time.Time `json:"since,omitzero"`
+	State     string           `json:"state"`
+	Condition assess.Condition `json:"condition,omitempty"`
+	Since     time.Time        `json:"since,omitzero"`
 
 	// Serving is true if it is in rotation. Clients says whether it gets clients from this director: "yes", "no", or
 	// "ready" on a backup. It is empty in a monitor.
@@ -81,7 +83,7 @@ func LinesOf(s *status.ServiceStatus, now time.Time) []ServerLine {
 		l.Clients = clientsText(s, l)
 		l.Recent = recent[l.Addr]
 		if s.Closure != nil && l.Guest {
-			l.Condition = Hand // The sorry server serves on purpose.
+			l.Condition = assess.Hand // The sorry server serves on purpose.
 		}
 	}
 	return lines
@@ -94,7 +96,7 @@ func lineOfServer(srv *status.ServerStatus) ServerLine {
 		checked: stateByChecks(srv),
 	}
 	switch {
-	case srv.Force != nil && isUp(srv):
+	case srv.Force != nil && assess.IsUp(srv):
 		l.State, l.Since, l.summary = forcedState, srv.Force.Since, "is forced up"
 		if srv.Health == model.StateDown {
 			l.summary += " although its checks fail"
@@ -105,14 +107,14 @@ func lineOfServer(srv *status.ServerStatus) ServerLine {
 		l.summary = "is at weight 0"
 	case srv.State == model.StateMaintenance && hasRule(srv, reason.Closed):
 		l.State = "closed"
-	case l.Condition == Well && hasRule(srv, reason.Isolated):
+	case l.Condition == assess.Well && hasRule(srv, reason.Isolated):
 		// The server knows only since when it has been up.
-		l.State, l.Condition, l.Since, l.summary = failingState, Warn, time.Time{}, "is failing"
+		l.State, l.Condition, l.Since, l.summary = failingState, assess.Warn, time.Time{}, "is failing"
 	case srv.State == model.StateMaintenance:
 		l.summary = "is in maintenance"
-	case l.Condition == Well && srv.Primary:
+	case l.Condition == assess.Well && srv.Primary:
 		l.State = "primary"
-	case l.Condition != Well && l.Condition != "":
+	case l.Condition != assess.Well && l.Condition != "":
 		l.summary = "is " + l.State
 	}
 	if srv.Removed {
@@ -130,7 +132,7 @@ func stateByChecks(srv *status.ServerStatus) model.State {
 	switch {
 	case srv.Force != nil:
 		return srv.Health
-	case srv.Unchecked && isUp(srv):
+	case srv.Unchecked && assess.IsUp(srv):
 		return model.StateUnknown
 	}
 	return srv.State
@@ -138,7 +140,7 @@ func stateByChecks(srv *status.ServerStatus) model.State {
 
 // showsFutileForce reports whether the note tells of a force on a dead server. An admin state takes its place there.
 func (l *ServerLine) showsFutileForce() bool {
-	return l.Force != nil && l.AdminState == nil && l.Condition == Bad
+	return l.Force != nil && l.AdminState == nil && l.Condition == assess.Bad
 }
 
 // impairments has the problem behind each state that a server gets while it stays up.
@@ -158,24 +160,24 @@ func (l *ServerLine) takeAgeOfImpairment(open []problem.Problem) {
 	}
 }
 
-func conditionOfServer(srv *status.ServerStatus) Condition {
+func conditionOfServer(srv *status.ServerStatus) assess.Condition {
 	hasBrokenCheck := srv.Unchecked && !srv.NoChecks
 	isRising := srv.State == model.StateDown && srv.Starting
 	switch {
 	case srv.IsForcedButDead():
-		return Bad
-	case srv.Force != nil && isUp(srv):
-		return Warn
+		return assess.Bad
+	case srv.Force != nil && assess.IsUp(srv):
+		return assess.Warn
 	case srv.Standby, srv.State == model.StateUnknown, isRising:
 		return ""
 	case srv.State == model.StateDown:
-		return Bad
+		return assess.Bad
 	case srv.State != model.StateUp, srv.IsWeightless():
-		return Hand
+		return assess.Hand
 	case srv.Suspect != nil, srv.Degraded, hasBrokenCheck:
-		return Warn
+		return assess.Warn
 	}
-	return Well
+	return assess.Well
 }
 
 // linesOfGuests describes the destinations that are not among the servers: those in rotation, and those that are
@@ -198,7 +200,7 @@ func linesOfGuests(s *status.ServiceStatus, notes noteWriter) (lines []ServerLin
 		l := ServerLine{Addr: m.Addr, State: "serving", Serving: true, Guest: true, Active: m.Active}
 		l.Name, l.Condition = describeGuest(s, m, lacksServers)
 		if m.Weight == 0 {
-			l.State, l.Condition, l.Serving = model.StateDraining.String(), Hand, false
+			l.State, l.Condition, l.Serving = model.StateDraining.String(), assess.Hand, false
 		}
 		lines = append(lines, l)
 		hasLine[m.Addr] = true
@@ -206,8 +208,8 @@ func linesOfGuests(s *status.ServiceStatus, notes noteWriter) (lines []ServerLin
 	for _, d := range s.Draining {
 		if !hasLine[d.Addr] {
 			lines = append(lines, ServerLine{
-				Name: d.Addr, Addr: d.Addr, State: model.StateDraining.String(), Condition: Hand, Since: d.Since,
-				Guest: true, Active: d.Active, Note: joinPhrases(d.Why, notes.drainText(d.Addr)),
+				Name: d.Addr, Addr: d.Addr, State: model.StateDraining.String(), Condition: assess.Hand, Since: d.Since,
+				Guest: true, Active: d.Active, Note: phrase.JoinPhrases(d.Why, notes.drainText(d.Addr)),
 			})
 		}
 	}
@@ -215,14 +217,14 @@ func linesOfGuests(s *status.ServiceStatus, notes noteWriter) (lines []ServerLin
 }
 
 // describeGuest calls a guest a sorry server only if it stands in for the real servers, since a policy can add any address.
-func describeGuest(s *status.ServiceStatus, m status.MemberStatus, lacksServers bool) (name string, _ Condition) {
+func describeGuest(s *status.ServiceStatus, m status.MemberStatus, lacksServers bool) (name string, _ assess.Condition) {
 	switch {
 	case m.SorryPage:
-		return "sorry page", Warn
-	case isFormerServer(s, m):
-		return "former server", Warn
+		return "sorry page", assess.Warn
+	case assess.IsFormerServer(s, m):
+		return "former server", assess.Warn
 	case lacksServers:
-		return "sorry", Warn
+		return "sorry", assess.Warn
 	}
 	return "unlisted", ""
 }
@@ -233,7 +235,7 @@ func lacksOwnServers(s *status.ServiceStatus) bool {
 	if len(s.Servers) == 0 {
 		return s.Quorum == model.QuorumLost
 	}
-	return !slices.ContainsFunc(s.Servers, func(srv status.ServerStatus) bool { return srv.Serving && isUp(&srv) })
+	return !slices.ContainsFunc(s.Servers, func(srv status.ServerStatus) bool { return srv.Serving && assess.IsUp(&srv) })
 }
 
 func clientsText(s *status.ServiceStatus, l *ServerLine) string {
@@ -256,7 +258,7 @@ var problemsOfLines = []problem.Name{problem.ServerForced, problem.ServerDegrade
 func isInLines(p problem.Problem, lines []ServerLine) bool {
 	showsFault := func(l ServerLine) bool {
 		showsForce := p.Name == problem.ServerForced && l.showsFutileForce()
-		showsTrouble := l.Condition == Warn || showsForce
+		showsTrouble := l.Condition == assess.Warn || showsForce
 		return l.Addr == p.Addr && showsTrouble
 	}
 	return slices.Contains(problemsOfLines, p.Name) && slices.ContainsFunc(lines, showsFault)

@@ -9,6 +9,7 @@ import (
 	"luavs/engine/model/problem"
 	"luavs/engine/model/reason"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
 )
 
 func reasons(all ...reason.Reason) (converted []status.Reason) {
@@ -98,7 +99,7 @@ func TestAnIsolatedDirectorCallsNoFailingServerUpOrReady(t *testing.T) {
 	s.Servers[0].Why = reasons(reason.Isolated)
 	for backupOf, clients := range map[string]string{"": "yes", "vrrp site": "no"} {
 		s.BackupOf = backupOf
-		if l := LinesOf(&s, now)[0]; l.State != "failing" || l.Condition != Warn || l.Clients != clients || !l.Since.IsZero() {
+		if l := LinesOf(&s, now)[0]; l.State != "failing" || l.Condition != assess.Warn || l.Clients != clients || !l.Since.IsZero() {
 			t.Errorf("as a backup of %q: %+v", backupOf, l)
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/reason"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -27,7 +29,7 @@ type noteWriter struct {
 }
 
 func newNoteWriter(s *status.ServiceStatus, now time.Time) noteWriter {
-	w := noteWriter{now: now, isServed: slices.ContainsFunc(s.Servers, isKnownToServe), drains: map[string]status.DrainStatus{}}
+	w := noteWriter{now: now, isServed: slices.ContainsFunc(s.Servers, assess.IsKnownToServe), drains: map[string]status.DrainStatus{}}
 	w.weightsDiffer = slices.ContainsFunc(s.Servers, func(srv status.ServerStatus) bool { return srv.Weight != s.Servers[0].Weight })
 	for _, d := range s.Draining {
 		w.drains[d.Addr] = d
@@ -36,7 +38,7 @@ func newNoteWriter(s *status.ServiceStatus, now time.Time) noteWriter {
 }
 
 func (w noteWriter) noteOn(srv *status.ServerStatus) string {
-	return joinPhrases(w.weightText(srv), withCheckedPorts(w.reasonText(srv), srv), w.drainText(srv.Addr))
+	return phrase.JoinPhrases(w.weightText(srv), withCheckedPorts(w.reasonText(srv), srv), w.drainText(srv.Addr))
 }
 
 // weightText leaves out a weight that all servers have, and one that the reason gives.
@@ -56,7 +58,7 @@ func (w noteWriter) weightText(srv *status.ServerStatus) string {
 func (w noteWriter) reasonText(srv *status.ServerStatus) string {
 	if len(srv.Why) == 0 {
 		hasMoreToSay := srv.AdminState != nil || srv.NoChecks || srv.Removed || srv.WeightReason != ""
-		if conditionOfServer(srv) == Well && !hasMoreToSay {
+		if conditionOfServer(srv) == assess.Well && !hasMoreToSay {
 			return ""
 		}
 		return w.adminStatesText(srv, srv.StateReason())
@@ -121,13 +123,13 @@ func authorText(author string, expires, now time.Time) string {
 	if expires.IsZero() {
 		return "by " + author
 	}
-	return "by " + author + " for another " + Age(expires.Sub(now))
+	return "by " + author + " for another " + phrase.Age(expires.Sub(now))
 }
 
 // forceText says who has forced a server, and what its checks would make of it. A force that has no effect, because the
 // server is dead, keeps its full reason.
 func (w noteWriter) forceText(srv *status.ServerStatus, reason string) string {
-	if srv.Force == nil || !isUp(srv) {
+	if srv.Force == nil || !assess.IsUp(srv) {
 		return reason
 	}
 	text := authorText(cmp.Or(srv.Force.By, "an operator"), srv.Force.Expires, w.now) + ": " + cmp.Or(srv.Force.Why, "no reason given")
@@ -160,9 +162,9 @@ func (w noteWriter) drainText(addr string) string {
 		sessions = textfmt.Count(int(d.Sessions), "sticky client")
 	}
 	if d.Active+d.Sessions > 0 && !d.Until.IsZero() {
-		deadline = "cut off in " + Age(d.Until.Sub(w.now))
+		deadline = "cut off in " + phrase.Age(d.Until.Sub(w.now))
 	}
-	return joinPhrases(sessions, deadline)
+	return phrase.JoinPhrases(sessions, deadline)
 }
 
 func hasFailed(c status.CheckStatus) bool { return c.Outcome == checks.Fail.String() }
@@ -190,5 +192,5 @@ func portsThatFailWith(reason string, srv *status.ServerStatus) string {
 			ports = append(ports, strconv.Itoa(int(cmp.Or(c.Port, own.Port()))))
 		}
 	}
-	return "port " + strings.Join(distinct(ports), ", ")
+	return "port " + strings.Join(phrase.Distinct(ports), ", ")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"luavs/engine/ha/cluster"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -43,19 +44,7 @@ var peerStateTexts = map[cluster.PeerState]string{
 func peersText(s *cluster.Status) string {
 	text := "share: this is " + s.Name
 	for _, p := range s.Peers {
-		text += fmt.Sprintf("; its peer %s %s", peerTitle(p), cmp.Or(peerStateTexts[p.State], string(p.State)))
+		text += fmt.Sprintf("; its peer %s %s", phrase.PeerTitle(p), cmp.Or(peerStateTexts[p.State], string(p.State)))
 	}
 	return text
-}
-
-// peerTitle returns a text such as "lb2 at 10.0.0.3".
-func peerTitle(p cluster.Peer) string {
-	who := p.Address.String()
-	if p.Address.Port() == cluster.DefaultPeerPort {
-		who = p.Address.Addr().String()
-	}
-	if p.Name != "" {
-		who = p.Name + " at " + who
-	}
-	return who
 }

@@ -8,6 +8,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
+	"luavs/engine/status/phrase"
 )
 
 // A Statement is one thing that a message has to say, such as that a server is down or up again.
@@ -35,7 +36,7 @@ type Statement struct {
 }
 
 // String returns the statement as a sentence, without its advice.
-func (s Statement) String() string { return s.entry().text(withHosts) }
+func (s Statement) String() string { return s.entry().text(phrase.WithHosts) }
 
 // entry returns the statement as it stands alone.
 func (s Statement) entry() entry {
@@ -108,7 +109,7 @@ func clientsOf(services []string, room int) string {
 	if len(services) == 0 {
 		return "Clients"
 	}
-	return prefix + ListWithin(services, room-len(prefix))
+	return prefix + phrase.ListWithin(services, room-len(prefix))
 }
 
 // whereAndWhen returns, in parentheses, the addresses that a critical problem affects and the time at which it began.

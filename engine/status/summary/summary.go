@@ -12,21 +12,23 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
 )
 
 // A Summary is the verdict on a director.
 type Summary struct {
-	Condition Condition         `json:"condition"`
-	Title     string            `json:"title"`
-	Text      string            `json:"text"`               // since when and why
-	Problems  []string          `json:"problems,omitempty"` // of files, policies and the saved state
-	Services  map[Condition]int `json:"services"`
-	Totals    Totals            `json:"totals"`
-	Unfit     string            `json:"unfit,omitempty"` // why the director should not get clients, by its checks
-	VIPs      []string          `json:"vips,omitempty"`  // see [VIPText]
-	Share     string            `json:"share,omitempty"` // see [ShareText]
+	Condition assess.Condition         `json:"condition"`
+	Title     string                   `json:"title"`
+	Text      string                   `json:"text"`               // since when and why
+	Problems  []string                 `json:"problems,omitempty"` // of files, policies and the saved state
+	Services  map[assess.Condition]int `json:"services"`
+	Totals    assess.Totals            `json:"totals"`
+	Unfit     string                   `json:"unfit,omitempty"` // why the director should not get clients, by its checks
+	VIPs      []string                 `json:"vips,omitempty"`  // see [VIPText]
+	Share     string                   `json:"share,omitempty"` // see [ShareText]
 
 	Readiness string `json:"readiness,omitempty"` // see [ReadinessText]
 
@@ -39,7 +41,7 @@ type Summary struct {
 
 	Open []ProblemGroup `json:"open_problems,omitempty"` // all problems, the critical ones first
 
-	Domain Domain `json:"domain,omitempty"`
+	Domain phrase.Domain `json:"domain,omitempty"`
 
 	// PeerNames is for displays that print other texts about VIPs. Only [Look] sets it.
 	PeerNames model.PeerNames `json:"peer_names,omitempty"`
@@ -73,21 +75,21 @@ func (o Summary) DirectorLines() []DirectorLine {
 
 // A Tally adds up rows for a summary. The zero Tally has none.
 type Tally struct {
-	totals   Totals
+	totals   assess.Totals
 	starting int
 	outages  int // rows that are bad regardless of findings
 	down     int // servers
-	groups   map[Condition]*group
+	groups   map[assess.Condition]*group
 	problems problemGroups
 	closed   closedRows
-	names    domainFinder
+	names    phrase.DomainFinder
 }
 
 // A group is the rows of one condition.
 type group struct {
 	first    ServiceSummary
 	count    int
-	causes   map[cause]Trouble
+	causes   map[cause]assess.Trouble
 	down     downServers
 	machines machineCounter
 
@@ -105,10 +107,10 @@ type cause struct {
 
 // Add counts a row.
 func (t *Tally) Add(r ServiceSummary) {
-	t.totals = t.totals.plus(r.Totals)
+	t.totals = t.totals.Plus(r.Totals)
 	t.problems.add(r.Open)
 	t.closed.add(r)
-	t.names.merge(r.names)
+	t.names.Merge(r.names)
 	if r.Starting {
 		t.starting++
 	}
@@ -116,16 +118,16 @@ func (t *Tally) Add(r ServiceSummary) {
 		t.outages++
 	}
 	if t.groups == nil {
-		t.groups = map[Condition]*group{}
+		t.groups = map[assess.Condition]*group{}
 	}
 	g := t.groups[r.Condition]
 	if g == nil {
-		g = &group{first: r, causes: map[cause]Trouble{}, machines: machineCounter{}}
+		g = &group{first: r, causes: map[cause]assess.Trouble{}, machines: machineCounter{}}
 		t.groups[r.Condition] = g
 	}
 	g.count++
 	g.isMixed = g.isMixed || r.Summary != g.first.Summary
-	if outage, _ := firstNamed(r.Open, problem.ServiceAffected); outage.FailingOpen {
+	if outage, _ := assess.FirstNamed(r.Open, problem.ServiceAffected); outage.FailingOpen {
 		g.failingOpen++
 	}
 	g.down.add(r.Open)
@@ -134,7 +136,7 @@ func (t *Tally) Add(r ServiceSummary) {
 		if next.State == model.StateDown {
 			t.down += next.Count
 		}
-		c := cause{next.stateText(), next.Reason}
+		c := cause{next.StateText(), next.Reason}
 		before, known := g.causes[c]
 		next.Count += before.Count
 		if known && before.Since.Before(next.Since) {
@@ -147,8 +149,8 @@ func (t *Tally) Add(r ServiceSummary) {
 
 // Summary returns the verdict on the rows, and on what a status says beside its services.
 func (t *Tally) Summary(s status.Status) Summary {
-	ofDirector := DirectorProblems(s)
-	o := Summary{Totals: t.totals, Services: map[Condition]int{}, Problems: problemLines(ofDirector), Unfit: t.unfit(s), Share: ShareText(s.Share)}
+	ofDirector := assess.DirectorProblems(s)
+	o := Summary{Totals: t.totals, Services: map[assess.Condition]int{}, Problems: problemLines(ofDirector), Unfit: t.unfit(s), Share: ShareText(s.Share)}
 	for _, vip := range s.VIPs {
 		o.VIPs = append(o.VIPs, VIPText(vip, s.Now))
 	}
@@ -158,7 +160,7 @@ func (t *Tally) Summary(s status.Status) Summary {
 	o.Readiness = ReadinessText(s.Share)
 	o.Lacks = ownLosses(s.Share)
 	o.Pauses = pauseLines(s)
-	o.Domain = t.names.domain
+	o.Domain = t.names.Domain
 	o.Findings, o.Hints = diagnosedProblems(s), slices.Concat(FailoverHints(s), usageHints(s.Policies), HintLines(s.Findings))
 	o.Open = append(GroupProblems(ofDirector), t.problems...)
 	o.Open = problemGroups(o.Open).worstFirst()
@@ -202,7 +204,7 @@ func problemLines(ofDirector []problem.Problem) (lines []string) {
 
 // A verdict has the fields of an [Summary] that depend on which problem matters most.
 type verdict struct {
-	condition   Condition
+	condition   assess.Condition
 	title, text string
 	topic       topic
 	diagnosed   []string
@@ -223,20 +225,20 @@ const (
 
 const hasOtherProblem = "LuaVS has a problem"
 
-func directorVerdict(c Condition, title, text string) verdict {
+func directorVerdict(c assess.Condition, title, text string) verdict {
 	return verdict{condition: c, title: title, text: text}
 }
 
 // verdict returns the condition, and words for the problem that matters most. It is the only source of the condition,
 // so that displays, scripts and monitoring agree.
 func (t *Tally) verdict(s status.Status, ofDirector []problem.Problem) verdict {
-	isolation, isIsolated := firstNamed(ofDirector, problem.Isolated)
-	cutOff, isCutOff := firstNamed(ofDirector, problem.CutOff)
-	vacancy, hasNoMaster := firstNamed(ofDirector, problem.NoMaster)
-	unserved, isUnserved := firstNamed(ofDirector, problem.VIPUnserved)
-	doubt, mayLackVIP := firstNamed(ofDirector, problem.VIPUnconfirmed)
-	rejection, hasRejection := firstNamed(ofDirector, problem.PolicyRejected)
-	idleness, isIdle := firstNamed(ofDirector, problem.NoPolicy)
+	isolation, isIsolated := assess.FirstNamed(ofDirector, problem.Isolated)
+	cutOff, isCutOff := assess.FirstNamed(ofDirector, problem.CutOff)
+	vacancy, hasNoMaster := assess.FirstNamed(ofDirector, problem.NoMaster)
+	unserved, isUnserved := assess.FirstNamed(ofDirector, problem.VIPUnserved)
+	doubt, mayLackVIP := assess.FirstNamed(ofDirector, problem.VIPUnconfirmed)
+	rejection, hasRejection := assess.FirstNamed(ofDirector, problem.PolicyRejected)
+	idleness, isIdle := assess.FirstNamed(ofDirector, problem.NoPolicy)
 	criticalAlert, hasCriticalAlert := firstAlert(ofDirector, problem.Critical)
 	warningAlert, hasWarningAlert := firstAlert(ofDirector, problem.Warning)
 	findings := findingsAmong(ofDirector)
@@ -246,63 +248,60 @@ func (t *Tally) verdict(s status.Status, ofDirector []problem.Problem) verdict {
 	firstLine := func(text string) string { line, _, _ := strings.Cut(text, "\n"); return line }
 	switch {
 	case isIsolated:
-		return directorVerdict(Bad, "No server responds to this director", isolation.Evidence)
+		return directorVerdict(assess.Bad, "No server responds to this director", isolation.Evidence)
 	case isCutOff:
-		return directorVerdict(Bad, "Most servers do not respond to this director", cutOff.Evidence)
+		return directorVerdict(assess.Bad, "Most servers do not respond to this director", cutOff.Evidence)
 	case hasNoMaster:
-		return directorVerdict(Bad, vacancy.VIP+" "+vacancy.Effect, vacancy.Evidence)
+		return directorVerdict(assess.Bad, vacancy.VIP+" "+vacancy.Effect, vacancy.Evidence)
 	case isUnserved:
-		return directorVerdict(Bad, unserved.VIP+" "+unserved.Effect, unserved.Evidence)
+		return directorVerdict(assess.Bad, unserved.VIP+" "+unserved.Effect, unserved.Evidence)
 	case len(findings) > 0 && t.outages == 0:
 		affected := affectedBy(findings)
-		return verdict{condition: Bad, title: AffectedText(affected), text: findingsText(findings), diagnosed: affected}
-	case t.groups[Bad] != nil:
-		return t.verdictOn(Bad, s.Now)
+		return verdict{condition: assess.Bad, title: AffectedText(affected), text: findingsText(findings), diagnosed: affected}
+	case t.groups[assess.Bad] != nil:
+		return t.verdictOn(assess.Bad, s.Now)
 	case hasCriticalAlert:
-		return alertVerdict(Bad, criticalAlert)
+		return alertVerdict(assess.Bad, criticalAlert)
 	case hasRejection:
-		return directorVerdict(Warn, textfmt.Count(len(s.Problems), "policy file")+" not applied", firstLine(rejection.Evidence))
+		return directorVerdict(assess.Warn, textfmt.Count(len(s.Problems), "policy file")+" not applied", firstLine(rejection.Evidence))
 	case mayLackVIP:
-		return directorVerdict(Warn, "A VIP may be missing", doubt.Evidence)
-	case t.groups[Warn] != nil:
-		return t.verdictOn(Warn, s.Now)
+		return directorVerdict(assess.Warn, "A VIP may be missing", doubt.Evidence)
+	case t.groups[assess.Warn] != nil:
+		return t.verdictOn(assess.Warn, s.Now)
 	case hasWarningAlert:
-		return alertVerdict(Warn, warningAlert)
+		return alertVerdict(assess.Warn, warningAlert)
 	case len(others) > 0:
-		return verdict{condition: Warn, title: hasOtherProblem, text: firstLine(others[0]), topic: aboutOtherProblem}
+		return verdict{condition: assess.Warn, title: hasOtherProblem, text: firstLine(others[0]), topic: aboutOtherProblem}
 	case isIdle:
-		return directorVerdict(Warn, "No policy is active", idleness.Evidence)
+		return directorVerdict(assess.Warn, "No policy is active", idleness.Evidence)
 	case hasUnreadyDirector:
 		return unready.verdict()
 	case t.closed.count > 0:
 		return t.closed.verdict()
 	case yielded >= 0:
-		return verdict{condition: Hand, title: "This director has yielded", text: VIPText(s.VIPs[yielded], s.Now), topic: aboutYield}
-	case t.groups[Hand] != nil:
-		return t.verdictOn(Hand, s.Now)
+		return verdict{condition: assess.Hand, title: "This director has yielded", text: VIPText(s.VIPs[yielded], s.Now), topic: aboutYield}
+	case t.groups[assess.Hand] != nil:
+		return t.verdictOn(assess.Hand, s.Now)
 	case t.starting > 0:
 		text := "Waiting for the first check results of " + textfmt.Count(t.starting, "virtual server")
-		return verdict{condition: Well, title: "Starting", text: text, topic: aboutStart}
+		return verdict{condition: assess.Well, title: "Starting", text: text, topic: aboutStart}
 	}
-	return verdict{condition: Well, title: "All is well", text: t.totals.ProvenText(), topic: aboutNothing}
+	return verdict{condition: assess.Well, title: "All is well", text: t.totals.ProvenText(), topic: aboutNothing}
 }
 
-// maxReasons is how many the text of a verdict gives.
-const maxReasons = 3
-
 // titleOf returns the title of a verdict on the rows of one condition.
-func (t *Tally) titleOf(c Condition) string {
+func (t *Tally) titleOf(c assess.Condition) string {
 	g := t.groups[c]
 	switch {
 	case g.count == 1:
 		return g.first.Name + " " + g.first.Summary
 	case g.failingOpen == g.count && !g.isMixed:
-		return fmt.Sprintf("%d virtual servers %s", g.count, agree(g.first.Summary, g.count))
+		return fmt.Sprintf("%d virtual servers %s", g.count, phrase.Agree(g.first.Summary, g.count))
 	case g.failingOpen == g.count:
-		return fmt.Sprintf("%d virtual servers %s", g.count, agree(failsOpen, g.count))
-	case c == Bad:
+		return fmt.Sprintf("%d virtual servers %s", g.count, phrase.Agree(assess.FailsOpen, g.count))
+	case c == assess.Bad:
 		return fmt.Sprintf("Clients of %d virtual servers are affected", g.count)
-	case c == Warn:
+	case c == assess.Warn:
 		return fmt.Sprintf("%d virtual servers need attention", g.count)
 	}
 	return fmt.Sprintf("%d virtual servers have servers drained or in maintenance", g.count)
@@ -310,12 +309,12 @@ func (t *Tally) titleOf(c Condition) string {
 
 // verdictOn tells of one row of a condition by its servers, and of several by the machines or the troubles that they
 // have in common.
-func (t *Tally) verdictOn(c Condition, now time.Time) verdict {
+func (t *Tally) verdictOn(c assess.Condition, now time.Time) verdict {
 	g := t.groups[c]
-	g.first.leaveOut(t.names.domain)
+	g.first.leaveOut(t.names.Domain)
 	var why []string
 	if g.first.Problem != "" {
-		why = append(why, g.first.problemSentence(t.names.domain))
+		why = append(why, g.first.problemSentence(t.names.Domain))
 	}
 	if g.count == 1 && g.first.Closure != "" {
 		why = append(why, g.first.Closure)
@@ -323,28 +322,28 @@ func (t *Tally) verdictOn(c Condition, now time.Time) verdict {
 	}
 	if g.count == 1 {
 		for _, trouble := range g.first.Troubles {
-			why = append(why, trouble.textWithout(t.names.domain, now))
+			why = append(why, trouble.TextWithout(t.names.Domain, now))
 		}
-		outage, isAffected := firstNamed(g.first.Open, problem.ServiceAffected)
+		outage, isAffected := assess.FirstNamed(g.first.Open, problem.ServiceAffected)
 		if isAffected && g.first.Starting && len(why) == 0 {
 			// No server has failed, so only the problem says what is missing.
 			why = append(why, outage.Evidence)
 		}
-		why = why[:min(maxReasons, len(why))]
+		why = why[:min(phrase.MaxReasons, len(why))]
 		if g.first.Reason != "" {
-			why = append(why, policyText(g.first.Reason))
+			why = append(why, phrase.PolicyText(g.first.Reason))
 		}
 		return verdict{condition: c, title: t.titleOf(c), text: strings.Join(why, "; "), topic: aboutRows}
 	}
 	causes := slices.SortedFunc(maps.Values(g.causes), byWeight)
-	machines, named := g.down.sentences(t.names.domain, now)
+	machines, named := g.down.sentences(t.names.Domain, now)
 	if named > 0 {
 		why = append(why, machines...)
-		causes = slices.DeleteFunc(causes, func(cause Trouble) bool { return cause.State == model.StateDown })
+		causes = slices.DeleteFunc(causes, func(cause assess.Trouble) bool { return cause.State == model.StateDown })
 	}
 	unnamed := t.down - named
-	for _, cause := range causes[:min(max(0, maxReasons-len(why)), len(causes))] {
-		why = append(why, fmt.Sprintf("%s %s%s: %s", g.machines.serversText(cause), cause.stateText(), cause.ageText(now), cause.Reason))
+	for _, cause := range causes[:min(max(0, phrase.MaxReasons-len(why)), len(causes))] {
+		why = append(why, fmt.Sprintf("%s %s%s: %s", g.machines.serversText(cause), cause.StateText(), cause.AgeText(now), cause.Reason))
 		if cause.State == model.StateDown {
 			unnamed -= cause.Count
 		}
@@ -355,6 +354,6 @@ func (t *Tally) verdictOn(c Condition, now time.Time) verdict {
 	return verdict{condition: c, title: t.titleOf(c), text: strings.Join(why, "; "), topic: aboutRows}
 }
 
-func byWeight(a, b Trouble) int {
-	return cmp.Or(byState(a, b), b.Count-a.Count, cmp.Compare(a.Reason, b.Reason))
+func byWeight(a, b assess.Trouble) int {
+	return cmp.Or(assess.ByState(a, b), b.Count-a.Count, cmp.Compare(a.Reason, b.Reason))
 }

@@ -10,6 +10,8 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 var now = time.Unix(1e9, 0)
@@ -115,7 +117,7 @@ func TestAServerThatMaxChangeKeepsIsNoSorryServer(t *testing.T) {
 		s := service("a", letters)
 		s.Postponed = []string{"1"}
 
-		got, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
+		got, _ := assess.FirstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 
 		if got.Effect != want {
 			t.Errorf("%s: got %q, want %q", letters, got.Effect, want)
@@ -132,7 +134,7 @@ func TestTheSorryPageIsAnOutageEvenWithAQuorum(t *testing.T) {
 
 	got := OfService("p.lua", &s)
 
-	if got.Condition != Bad || got.Summary != "is on its sorry page" {
+	if got.Condition != assess.Bad || got.Summary != "is on its sorry page" {
 		t.Errorf("got the condition %s and the summary %q", got.Condition, got.Summary)
 	}
 }
@@ -143,8 +145,8 @@ func TestRemovedServersCountByTheirChecks(t *testing.T) {
 		{listed: "..", removed: "X"},
 		{listed: "x", removed: "u", effect: "has no server that is known to be up"},
 		{listed: "", removed: "X", effect: "has no server that is known to be up"},
-		{listed: ".", removed: ".XX", effect: sendsToFailed, command: "luavs drain 2 3 --service 'tcp a' --for 1m"},
-		{listed: ".", removed: strings.Repeat("X", 100), effect: sendsToFailed, command: "luavs reload"},
+		{listed: ".", removed: ".XX", effect: "sends clients to servers that are down", command: "luavs drain 2 3 --service 'tcp a' --for 1m"},
+		{listed: ".", removed: strings.Repeat("X", 100), effect: "sends clients to servers that are down", command: "luavs reload"},
 	} {
 		s := service("a", tt.listed+tt.removed)
 		for i, srv := range s.Servers {
@@ -156,7 +158,7 @@ func TestRemovedServersCountByTheirChecks(t *testing.T) {
 			s.Postponed = append(s.Postponed, srv.Addr)
 		}
 
-		got, _ := firstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
+		got, _ := assess.FirstNamed(OfService("p.lua", &s).Open, problem.ServiceAffected)
 
 		if _, command, _ := strings.Cut(got.Evidence, "run: "); got.Effect != tt.effect || command != tt.command {
 			t.Errorf("%+v: got %q with the evidence %q", tt, got.Effect, got.Evidence)
@@ -214,7 +216,7 @@ func TestNamesAreInNaturalOrder(t *testing.T) {
 	want := []string{"a", "site", "site-9", "site-9a", "site-10", "site-109", "site-x", "z1"}
 	got := slices.Clone(want)
 	slices.Reverse(got)
-	slices.SortFunc(got, compareNames)
+	slices.SortFunc(got, phrase.CompareNames)
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

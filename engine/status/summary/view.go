@@ -13,6 +13,8 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 )
 
 // A Query says what somebody looks at.
@@ -36,7 +38,7 @@ type Query struct {
 
 // Selects reports whether Find and Trouble let a virtual server pass.
 func (q Query) Selects(s *status.ServiceStatus) bool {
-	if q.Trouble && OfService("", s).Condition == Well {
+	if q.Trouble && OfService("", s).Condition == assess.Well {
 		return false
 	}
 	typed := q.typed()
@@ -51,7 +53,7 @@ func (q Query) typed() string { return strings.ToLower(strings.TrimSpace(q.Find)
 
 // selectsRow is like Selects, but also finds the words that a view shows of a virtual server.
 func (q Query) selectsRow(r *ServiceSummary, s *status.ServiceStatus) bool {
-	if q.Trouble && r.Condition == Well {
+	if q.Trouble && r.Condition == assess.Well {
 		return false
 	}
 	return q.Selects(s) || r.shows(s, q.typed())
@@ -129,7 +131,7 @@ func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
 	v.Work, v.Windows, v.MoreWork = workToShow(s.Status)
 	v.Summary = tally.Summary(s.Status)
 	v.Summary.addGlance(s.Status, site.rows)
-	v.Summary.PeerNames = PeerNamesOf(s.Status)
+	v.Summary.PeerNames = assess.PeerNamesOf(s.Status)
 	site.showIn(&v, q)
 	for i := range v.Rows {
 		v.Rows[i].leaveOut(v.Summary.Domain)
@@ -150,7 +152,7 @@ func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
 // trim sorts the rows, and drops those beyond the limit.
 func (v *View) trim(q Query) {
 	slices.SortFunc(v.Rows, func(a, b ServiceSummary) int {
-		first := slices.Index(Conditions, a.Condition) - slices.Index(Conditions, b.Condition)
+		first := slices.Index(assess.Conditions, a.Condition) - slices.Index(assess.Conditions, b.Condition)
 		switch q.Sort {
 		case "name":
 			first = 0
@@ -161,7 +163,7 @@ func (v *View) trim(q Query) {
 		case "rate":
 			first = cmp.Compare(b.Rate, a.Rate)
 		}
-		return cmp.Or(first, compareNames(a.Name, b.Name), cmp.Compare(a.Service, b.Service))
+		return cmp.Or(first, phrase.CompareNames(a.Name, b.Name), cmp.Compare(a.Service, b.Service))
 	})
 	if extra := len(v.Rows) - q.Limit; extra > 0 {
 		v.Rows, v.More = v.Rows[:q.Limit], v.More+extra
@@ -183,7 +185,7 @@ func (r *ServiceSummary) shows(s *status.ServiceStatus, lower string) bool {
 		words = append(words, g.Text)
 	}
 	for _, t := range r.Troubles {
-		words = append(words, t.stateText()+t.byText(), t.Reason, t.Did)
+		words = append(words, t.StateText()+t.ByText(), t.Reason, t.Did)
 	}
 	for i := range s.Servers {
 		line := lineOfServer(&s.Servers[i])

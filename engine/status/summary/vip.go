@@ -9,13 +9,14 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 )
 
 const starting = "waiting for the first results"
 
 // VIPText returns a line such as "vrrp web, master for 3h: 10.0.0.3 handed over; this director is eligible; peer 10.0.0.3".
 func VIPText(s vrrp.Status, now time.Time) string {
-	text := fmt.Sprintf("%v, %s for %s: %s", s, s.State, Age(now.Sub(s.Since)), s.Reason)
+	text := fmt.Sprintf("%v, %s for %s: %s", s, s.State, phrase.Age(now.Sub(s.Since)), s.Reason)
 	if s.ID != 0 && s.Unfit != "" {
 		text += "; this director is ineligible: " + s.Unfit
 	} else if s.ID != 0 {

@@ -8,7 +8,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 	"luavs/luaapi/bind/args"
 )
 
@@ -175,7 +175,7 @@ func (n *Notifier) problemList() *model.ProblemList {
 	extended.Director = diagnosis.Director
 	extended.Diagnosed = diagnosis.Complete
 	extended.Complete = list.Complete && diagnosis.Complete
-	extended.Open = append(summary.FindingProblems(diagnosis.Findings), list.Open...)
+	extended.Open = append(assess.FindingProblems(diagnosis.Findings), list.Open...)
 	// The version must change whenever the findings do. It is only compared for equality, so it need not increase.
 	extended.Version += uint64(checksum(fmt.Sprint(diagnosis)))
 	return &extended

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/engine/control"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/internal/testkit/policytest"
 	"luavs/luaapi/policy"
@@ -99,7 +100,7 @@ func TestAMonitorWarnsIfItHasOnlyStandbys(t *testing.T) {
 	const src = `monitor "db" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
 
 	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
-		expectCondition := func(when string, want summary.Condition) {
+		expectCondition := func(when string, want assess.Condition) {
 			l.Helper()
 			row := summary.OfService("", &l.PolicyStatus().Services[0])
 			if row.Condition != want {
@@ -109,11 +110,11 @@ func TestAMonitorWarnsIfItHasOnlyStandbys(t *testing.T) {
 
 		l.RunLua(`health["192.168.0.1:80"] = "standby"`)
 		l.Advance(2 * time.Second)
-		expectCondition("with one standby", summary.Well)
+		expectCondition("with one standby", assess.Well)
 
 		l.RunLua(`health["192.168.0.2:80"] = "standby"`)
 		l.Advance(2 * time.Second)
-		expectCondition("with only standbys", summary.Warn)
+		expectCondition("with only standbys", assess.Warn)
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/engine/status/summary"
+	"luavs/engine/status/assess"
 )
 
 const (
@@ -71,7 +71,7 @@ func (h *problemLog) wasSilenced(name doctor.Name, site doctor.Site) bool {
 	for _, s := range site.Services {
 		silences.Add(s.Name, s.ServiceKey, s.Silence)
 	}
-	return slices.ContainsFunc(summary.FindingProblems(h.last), func(p problem.Problem) bool {
+	return slices.ContainsFunc(assess.FindingProblems(h.last), func(p problem.Problem) bool {
 		return p.Name == problem.Name(name) && silences.Covers(p)
 	})
 }

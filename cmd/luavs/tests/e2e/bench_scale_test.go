@@ -15,6 +15,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/engine/control"
+	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/luaapi/lua/compile"
 )
@@ -99,7 +100,7 @@ func (s *site) time(name string, args ...string) {
 func (s *site) start(services int) {
 	stop := func() { s.daemon.Process.Kill(); s.daemon.Wait() }
 	var began time.Time
-	await := func(pause time.Duration, so func(summary.Totals) bool) float64 {
+	await := func(pause time.Duration, so func(assess.Totals) bool) float64 {
 		for v := (summary.View{}); !so(v.Summary.Totals); time.Sleep(pause) {
 			v, _ = api.NewClient(s.socket).View(s.Context(), summary.Query{Limit: 1})
 		}
@@ -114,12 +115,12 @@ func (s *site) start(services int) {
 		if err := s.daemon.Start(); err != nil {
 			s.Fatal(err)
 		}
-		active[i] = await(5*time.Millisecond, func(t summary.Totals) bool { return t.Servers == 5*services })
+		active[i] = await(5*time.Millisecond, func(t assess.Totals) bool { return t.Servers == 5*services })
 	}
 	s.Cleanup(stop)
 	slices.Sort(active)
 	s.ReportMetric(active[len(active)/2], "ms/active")
-	s.ReportMetric(await(100*time.Millisecond, func(t summary.Totals) bool { return t.Up == 5*services }), "ms/all-up")
+	s.ReportMetric(await(100*time.Millisecond, func(t assess.Totals) bool { return t.Up == 5*services }), "ms/all-up")
 	time.Sleep(12 * time.Second) // it gives back the memory of its start
 	s.ReportMetric(s.memory("VmRSS:"), "MB/rest")
 }

@@ -172,6 +172,9 @@ var apart = map[string][]string{
 	// Whatever waits for a socket, a pipe or a change of a file would stop the virtual clock.
 	"luavs/luaapi/simulate": {"luavs/luaapi/reload"},
 
+	// What decides on problems and failover stands below what words the displays.
+	"luavs/engine/control": {"luavs/engine/status/summary"},
+
 	// The vocabulary and the interpreter know nothing of a cluster.
 	"luavs/engine/model":  {"luavs/engine/ha/cluster", "go.etcd.io/etcd/client/v3"},
 	"luavs/luaapi/lua/vm": {"luavs/engine/model", "go.etcd.io/etcd/client/v3"},

@@ -1,4 +1,4 @@
-package summary
+package phrase
 
 import (
 	"slices"
@@ -52,26 +52,27 @@ func (d Domain) TrimList(text string) string {
 	return strings.NewReplacer(string(d)+" ", " ", string(d)+",", ",").Replace(text)
 }
 
-// A domainFinder narrows the domain down with each name. Its zero value has seen none.
-type domainFinder struct {
-	domain  Domain
+// A DomainFinder narrows the domain down with each name. Its zero value has seen none.
+type DomainFinder struct {
+	Domain  Domain
 	hasSeen bool
 }
 
-// addName ignores a name that has no domain, such as "web1", "app-v1.2" or an address.
-func (f *domainFinder) addName(name string) {
+// AddName ignores a name that has no domain, such as "web1", "app-v1.2" or an address.
+func (f *DomainFinder) AddName(name string) {
 	first, last := strings.IndexByte(name, '.'), strings.LastIndexByte(name, '.')
 	if first > 0 && strings.IndexFunc(name[last+1:], unicode.IsLetter) == 0 {
-		f.merge(domainFinder{Domain(name[first:]), true})
+		f.Merge(DomainFinder{Domain(name[first:]), true})
 	}
 }
 
-func (f *domainFinder) merge(other domainFinder) {
+// Merge narrows the domain down to what it has in common with that of another finder.
+func (f *DomainFinder) Merge(other DomainFinder) {
 	if !f.hasSeen {
 		*f = other
 	}
-	for other.hasSeen && !strings.HasSuffix(string(other.domain), string(f.domain)) {
-		f.domain = f.domain.parent()
+	for other.hasSeen && !strings.HasSuffix(string(other.Domain), string(f.Domain)) {
+		f.Domain = f.Domain.parent()
 	}
 }
 

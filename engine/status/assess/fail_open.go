@@ -1,4 +1,4 @@
-package summary
+package assess
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// failsOpen is part of the effect of a virtual server that fails open. Tests of policies match these words.
-const failsOpen = "is failing open"
+// FailsOpen is part of the effect of a virtual server that fails open. Tests of policies match these words.
+const FailsOpen = "is failing open"
 
 // maxLeadingCause limits the cause in a headline, in bytes. The evidence has all of it.
 const maxLeadingCause = 80
@@ -19,9 +19,9 @@ func isFailingOpen(s *status.ServiceStatus) bool { return s.FailingOpen && !isRe
 
 // hasHealthyMajority reports whether healthy servers have the quorum and most of the clients. A few busy servers that
 // stay in rotation with them are no outage.
-func (r *ServiceSummary) hasHealthyMajority(s *status.ServiceStatus) bool {
-	outage, _ := r.outage(s)
-	return slices.ContainsFunc(s.Servers, isKnownToServe) && outage == "" && !failsHalfOfClients(s)
+func (a *Service) hasHealthyMajority(s *status.ServiceStatus) bool {
+	outage, _ := a.outage(s)
+	return slices.ContainsFunc(s.Servers, IsKnownToServe) && outage == "" && !failsHalfOfClients(s)
 }
 
 // failingOpenEffect begins with what is wrong with the servers, because that is what the operator has to repair.
@@ -36,13 +36,13 @@ func failingOpenEffect(s *status.ServiceStatus) string {
 	}
 	reason := commonestReasonInRotation(s)
 	if reason == "" {
-		return failsOpen
+		return FailsOpen
 	}
 	cause := checks.Printable(reason, maxLeadingCause)
 	if downFor[reason] < down {
 		cause += fmt.Sprintf(", on %d of them", downFor[reason])
 	}
-	return fmt.Sprintf("has %s down: %s; LuaVS %s", partOfServers(down, len(s.Servers)), cause, failsOpen)
+	return fmt.Sprintf("has %s down: %s; LuaVS %s", partOfServers(down, len(s.Servers)), cause, FailsOpen)
 }
 
 // commonestReasonInRotation returns why most of the failed servers that get clients are down, or "" if there are none.

@@ -1,4 +1,4 @@
-package summary
+package assess
 
 import (
 	"fmt"
@@ -17,16 +17,16 @@ func VIPStates(vips []vrrp.Status) map[string]cluster.VIPState {
 		} else if vip.NoMaster || vip.Offline {
 			state = cluster.VIPVacant
 		}
-		for _, key := range reportKeys(vip) {
+		for _, key := range ReportKeys(vip) {
 			states[key] = state
 		}
 	}
 	return states
 }
 
-// reportKeys returns what identifies the VIPs of a vrrp among directors, whose names for it and for its interface may
+// ReportKeys returns what identifies the VIPs of a vrrp among directors, whose names for it and for its interface may
 // differ. Link-local addresses do not, because every network can have the same.
-func reportKeys(vip vrrp.Status) (keys []string) {
+func ReportKeys(vip vrrp.Status) (keys []string) {
 	for _, a := range vip.Addresses {
 		if addr := a.Prefix.Addr(); !addr.IsLinkLocalUnicast() {
 			keys = append(keys, addr.String())
@@ -78,7 +78,7 @@ func hadStoppedBeforeFault(report cluster.VIPReport, vip vrrp.Status) bool {
 
 // stateIn returns what a director says about a vrrp. It is involved unless it is known not to declare that vrrp.
 func stateIn(report cluster.VIPReport, vip vrrp.Status) (_ cluster.VIPState, isInvolved bool) {
-	for _, key := range reportKeys(vip) {
+	for _, key := range ReportKeys(vip) {
 		if state, isDeclared := report.States[key]; isDeclared {
 			return state, true
 		}

@@ -1,4 +1,4 @@
-package summary
+package assess
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/rotation"
 	"luavs/engine/status"
@@ -14,80 +15,81 @@ import (
 	"luavs/ipvs/proxy"
 )
 
-// A link is one of the things that the clients of a virtual server need.
-type link int
+// A Link is one of the things that the clients of a virtual server need.
+type Link int
 
 const (
-	// serversLink is a rotation with a healthy server, and the quorum. Only its lack makes a director ineligible.
-	serversLink link = iota + 1
+	// ServersLink is a rotation with a healthy server, and the quorum. Only its lack makes a director ineligible.
+	ServersLink Link = iota + 1
 
-	// weightLink is that most new clients reach servers that have not failed. A forgotten closure also breaks it.
-	weightLink
+	// WeightLink is that most new clients reach servers that have not failed. A forgotten closure also breaks it.
+	WeightLink
 
-	// networkLink is that a director holds the VIP, and that packets pass to the servers and back.
-	networkLink
+	// NetworkLink is that a director holds the VIP, and that packets pass to the servers and back.
+	NetworkLink
 )
 
-// A gap is a missing link. The zero gap means that clients are served.
-type gap struct {
-	link link
+// A Gap is a missing link. The zero gap means that clients are served.
+type Gap struct {
+	Link Link
 
-	// condition is Bad if the gap is certain, and Warn if it is suspected.
-	condition Condition
+	// Condition is Bad if the gap is certain, and Warn if it is suspected.
+	Condition Condition
 
-	// effect follows the name of the virtual server.
-	effect string
+	// Effect follows the name of the virtual server.
+	Effect string
 
-	// outcome is empty if the gap is only suspected.
-	outcome outcome
+	// Outcome is empty if the gap is only suspected.
+	Outcome Outcome
 }
 
-// An outcome is what becomes of the clients of a virtual server. It follows "clients".
-type outcome string
+// An Outcome is what becomes of the clients of a virtual server. It follows "clients".
+type Outcome string
 
 const (
-	areAffected    outcome = "are affected"
-	areRefused     outcome = "are refused"
-	goToFailing    outcome = "still go to the failing servers"
-	getSorryServer outcome = "get the sorry server"
-	getSorryPage   outcome = "get the sorry page"
+	AreAffected    Outcome = "are affected"
+	AreRefused     Outcome = "are refused"
+	GoToFailing    Outcome = "still go to the failing servers"
+	GetSorryServer Outcome = "get the sorry server"
+	GetSorryPage   Outcome = "get the sorry page"
 )
 
 const (
+	overdueSummary  = "is still closed after an hour"
 	sendsToFailed   = "sends clients to servers that are down"
 	isOnSorryPage   = "is on its sorry page"
 	rejectedByProxy = "cannot be set up in the proxy"
 )
 
-// gapOf answers whether the clients of a virtual server are served. The row has its totals and troubles.
-func (r *ServiceSummary) gapOf(s *status.ServiceStatus) gap {
+// gapOf answers whether the clients of a virtual server are served.
+func (a *Service) gapOf(s *status.ServiceStatus) Gap {
 	hasOwnClients := hasHadTimeToStart(s) && !s.Leaving && !s.Foreign && !s.Monitor
 	if hasOwnClients && s.Closure != nil && s.Closure.Overdue {
-		return gap{weightLink, Bad, overdueSummary, areAffected}
+		return Gap{WeightLink, Bad, overdueSummary, AreAffected}
 	}
 	if hasOwnClients && s.Closure == nil && !s.Reopening {
-		if isFailingOpen(s) && !r.hasHealthyMajority(s) {
-			return gap{weightLink, Bad, failingOpenEffect(s), goToFailing}
+		if isFailingOpen(s) && !a.hasHealthyMajority(s) {
+			return Gap{WeightLink, Bad, failingOpenEffect(s), GoToFailing}
 		}
-		if effect, outcome := r.outage(s); effect != "" {
-			return gap{serversLink, Bad, effect, outcome}
+		if effect, outcome := a.outage(s); effect != "" {
+			return Gap{ServersLink, Bad, effect, outcome}
 		}
 		if failsHalfOfClients(s) {
-			return gap{weightLink, Bad, sendsToFailed, goToFailing}
+			return Gap{WeightLink, Bad, sendsToFailed, GoToFailing}
 		}
 		if hasProxyOutage(s) {
-			return gap{weightLink, Bad, "has clients that the proxy does not serve", areAffected}
+			return Gap{WeightLink, Bad, "has clients that the proxy does not serve", AreAffected}
 		}
 	}
 	switch {
 	case s.VIPProblem == problem.NoMaster:
-		return gap{networkLink, Bad, "has no director that holds its VIP", areAffected}
+		return Gap{NetworkLink, Bad, "has no director that holds its VIP", AreAffected}
 	case len(s.Findings) > 0:
-		return gap{networkLink, Bad, diagnosedSummary(s.Findings), areAffected}
+		return Gap{NetworkLink, Bad, diagnosedSummary(s.Findings), AreAffected}
 	case s.VIPProblem == problem.VIPUnconfirmed:
-		return gap{link: networkLink, condition: Warn, effect: "may lack its VIP"}
+		return Gap{Link: NetworkLink, Condition: Warn, Effect: "may lack its VIP"}
 	}
-	return gap{}
+	return Gap{}
 }
 
 // hasHadTimeToStart reports whether a lack of servers is an outage, rather than the normal wait for the first results.
@@ -189,12 +191,12 @@ func awaitsDecision(s *status.ServiceStatus, srv *status.ServerStatus) bool {
 }
 
 // outage says how a virtual server lacks servers, or "", and what its clients get.
-func (r *ServiceSummary) outage(s *status.ServiceStatus) (effect string, _ outcome) {
+func (a *Service) outage(s *status.ServiceStatus) (effect string, _ Outcome) {
 	serving, guests := 0, 0
 	hasFormerServers, hasPage, servesPage := false, false, false
 	for _, m := range s.Members {
 		serving += min(1, m.Weight)
-		if isFormerServer(s, m) {
+		if IsFormerServer(s, m) {
 			hasFormerServers = true
 		} else if m.Guest {
 			guests += min(1, m.Weight)
@@ -203,49 +205,49 @@ func (r *ServiceSummary) outage(s *status.ServiceStatus) (effect string, _ outco
 			hasPage, servesPage = true, m.Weight > 0
 		}
 	}
-	removedWorks := slices.ContainsFunc(s.Removed, isKnownToServe)
+	removedWorks := slices.ContainsFunc(s.Removed, IsKnownToServe)
 	removedFails := slices.ContainsFunc(s.Removed, func(srv status.ServerStatus) bool { return srv.Failed })
 	pool := rotation.Pool{
 		IsRejected: isRefusedByKernel(s), IsEmpty: serving == 0, HasOnlyGuests: serving == guests,
-		SomeUp: r.Up > 0, SomeOut: len(r.Troubles) > 0 || removedFails, HasStandIn: len(s.AwaitingReplacement) > 0 || removedWorks,
+		SomeUp: a.Up > 0, SomeOut: len(a.Troubles) > 0 || removedFails, HasStandIn: len(s.AwaitingReplacement) > 0 || removedWorks,
 		LacksQuorum: s.Quorum == model.QuorumLost,
 	}
 	switch pool.Shortage() {
 	case rotation.RejectedByKernel:
 		if s.Proxy != nil {
-			return rejectedByProxy, areAffected
+			return rejectedByProxy, AreAffected
 		}
-		return "was rejected by the kernel", areAffected
+		return "was rejected by the kernel", AreAffected
 	case rotation.NoServer:
-		return "has no server in rotation", areAffected
+		return "has no server in rotation", AreAffected
 	case rotation.OnlySorryServer:
 		if hasPage {
-			return isOnSorryPage, getSorryPage
+			return isOnSorryPage, GetSorryPage
 		}
-		return "is on its sorry server", getSorryServer
+		return "is on its sorry server", GetSorryServer
 	case rotation.NoQuorum:
-		return "has too few servers up", areAffected
+		return "has too few servers up", AreAffected
 	case rotation.NoneUp:
 		if hasFormerServers {
-			return "has no server that is known to be up", areAffected
+			return "has no server that is known to be up", AreAffected
 		}
-		return sendsToFailed, goToFailing
+		return sendsToFailed, GoToFailing
 	}
 	// Other guests may be what the policy intends, but the page is an error even while the policy reports a quorum.
 	if servesPage && pool.HasOnlyGuests {
-		return isOnSorryPage, getSorryPage
+		return isOnSorryPage, GetSorryPage
 	}
 	return "", ""
 }
 
-// isKnownToServe reports whether a server gets clients, and its checks say that it works.
-func isKnownToServe(srv status.ServerStatus) bool {
-	return srv.Serving && isUp(&srv) && !srv.Unchecked
+// IsKnownToServe reports whether a server gets clients, and its checks say that it works.
+func IsKnownToServe(srv status.ServerStatus) bool {
+	return srv.Serving && IsUp(&srv) && !srv.Unchecked
 }
 
-// isFormerServer reports whether a member is a removed server that still serves, until its replacement is up or
+// IsFormerServer reports whether a member is a removed server that still serves, until its replacement is up or
 // max_change lets it go.
-func isFormerServer(s *status.ServiceStatus, m status.MemberStatus) bool {
+func IsFormerServer(s *status.ServiceStatus, m status.MemberStatus) bool {
 	if !m.Guest {
 		return false
 	}
@@ -255,4 +257,13 @@ func isFormerServer(s *status.ServiceStatus, m status.MemberStatus) bool {
 // isRefusedByKernel reports whether the kernel lacks what a virtual server needs to serve any client.
 func isRefusedByKernel(s *status.ServiceStatus) bool {
 	return s.View != nil && s.View.Rejected != nil && rotation.RefusesClients(s.View.Rejected, s.View.Members)
+}
+
+// diagnosedSummary is the summary of a virtual server with such problems.
+func diagnosedSummary(problems []status.FindingName) string {
+	var names []string
+	for _, name := range problems {
+		names = append(names, string(name))
+	}
+	return "does not serve all clients: " + history.List(names, len(names))
 }

@@ -1,4 +1,4 @@
-package summary
+package assess
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 )
 
 // longestReboot is how long a director may stay away after a clean stop before that is a problem.
@@ -52,10 +53,10 @@ func stopsSeenByShare(s *cluster.Status, vips []vrrp.Status) (all []problem.Prob
 	}
 	for _, peer := range s.Peers {
 		// A peer with a problem has returned, but does not share.
-		if peer.Stopped.IsZero() || peerProblem(peer, vips) != "" {
+		if peer.Stopped.IsZero() || PeerProblem(peer, vips) != "" {
 			continue
 		}
-		p := stopProblem(peerTitle(peer), peer.Stopped).About(peer.Address.String())
+		p := stopProblem(phrase.PeerTitle(peer), peer.Stopped).About(peer.Address.String())
 		p.Advice = "Start that director. If it is gone for good, remove it from the peers in the policy."
 		all = append(all, p)
 	}

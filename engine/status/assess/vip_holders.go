@@ -1,4 +1,4 @@
-package summary
+package assess
 
 import (
 	"cmp"
@@ -45,7 +45,7 @@ func (c *VIPHolders) addAnnounce(vip vrrp.Status) {
 }
 
 func (c *VIPHolders) addVRRP(vip vrrp.Status) {
-	key := reportKeys(vip)[0]
+	key := ReportKeys(vip)[0]
 	c.first = cmp.Or(c.first, key)
 	if len(vip.Addresses) == 0 {
 		c.withoutAddresses = key

@@ -1,4 +1,4 @@
-package summary
+package phrase
 
 import (
 	"fmt"
@@ -22,9 +22,9 @@ func Age(d time.Duration) string {
 	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }
 
-// ageRange returns how long several things have lasted, such as "4s to 87s". It gives only the age of the earliest if
+// AgeRange returns how long several things have lasted, such as "4s to 87s". It gives only the age of the earliest if
 // the latest is within a tenth of that.
-func ageRange(earliest, latest, now time.Time) string {
+func AgeRange(earliest, latest, now time.Time) string {
 	longest, shortest := now.Sub(earliest), now.Sub(latest)
 	isAlike := Age(shortest) == Age(longest) || longest-shortest <= longest/10
 	if isAlike {
@@ -33,8 +33,8 @@ func ageRange(earliest, latest, now time.Time) string {
 	return Age(shortest) + " to " + Age(longest)
 }
 
-// compareNames orders names as people do, with site-9 before site-109.
-func compareNames(a, b string) int {
+// CompareNames orders names as people do, with site-9 before site-109.
+func CompareNames(a, b string) int {
 	for a != "" && b != "" {
 		partA, partB := firstPart(a), firstPart(b)
 		if isDigit(a[0]) && isDigit(b[0]) && len(partA) != len(partB) {
@@ -73,8 +73,8 @@ func ListWithin(names []string, room int) string {
 	return list + " " + textfmt.AndMore(len(rest))
 }
 
-// joinWithAnd returns a list such as "a, b and c".
-func joinWithAnd(names []string) string {
+// JoinWithAnd returns a list such as "a, b and c".
+func JoinWithAnd(names []string) string {
 	last := len(names) - 1
 	if last < 1 {
 		return strings.Join(names, "")
@@ -82,8 +82,8 @@ func joinWithAnd(names []string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
-// joinPhrases joins those of some phrases that are not empty.
-func joinPhrases(phrases ...string) string {
+// JoinPhrases joins those of some phrases that are not empty.
+func JoinPhrases(phrases ...string) string {
 	return strings.Join(slices.DeleteFunc(phrases, func(phrase string) bool { return phrase == "" }), "; ")
 }
 
@@ -94,12 +94,26 @@ var pluralVerbs = map[string]string{
 	"serves": "serve", "was": "were",
 }
 
-// agree returns an effect in the form for so many subjects. One that does not begin with a verb stays the same.
-func agree(effect string, subjects int) string {
+// Agree returns an effect in the form for so many subjects. One that does not begin with a verb stays the same.
+func Agree(effect string, subjects int) string {
 	verb, rest, _ := strings.Cut(effect, " ")
 	plural, isVerb := pluralVerbs[verb]
 	if subjects == 1 || !isVerb {
 		return effect
 	}
 	return strings.Replace(plural+" "+rest, " its ", " their ", 1)
+}
+
+// InParentheses returns a reason to follow a phrase, or "" if there is none.
+func InParentheses(reason string) string {
+	if reason == "" {
+		return ""
+	}
+	return " (" + reason + ")"
+}
+
+// Distinct sorts names as people do, and removes repeats. It changes its argument.
+func Distinct(texts []string) []string {
+	slices.SortFunc(texts, CompareNames)
+	return slices.Compact(texts)
 }

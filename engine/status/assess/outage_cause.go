@@ -1,4 +1,4 @@
-package summary
+package assess
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -19,7 +20,7 @@ const maxOutageCauses = 350
 
 // outageEvidence returns how many servers are up, and why the others are not. It has no ages, so that it stays true in
 // a message that is read later.
-func (r *ServiceSummary) outageEvidence(s *status.ServiceStatus) string {
+func (a *Service) outageEvidence(s *status.ServiceStatus) string {
 	if s.Closure != nil {
 		return overdueEvidence(s)
 	}
@@ -27,28 +28,28 @@ func (r *ServiceSummary) outageEvidence(s *status.ServiceStatus) string {
 	if isPlanned(s) {
 		passing = "planned work leaves " + passing
 	}
-	causes := r.outageCauses(s, withHosts)
+	causes := a.outageCauses(s, phrase.WithHosts)
 	if len(strings.Join(causes, "; ")) > maxOutageCauses {
-		causes = r.outageCauses(s, withCauses)
+		causes = a.outageCauses(s, phrase.WithCauses)
 	}
 	return strings.Join(slices.Insert(causes, 0, passing), "; ")
 }
 
 // mainTroubles returns those that the evidence of an outage has room for.
-func (r *ServiceSummary) mainTroubles() []Trouble {
-	return r.Troubles[:min(len(r.Troubles), maxReasons)]
+func (a *Service) mainTroubles() []Trouble {
+	return a.Troubles[:min(len(a.Troubles), phrase.MaxReasons)]
 }
 
-func (r *ServiceSummary) outageCauses(s *status.ServiceStatus, level detail) (parts []string) {
+func (a *Service) outageCauses(s *status.ServiceStatus, level phrase.Detail) (parts []string) {
 	// This comes first, so that a message that is cut short still has the whole command.
 	if text := postponedFailuresText(s); text != "" {
 		parts = append(parts, text)
 	}
-	for _, t := range r.mainTroubles() {
-		parts = append(parts, t.group().text(level))
+	for _, t := range a.mainTroubles() {
+		parts = append(parts, t.Group().Text(level))
 	}
-	if unreported := unreportedServers(s); unreported.count > 0 {
-		parts = append(parts, unreported.text(level))
+	if unreported := unreportedServers(s); unreported.Count > 0 {
+		parts = append(parts, unreported.Text(level))
 	}
 	switch {
 	case mayOnlyBeSlow(s):
@@ -56,8 +57,8 @@ func (r *ServiceSummary) outageCauses(s *status.ServiceStatus, level detail) (pa
 	case hasLateRoleCheck(s):
 		parts = append(parts, "a role check takes several round trips, so raise its timeout if the server is distant")
 	}
-	if r.Reason != "" {
-		parts = append(parts, policyText(r.Reason))
+	if s.Reason != "" {
+		parts = append(parts, phrase.PolicyText(s.Reason))
 	}
 	parts = append(parts, idleTexts(s, level)...)
 	if s.Problem != "" {
@@ -73,20 +74,20 @@ func (r *ServiceSummary) outageCauses(s *status.ServiceStatus, level detail) (pa
 
 // unreportedServers returns the servers that are not up yet, and lack the first report to a check.ttl. They have not
 // failed, so they are not among the troubles.
-func unreportedServers(s *status.ServiceStatus) serverGroup {
-	g := serverGroup{state: "waiting for a first report to check.ttl"}
+func unreportedServers(s *status.ServiceStatus) phrase.ServerGroup {
+	g := phrase.ServerGroup{State: "waiting for a first report to check.ttl"}
 	if s.View == nil {
 		return g
 	}
 	awaitsReport := func(c model.CheckView) bool { return c.AwaitsReport }
 	for _, srv := range s.View.Servers {
 		if slices.ContainsFunc(srv.Checks, awaitsReport) && s.View.Assess(srv.Destination.Addr).Starting {
-			g.names = append(g.names, srv.Name)
+			g.Names = append(g.Names, srv.Name)
 		}
 	}
 	const maxNamed = 3
-	g.count = len(g.names)
-	g.names = g.names[:min(g.count, maxNamed)]
+	g.Count = len(g.Names)
+	g.Names = g.Names[:min(g.Count, maxNamed)]
 	return g
 }
 
@@ -155,11 +156,11 @@ func postponedFailuresText(s *status.ServiceStatus) string {
 func passingText(s *status.ServiceStatus) string {
 	t := Totals{Servers: len(s.Servers)}
 	for _, srv := range s.Servers {
-		if isUp(&srv) {
+		if IsUp(&srv) {
 			t.Up++
 		}
 	}
-	return t.upText()
+	return t.UpText()
 }
 
 // isPlanned reports whether servers are out, and somebody has taken out each of them on purpose.
@@ -169,7 +170,7 @@ func isPlanned(s *status.ServiceStatus) bool {
 		switch {
 		case srv.AdminState != nil && isPlannedWork(srv.AdminState.Owner):
 			planned = true
-		case !isUp(&srv) && !srv.Standby:
+		case !IsUp(&srv) && !srv.Standby:
 			return false
 		}
 	}
@@ -186,7 +187,7 @@ func isPlannedWork(o model.Owner) bool {
 }
 
 // idleTexts names the servers that get no clients although they have not failed and are not kept out.
-func idleTexts(s *status.ServiceStatus, level detail) (texts []string) {
+func idleTexts(s *status.ServiceStatus, level phrase.Detail) (texts []string) {
 	names, reasons := map[string][]string{}, map[string]string{}
 	for _, srv := range s.Servers {
 		isPassedOver := srv.State == model.StateUp && !srv.Serving
@@ -198,8 +199,8 @@ func idleTexts(s *status.ServiceStatus, level detail) (texts []string) {
 		}
 	}
 	for _, state := range slices.Sorted(maps.Keys(names)) {
-		g := serverGroup{state: state + " and receiving no traffic", reason: reasons[state], names: names[state], count: len(names[state])}
-		texts = append(texts, g.text(level))
+		g := phrase.ServerGroup{State: state + " and receiving no traffic", Reason: reasons[state], Names: names[state], Count: len(names[state])}
+		texts = append(texts, g.Text(level))
 	}
 	return texts
 }

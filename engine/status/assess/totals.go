@@ -1,0 +1,63 @@
+package assess
+
+import (
+	"fmt"
+
+	"luavs/engine/status"
+	"luavs/internal/textfmt"
+)
+
+// Totals are figures of one virtual server, or of all.
+type Totals struct {
+	Servers     int     `json:"servers"`
+	Up          int     `json:"up"`
+	Unchecked   int     `json:"unchecked,omitempty"` // those of Up whose state proves nothing
+	Connections int     `json:"connections"`         // active ones
+	Rate        float32 `json:"rate"`                // new connections per second
+	ByteRate    float32 `json:"byte_rate"`
+}
+
+func totalsOf(s *status.ServiceStatus) Totals {
+	t := Totals{Servers: len(s.Servers), Rate: s.Rate(), ByteRate: s.ByteRate}
+	for i := range s.Servers {
+		srv := &s.Servers[i]
+		t.Connections += int(srv.Active)
+		if !IsUp(srv) && !srv.Standby {
+			continue
+		}
+		t.Up++
+		if srv.Unchecked {
+			t.Unchecked++
+		}
+	}
+	for _, m := range s.Members {
+		if m.Guest {
+			t.Connections += int(m.Active)
+		}
+	}
+	return t
+}
+
+// Plus returns the sum of two totals.
+func (t Totals) Plus(o Totals) Totals {
+	return Totals{
+		Servers: t.Servers + o.Servers, Up: t.Up + o.Up, Unchecked: t.Unchecked + o.Unchecked,
+		Connections: t.Connections + o.Connections, Rate: t.Rate + o.Rate, ByteRate: t.ByteRate + o.ByteRate,
+	}
+}
+
+// UpText returns a text such as "2 of 3 servers up".
+func (t Totals) UpText() string {
+	return fmt.Sprintf("%d of %s up", t.Up, textfmt.Count(t.Servers, "server"))
+}
+
+// ProvenText says how many servers are known to be up, and how many only count as up.
+func (t Totals) ProvenText() string {
+	switch {
+	case t.Unchecked == 0:
+		return t.UpText()
+	case t.Unchecked == t.Servers:
+		return textfmt.Count(t.Unchecked, "server") + " unchecked"
+	}
+	return fmt.Sprintf("%d of %s up, %d unchecked", t.Up-t.Unchecked, textfmt.Count(t.Servers, "server"), t.Unchecked)
+}
