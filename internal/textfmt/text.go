@@ -53,17 +53,24 @@ func printable(r rune) rune {
 	return r
 }
 
-// Shorten cuts text to limit bytes, between two runes.
+// Shorten cuts text to limit bytes, of which the last are dots if anything is missing.
 func Shorten(text string, limit int) string {
 	const dots = "..."
 	if len(text) <= limit {
 		return text
 	}
-	cut := limit - len(dots)
-	for cut > 0 && !utf8.RuneStart(text[cut]) {
-		cut--
+	return Cut(text, limit-len(dots)) + dots
+}
+
+// Cut returns at most the first limit bytes of text. It never splits a character.
+func Cut(text string, limit int) string {
+	if len(text) <= limit {
+		return text
 	}
-	return text[:cut] + dots
+	for limit > 0 && !utf8.RuneStart(text[limit]) {
+		limit--
+	}
+	return text[:limit]
 }
 
 // Quote returns text in quotes, shortened for a reason.

@@ -8,6 +8,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -16,7 +17,7 @@ import (
 const maxSavedText = 512
 
 // Truncate returns as much of text as is saved.
-func Truncate(text string) string { return text[:min(len(text), maxSavedText)] }
+func Truncate(text string) string { return textfmt.Cut(text, maxSavedText) }
 
 // Saved returns the state of the server that must survive a restart. To avoid an allocation, the result reuses
 // the memory of the slice spare if that is large enough.

@@ -180,6 +180,7 @@ func TestAServerThatIsNoLongerDeclaredKeepsItsHealthAndDrainTime(t *testing.T) {
 func TestLongReasonsAreSavedInPart(t *testing.T) {
 	expect(t, "a short reason", Truncate("refused"), "refused")
 	expect(t, "length of a long reason", len(Truncate(strings.Repeat("x", 1000))), maxSavedText)
+	expect(t, "length of one that would be cut in a character", len(Truncate("x"+strings.Repeat("é", 500))), maxSavedText-1)
 }
 
 func TestTwoChecksWithOneIDAreRestoredSeparately(t *testing.T) {

@@ -17,7 +17,8 @@ func TestARefusedRequestTakesNoSlots(t *testing.T) {
 
 func TestOnlyALongMessageIsClipped(t *testing.T) {
 	longest := strings.Repeat("x", MaxMessage)
-	for text, want := range map[string]string{longest: longest, longest + "x": longest + "..."} {
+	tests := map[string]string{longest: longest, longest + "x": longest + "...", longest[1:] + "é": longest[1:] + "..."}
+	for text, want := range tests {
 		if got := Clip(text); got != want {
 			t.Errorf("%d bytes became %d, want %d", len(text), len(got), len(want))
 		}
