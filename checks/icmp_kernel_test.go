@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"luavs/internal/checksum"
 	"luavs/internal/testkit/checktest"
 )
 
@@ -26,7 +27,7 @@ func TestKernelPingIgnoresARedirect(t *testing.T) {
 	defer router.Close()
 	send := func(message []byte) {
 		binary.BigEndian.PutUint16(message[2:], 0)
-		binary.BigEndian.PutUint16(message[2:], checksum(message))
+		binary.BigEndian.PutUint16(message[2:], checksum.Of(message))
 		router.WriteTo(message, loopback)
 	}
 	go func() {

@@ -1,6 +1,10 @@
 package checks
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"luavs/internal/checksum"
+)
 
 // The message types of ICMP (RFC 792) and ICMPv6 (RFC 4443, 4).
 const (
@@ -37,7 +41,7 @@ func echoRequest(isIPv6 bool, id, sequence uint16, data []byte) []byte {
 		return message
 	}
 	message[echoTypeOffset] = echo4
-	binary.BigEndian.PutUint16(message[echoChecksumOffset:], checksum(message))
+	binary.BigEndian.PutUint16(message[echoChecksumOffset:], checksum.Of(message))
 	return message
 }
 
@@ -82,19 +86,4 @@ func skipIPv4Header(packet []byte) []byte {
 		return nil
 	}
 	return packet[headerSize:]
-}
-
-// checksum returns the Internet checksum of b (RFC 1071).
-func checksum(data []byte) uint16 {
-	var sum uint32
-	for ; len(data) > 1; data = data[2:] {
-		sum += uint32(binary.BigEndian.Uint16(data))
-	}
-	if len(data) == 1 {
-		sum += uint32(data[0]) << 8
-	}
-	for sum > 0xffff {
-		sum = sum>>16 + sum&0xffff
-	}
-	return ^uint16(sum)
 }

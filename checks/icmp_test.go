@@ -18,6 +18,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
+	"luavs/internal/checksum"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/servertest"
 )
@@ -173,15 +174,13 @@ func TestADuplicateReplyDoesNotCount(t *testing.T) {
 	expect(t, "round trips", len(p.Trips), 2)
 }
 
-func TestChecksum(t *testing.T) {
-	example := []byte{0x00, 0x01, 0xf2, 0x03, 0xf4, 0xf5, 0xf6, 0xf7}
-	expect(t, "checksum of the example in RFC 1071, 3", checksum(example), ^uint16(0xddf2))
+func TestAnEchoRequestHasTheRightChecksum(t *testing.T) {
 	for _, data := range []string{"", "x", "xyz", strings.Repeat("\xff", 65000)} {
 		b := echoRequest(false, 0xffff, 0xffff, []byte(data))
 		if len(b)%2 == 1 {
 			b = append(b, 0)
 		}
-		if got := checksum(b); got != 0 {
+		if got := checksum.Of(b); got != 0 {
 			t.Errorf("%d bytes: the checksum with its own is %#x, want 0", len(data), got)
 		}
 	}

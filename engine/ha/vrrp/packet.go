@@ -3,9 +3,10 @@ package vrrp
 import (
 	"bytes"
 	"encoding/binary"
-	"math"
 	"net/netip"
 	"time"
+
+	"luavs/internal/checksum"
 )
 
 const (
@@ -182,15 +183,11 @@ func (p packet) hasChecksum(kind Checksum) bool { return p.checksum(kind) == 0 }
 
 // checksum returns the Internet checksum (RFC 1071). It is zero for a packet that already contains the right one.
 func (p packet) checksum(kind Checksum) uint16 {
-	sum := sumOfWords(p.body)
-	if p.hasPseudoHeader(kind) {
-		sum += sumOfWords(p.from.AsSlice()) + sumOfWords(p.to.AsSlice()) + protocol + len(p.body)
+	if !p.hasPseudoHeader(kind) {
+		return checksum.Of(p.body)
 	}
-	for sum > math.MaxUint16 {
-		carry := sum >> 16
-		sum = sum&math.MaxUint16 + carry
-	}
-	return ^uint16(sum)
+	protocolAndLength := binary.BigEndian.AppendUint16([]byte{0, protocol}, uint16(len(p.body)))
+	return checksum.Of(p.from.AsSlice(), p.to.AsSlice(), protocolAndLength, p.body)
 }
 
 // hasPseudoHeader reports whether the checksum also covers fields of the IP header.
@@ -199,17 +196,4 @@ func (p packet) hasPseudoHeader(kind Checksum) bool {
 		return false
 	}
 	return p.from.Is6() || kind == ChecksumKeepalived
-}
-
-// sumOfWords adds up big-endian 16-bit words. An odd last byte is padded with zero.
-func sumOfWords(data []byte) int {
-	sum := 0
-	for i, b := range data {
-		if i%2 == 0 {
-			sum += int(b) << 8
-		} else {
-			sum += int(b)
-		}
-	}
-	return sum
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"slices"
+
+	"luavs/internal/checksum"
 )
 
 const (
@@ -24,21 +26,11 @@ func ipPacket(from, to netip.Addr, protocol byte, payload []byte, checksumAt int
 	)
 	size := uint16(len(payload))
 	addresses := slices.Concat(from.AsSlice(), to.AsSlice())
-	copy(payload[checksumAt:], checksum(slices.Concat(addresses, []byte{0, protocol}, be16(size), payload)))
+	copy(payload[checksumAt:], be16(checksum.Of(addresses, []byte{0, protocol}, be16(size), payload)))
 	if to.Is6() {
 		return slices.Concat([]byte{version6, 0, 0, 0}, be16(size), []byte{protocol, hopLimit}, addresses, payload)
 	}
 	header := slices.Concat([]byte{version4, 0}, be16(ipv4Header+size), be32(0), []byte{hopLimit, protocol, 0, 0}, addresses)
-	copy(header[headerChecksumAt:], checksum(header))
+	copy(header[headerChecksumAt:], be16(checksum.Of(header)))
 	return append(header, payload...)
-}
-
-// checksum returns the Internet checksum of an even number of bytes.
-func checksum(data []byte) []byte {
-	var sum uint32
-	for word := range slices.Chunk(data, 2) {
-		sum += uint32(binary.BigEndian.Uint16(word))
-		sum = sum&0xffff + sum>>16
-	}
-	return be16(^uint16(sum))
 }

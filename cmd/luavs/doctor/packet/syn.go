@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"luavs/internal/checksum"
 	"luavs/ipvs"
 )
 
@@ -110,7 +111,7 @@ func (s SYN) encapsulate(packet []byte) error {
 		if s.Encapsulation.Flags&ipvs.TunnelChecksum != 0 {
 			const checksumPresent = 0x80
 			header[0] = checksumPresent
-			header = slices.Concat(header, checksum(slices.Concat(header, packet)), be16(0))
+			header = slices.Concat(header, be16(checksum.Of(header, packet)), be16(0))
 		}
 	case ipvs.GUE:
 		network, address = "udp", netip.AddrPortFrom(s.Tunnel, s.Encapsulation.Port).String()
