@@ -2,7 +2,6 @@ package emit
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 )
 
@@ -20,33 +19,6 @@ func (r *Remarks) Comment(text string) {
 // Note adds a note, see [Policy.Note].
 func (r *Remarks) Note(at Position, level Level, format string, args ...any) {
 	*r = append(*r, Note{at, level, fmt.Sprintf(format, args...)})
-}
-
-// Expression returns [FromPerl] of a regular expression, and adds a note if checks cannot use it.
-func (r *Remarks) Expression(at Position, text string) string {
-	if _, err := regexp.Compile(text); err != nil {
-		r.Note(at, Impossible, "%v: write the expression for RE2, which has no lookaround and no back references", err)
-	}
-	return FromPerl(text)
-}
-
-var (
-	// expressionPart matches what may contain a $ that is no anchor, or else an anchor.
-	expressionPart = regexp.MustCompile(`\\Q.*?(\\E|$)|\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]])*\]|\$`)
-	isMultiline    = regexp.MustCompile(`\(\?[a-zA-Z]*m`).MatchString
-)
-
-// FromPerl returns an expression of Perl or PCRE for RE2, whose $ does not match before a last newline.
-func FromPerl(text string) string {
-	if isMultiline(text) {
-		return text
-	}
-	return expressionPart.ReplaceAllStringFunc(text, func(part string) string {
-		if part == "$" {
-			return `\n?$`
-		}
-		return part
-	})
 }
 
 // Take returns the remarks, and leaves none.

@@ -1,7 +1,6 @@
 package emit
 
 import (
-	"cmp"
 	"strings"
 	"testing"
 )
@@ -104,16 +103,5 @@ func TestSimilarNotesAreReportedOnce(t *testing.T) {
 f:204: bind *: it has no port [the policy will not load until you decide]`
 	if got := strings.Join(p.Report(), "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-}
-
-func TestFromPerl(t *testing.T) {
-	for text, want := range map[string]string{
-		`^ok$`: `^ok\n?$`, `(a$|b)`: `(a\n?$|b)`, `\\$`: `\\\n?$`,
-		`5\$`: "", `[]$][[:alpha:]$]`: "", `\Q$\E`: "", `(?im)^ok$`: "",
-	} {
-		if got := FromPerl(text); got != cmp.Or(want, text) {
-			t.Errorf("%s: got %s", text, got)
-		}
 	}
 }
