@@ -22,7 +22,7 @@ func TestListenersOfThisMachine(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		all := ReadListeners()
+		all := tcpTable.readLocal()
 		client := c.LocalAddr().(*net.TCPAddr).AddrPort()
 		if addr := l.Addr().(*net.TCPAddr).AddrPort(); !all[addr] || all[client] {
 			t.Errorf("%v listens, %v does not: %v", addr, client, all)
@@ -33,13 +33,25 @@ func TestListenersOfThisMachine(t *testing.T) {
 func TestListenersOfAKernelWithoutIPv6(t *testing.T) {
 	const table = "sl local_address rem_address st\n0: 00000000:0050 00000000:0000 0A\n"
 
-	got := tcpTable.readAll(fstest.MapFS{"tcp": {Data: []byte(table)}})
+	got, _ := tcpTable.readAll(fstest.MapFS{"tcp": {Data: []byte(table)}})
 
 	if !got[netip.MustParseAddrPort("0.0.0.0:80")] {
 		t.Errorf("got %v, want the listener on port 80", got)
 	}
-	if got := tcpTable.readAll(fstest.MapFS{}); got != nil {
+	if got, _ := tcpTable.readAll(fstest.MapFS{}); got != nil {
 		t.Errorf("without any table: got %v, want nil", got)
+	}
+}
+
+func TestATableWithAnInvalidAddressYieldsNoListeners(t *testing.T) {
+	for _, addr := range []string{"0100007F", "0100007F:10000", "01007F:0050", "0100007G:0050"} {
+		table := "sl local_address rem_address st\n0: 00000000:0050 00000000:0000 0A\n1: " + addr + " 00000000:0000 0A\n"
+
+		got, err := tcpTable.readAll(fstest.MapFS{"tcp": {Data: []byte(table)}})
+
+		if got != nil || err == nil {
+			t.Errorf("%s: got %v and the error %v, want only an error", addr, got, err)
+		}
 	}
 }
 
@@ -66,14 +78,22 @@ func TestServersThatNoProgramAccepts(t *testing.T) {
 		{"", "10.0.0.1:80", "192.168.0.1:80", ipvs.Direct, ""},
 	} {
 		key := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort(tt.vip))
-		got := overTCP(at(tt.listeners)).Of(key, netip.MustParseAddrPort(tt.server), tt.forward)
+		got := hintOf(overTCP(at(tt.listeners)), key, netip.MustParseAddrPort(tt.server), tt.forward)
 		if !strings.HasPrefix(got, tt.want) || tt.want == "" && got != "" {
 			t.Errorf("%+v: got %q", tt, got)
 		}
 	}
-	if got := overTCP(nil).Of(ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80")), netip.MustParseAddrPort("127.0.0.1:80"), ipvs.Local); got != "" {
+	if got := hintOf(overTCP(nil), ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80")), netip.MustParseAddrPort("127.0.0.1:80"), ipvs.Local); got != "" {
 		t.Errorf("without a list: got %q", got)
 	}
+}
+
+func hintOf(s Sockets, service ipvs.ServiceKey, server netip.AddrPort, forward ipvs.ForwardMethod) string {
+	missing, isMissing := s.FindMissing(service, ipvs.Destination{Addr: server, Forward: forward})
+	if !isMissing {
+		return ""
+	}
+	return missing.Hint()
 }
 
 func overTCP(l Listeners) Sockets { return Sockets{ipvs.TCP: func() Listeners { return l }} }
@@ -87,7 +107,7 @@ func TestAUDPServerThatListensOnlyOnLoopback(t *testing.T) {
 	server := socket.LocalAddr().(*net.UDPAddr).AddrPort()
 	hintFor := func(vip string) string {
 		key := ipvs.AddrKey(ipvs.UDP, netip.AddrPortFrom(netip.MustParseAddr(vip), server.Port()))
-		return LocalSockets().Of(key, server, ipvs.Local)
+		return hintOf(LocalSockets(), key, server, ipvs.Local)
 	}
 
 	if got := hintFor("10.0.0.1"); !strings.HasSuffix(got, "make the application listen on 10.0.0.1") {
@@ -101,7 +121,7 @@ func TestAUDPServerThatListensOnlyOnLoopback(t *testing.T) {
 func TestUDPListenersCanFollowConnectedSockets(t *testing.T) {
 	const table = "sl local_address rem_address st\n0: 00000000:0034 00000000:0035 01\n1: 00000000:0035 00000000:0000 07\n"
 
-	got := udpTable.readAll(fstest.MapFS{"udp": {Data: []byte(table)}})
+	got, _ := udpTable.readAll(fstest.MapFS{"udp": {Data: []byte(table)}})
 
 	if len(got) != 1 || !got[netip.MustParseAddrPort("0.0.0.0:53")] {
 		t.Errorf("got %v, want only the listener on port 53", got)

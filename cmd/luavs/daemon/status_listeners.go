@@ -14,8 +14,11 @@ func addListenerHints(s *status.ServiceStatus, sockets hostcheck.Sockets) {
 		return
 	}
 	for _, member := range s.View.Serving() {
-		if member.Weight > 0 {
-			s.Hint = joinNonEmpty("; ", s.Hint, sockets.Of(s.View.Spec.ServiceKey, member.Addr, member.Forward))
+		if member.Weight == 0 {
+			continue
+		}
+		if missing, isMissing := sockets.FindMissing(s.View.Spec.ServiceKey, member); isMissing {
+			s.Hint = joinNonEmpty("; ", s.Hint, missing.Hint())
 		}
 	}
 }

@@ -111,8 +111,8 @@ func (e *ruleContext) hashWeights() {
 func (e *ruleContext) serverAddresses() {
 	texts := hostcheck.ServerHints(e.service.Service, e.service.Servers)
 	for _, d := range e.service.Servers {
-		if text := e.sockets.Of(e.service.ServiceKey, d.Addr, d.Forward); text != "" {
-			texts = append(texts, text)
+		if missing, isMissing := e.sockets.FindMissing(e.service.ServiceKey, d); isMissing {
+			texts = append(texts, missing.Hint())
 		}
 	}
 	for _, text := range texts {
