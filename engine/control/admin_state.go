@@ -51,13 +51,13 @@ func (s *service) adminStateOf(addr netip.AddrPort) model.AdminState {
 }
 
 // recordDrained records in the admin states of a server that it has left the kernel's table.
-func (l *loop) recordDrained(s *service, srv *server.Server) {
+func (s *service) recordDrained(srv *server.Server) {
 	all := s.adminStates[srv.Addr()].Drained(time.Now())
 	srv.SetAdminState(all.InEffect())
 	srv.SetOtherAdminStates(all.Others())
 	s.storeAdminStates(srv.Addr(), all)
 	// The change has to be saved, or a restart would report the end of the drain again.
-	l.changes.add(s, progressChanged)
+	s.env.changes.add(s, progressChanged)
 }
 
 // resumedAdminStates returns the admin states that remain on a server after a resume. The rule says which marks the
@@ -75,9 +75,9 @@ func (s *service) resumedAdminStates(addr netip.AddrPort, rule func(model.AdminS
 
 // applyAdminStates takes the servers with an admin state out of rotation, without waiting for the policy function. It goes
 // through the whole pool, so it is a step of the cycle, which runs once however many admin states have changed.
-func (l *loop) applyAdminStates(s *service) {
+func (s *service) applyAdminStates() {
 	if s.pending.has(stepAdminStates) && s.isManaged() {
-		l.setMembers(s, s.members)
+		s.setMembers(s.members)
 	}
 	s.pending.clear(stepAdminStates)
 }
@@ -99,7 +99,7 @@ func (l *loop) takeOutServer(s *service, srv *server.Server, all model.AdminStat
 		}
 	}
 	if wasResumed && s.needsReopeningWait() {
-		l.beginWait(s, &s.waits.firstResults, reopeningWait)
+		s.beginWait(&s.waits.firstResults, reopeningWait)
 	}
 	if wasResumed && before.Grace > 0 {
 		awaitReplicas(s, l.services.declared, time.Now().Add(before.Grace))

@@ -52,8 +52,8 @@ func (l *loop) updateClosure(s *service) {
 	c := s.closure
 	// A window that is active when the daemon starts has not just closed anything.
 	if s.isManaged() {
-		l.recordWindows(s, history.Close, windows, c.windows)
-		l.recordWindows(s, history.Reopen, c.windows, windows)
+		s.recordWindows(history.Close, windows, c.windows)
+		s.recordWindows(history.Reopen, c.windows, windows)
 	}
 	c.windows = windows
 	l.changes.add(s, inputChanged)
@@ -72,12 +72,12 @@ func (l *loop) updateClosure(s *service) {
 }
 
 // recordWindows adds an entry to the event history for each of some windows that is not among the others.
-func (l *loop) recordWindows(s *service, kind history.Kind, some, others window.Maintenance) {
+func (s *service) recordWindows(kind history.Kind, some, others window.Maintenance) {
 	for _, w := range some {
 		// A reload replaces the values, so only the names can be compared.
 		isSame := func(other *model.Window) bool { return other.Name == w.Name }
 		if !slices.ContainsFunc(others, isSame) {
-			l.events.events.Add(l.name, s.subject(nil), kind, "", string(w.Owner()))
+			s.env.events.events.Add(s.env.name, s.subject(nil), kind, "", string(w.Owner()))
 		}
 	}
 }

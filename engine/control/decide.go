@@ -26,7 +26,7 @@ func (l *loop) requestDecision(s *service) {
 		return
 	}
 	if s.phase == phaseStarting {
-		mustWait := l.awaitFirstResults(s)
+		mustWait := s.awaitFirstResults()
 		if !mustWait {
 			s.phase = phaseChecked
 			l.changes.add(s, inputChanged)
@@ -112,7 +112,7 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 // policyReturned applies the decision that the policy function has made for a view, or the fallback if it has failed.
 func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision, err error) {
 	if err != nil {
-		l.recordDecisionError(s, err.Error())
+		s.recordDecisionError(err.Error())
 		l.applyDecision(s, s.decideFallback())
 		return
 	}
@@ -133,11 +133,11 @@ func (s *service) floor() model.Floor {
 }
 
 // recordDecisionError stores why the policy function failed, and logs each new error once.
-func (l *loop) recordDecisionError(s *service, message string) {
+func (s *service) recordDecisionError(message string) {
 	if message != s.decisionError {
-		l.log.Error("policy function failed; keeping the last decision for servers that are not down",
+		s.env.log.Error("policy function failed; keeping the last decision for servers that are not down",
 			"service", s.decl.Name, "err", message)
-		l.events.addToHistory(s, history.Failed, "policy function: "+message)
+		s.env.events.addToHistory(s, history.Failed, "policy function: "+message)
 	}
 	s.decisionError = message
 }
@@ -153,10 +153,10 @@ func (s *service) lastRemarks() remarks {
 }
 
 // recordRemarks stores the remarks of a decision, and logs each new problem once.
-func (l *loop) recordRemarks(s *service, d model.Decision) {
+func (s *service) recordRemarks(d model.Decision) {
 	if d.Problem != "" && d.Problem != s.lastRemarks().problem {
-		l.log.Warn("policy function reports a problem", "service", s.decl.Name, "problem", d.Problem)
-		l.events.addToHistory(s, history.Failed, "policy function: "+d.Problem)
+		s.env.log.Warn("policy function reports a problem", "service", s.decl.Name, "problem", d.Problem)
+		s.env.events.addToHistory(s, history.Failed, "policy function: "+d.Problem)
 	}
 	s.remarks = nil
 	if d.Problem != "" || d.Hint != "" {
@@ -169,10 +169,10 @@ var figures = regexp.MustCompile(`\b\d[\d.]*`)
 
 // recordReason stores the reason of the decision that applies, and adds each new one to the event history. A
 // measurement in it may change at every decision, and would displace everything else there.
-func (l *loop) recordReason(s *service, reason string) {
+func (s *service) recordReason(reason string) {
 	isNew := reason != s.reason && figures.ReplaceAllString(reason, "0") != figures.ReplaceAllString(s.reason, "0")
 	if reason != "" && isNew {
-		l.events.addToHistory(s, history.Decided, reason)
+		s.env.events.addToHistory(s, history.Decided, reason)
 	}
 	s.reason = reason
 }
@@ -280,7 +280,7 @@ func callDecider(ctx context.Context, decider model.Decider, v *model.ServiceVie
 // updateQuorum stores the quorum state of a decision, and records an event if it is news: EventQuorumLost when the
 // quorum is lost, EventQuorumGained when it returns after a loss, and EventQuorumFound when the first decision that has
 // a quorum state finds it present.
-func (l *loop) updateQuorum(s *service, quorum model.Quorum) {
+func (s *service) updateQuorum(quorum model.Quorum) {
 	before := s.quorum
 	wasReported := s.quorumReported
 	s.quorum = quorum
@@ -288,12 +288,12 @@ func (l *loop) updateQuorum(s *service, quorum model.Quorum) {
 	switch {
 	case quorum == model.QuorumLost && before != model.QuorumLost:
 		why := s.roster.Listed().Summary()
-		l.log.Warn("quorum lost", "service", s.decl.Name, "reason", why)
-		l.events.record(event{kind: model.EventQuorumLost, service: s, reason: why})
+		s.env.log.Warn("quorum lost", "service", s.decl.Name, "reason", why)
+		s.env.events.record(event{kind: model.EventQuorumLost, service: s, reason: why})
 	case quorum == model.QuorumGained && before == model.QuorumLost:
-		l.log.Info("quorum gained", "service", s.decl.Name)
-		l.events.record(event{kind: model.EventQuorumGained, service: s, reason: s.roster.Listed().Summary()})
+		s.env.log.Info("quorum gained", "service", s.decl.Name)
+		s.env.events.record(event{kind: model.EventQuorumGained, service: s, reason: s.roster.Listed().Summary()})
 	case quorum == model.QuorumGained && !wasReported:
-		l.events.record(event{kind: model.EventQuorumFound, service: s, reason: s.roster.Listed().Summary()})
+		s.env.events.record(event{kind: model.EventQuorumFound, service: s, reason: s.roster.Listed().Summary()})
 	}
 }

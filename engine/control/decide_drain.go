@@ -2,11 +2,13 @@ package control
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"net/netip"
 	"time"
 
 	"luavs/engine/health/server"
+	"luavs/engine/jobs/joblog"
 	"luavs/engine/model"
 	"luavs/engine/pool/roster"
 	"luavs/engine/rotation"
@@ -30,7 +32,7 @@ import (
 // discovery reads, such as Consul. A registry can report a server as failing, independently of the director's checks.
 
 // drainDepartures starts the drains of the destinations that leave the rotation.
-func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
+func (s *service) drainDepartures(all []rotation.Departure) {
 	if len(all) == 0 {
 		return
 	}
@@ -39,14 +41,14 @@ func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 	for _, d := range all {
 		addr := d.Destination.Addr
 		if d.MayDrain {
-			l.startDrain(s, d.Destination, s.roster.Find(addr), now)
+			s.startDrain(d.Destination, s.roster.Find(addr), now)
 		}
 		if d.GraceCause != drain.NoCause && !s.hasDrain(addr) {
 			withGrace = append(withGrace, d)
 		}
 	}
 	if len(withGrace) > 0 {
-		l.startGraces(s, withGrace, now)
+		s.startGraces(withGrace, now)
 	}
 }
 
@@ -77,11 +79,11 @@ func (s *service) hasOrdinaryDrain(addr netip.AddrPort) bool {
 
 // startGraces lets destinations finish their connections, although no drain time applies to them. Their deadline follows
 // from [rotation.Service.Grace], which updateGraces applies. Those without connections are removed immediately.
-func (l *loop) startGraces(s *service, all []rotation.Departure, now time.Time) {
+func (s *service) startGraces(all []rotation.Departure, now time.Time) {
 	// The counters of the last reading are seconds old, so they are only used if the kernel cannot be read or no longer
 	// has the service. Neither is logged here, because the periodic reading reports both.
 	entry := s.actual
-	table, err := l.table.Table(s.key())
+	table, err := s.env.readTable(s.key())
 	if err == nil && len(table) == 1 {
 		entry = &table[0]
 	}
@@ -89,8 +91,8 @@ func (l *loop) startGraces(s *service, all []rotation.Departure, now time.Time) 
 		d := plan.DestinationAt(entry, departure.Destination.Addr)
 		// The kernel counts a connection as inactive during its handshake.
 		if d != nil && d.Active+d.Inactive > 0 {
-			l.drainsOf(s).StartGrace(d, departure.GraceCause, now)
-			l.watchDrains(now)
+			s.ensureDrains().StartGrace(d, departure.GraceCause, now)
+			s.env.drainPoll.start(now)
 		}
 	}
 }
@@ -117,7 +119,7 @@ func (s *service) leavesWhileDown(srv *server.Server) bool {
 }
 
 // drainTakenOut starts or updates the drain of a server that is drained or in maintenance.
-func (l *loop) drainTakenOut(s *service, srv *server.Server, now time.Time) {
+func (s *service) drainTakenOut(srv *server.Server, now time.Time) {
 	drainedAt := srv.AdminState().Out
 	hasFinished := !s.hasDrain(srv.Addr()) && !drainedAt.IsZero()
 	if hasFinished {
@@ -133,7 +135,7 @@ func (l *loop) drainTakenOut(s *service, srv *server.Server, now time.Time) {
 	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil && srv.Removed() {
 		d = inKernel.Destination
 	}
-	l.startDrain(s, d, srv, now)
+	s.startDrain(d, srv, now)
 }
 
 // sorryPageDrain is how long the sorry page may finish its requests once a server is up again.
@@ -168,7 +170,7 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 
 // startDrain starts the drain of a destination, unless there is nothing to wait for. The server is nil if the address
 // does not belong to one.
-func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, now time.Time) {
+func (s *service) startDrain(d ipvs.Destination, srv *server.Server, now time.Time) {
 	removal := s.newRemoval(d.Addr, srv)
 	// A server that is down but still responds may finish. If it is merely deselected, startGraces sees to that.
 	isDeselected := srv != nil && !srv.IsTakenOut() && !srv.Removed()
@@ -177,7 +179,7 @@ func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, no
 		removal.Health = model.StateUnknown
 	}
 	endOfGrace := s.drains.Deadline(d.Addr)
-	started := l.drainsOf(s).Start(d, removal, now)
+	started := s.ensureDrains().Start(d, removal, now)
 	if started == nil {
 		return
 	}
@@ -188,19 +190,19 @@ func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, no
 	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil {
 		started.Count(inKernel, s.isSticky())
 	}
-	l.watchDrains(now)
+	s.env.drainPoll.start(now)
 
 	// The drain of a server with an admin state is logged by recordTransition.
 	if started.State() == drain.Draining && !started.IsTakenOut() {
-		l.log.Debug("server draining", "service", s.decl.Name, "server", serverName(srv, d.Addr),
+		s.env.log.Debug("server draining", "service", s.decl.Name, "server", serverName(srv, d.Addr),
 			"reason", started.Why, "deadline", timeText(started.Until))
 	}
 }
 
-// drainsOf returns the drains of a service, and creates the list on first use.
-func (l *loop) drainsOf(s *service) *drain.List {
+// ensureDrains returns the drains of a service, and creates the list on first use.
+func (s *service) ensureDrains() *drain.List {
 	if s.drains == nil {
-		s.drains = drain.NewList(&l.queue, func() { l.changes.add(s, rotationChanged) })
+		s.drains = drain.NewList(&s.env.queue, func() { s.env.changes.add(s, rotationChanged) })
 	}
 	return s.drains
 }
@@ -264,10 +266,10 @@ func (s *service) failsRegistryAndOwnChecks(addr netip.AddrPort) bool {
 }
 
 // resumeDrain continues a drain that began before the process started.
-func (l *loop) resumeDrain(s *service, d model.Drain, now time.Time) {
-	l.drainsOf(s).Resume(d, s.adminStateOf(d.Destination.Addr))
-	l.watchDrains(now)
-	l.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr,
+func (s *service) resumeDrain(d model.Drain, now time.Time) {
+	s.ensureDrains().Resume(d, s.adminStateOf(d.Destination.Addr))
+	s.env.drainPoll.start(now)
+	s.env.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr,
 		"reason", d.Why, "deadline", timeText(d.Until))
 }
 
@@ -282,31 +284,31 @@ func drainLogLevel(dr *drain.Drain) slog.Level {
 }
 
 // finishDrains reports the drained destinations that the kernel has deleted.
-func (l *loop) finishDrains(s *service) {
-	s.drains.Hold(l.drainsAwaitingRepair(s))
+func (s *service) finishDrains(ctx context.Context, work *joblog.Supervisor) {
+	s.drains.Hold(s.drainsAwaitingRepair(work))
 	if s.hasDoubtfulDrain() {
 		return
 	}
 	for _, dr := range s.drains.Finish(s.actual) {
 		addr := dr.Destination.Addr
 		srv := s.roster.Find(addr)
-		l.log.Log(l.ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
+		s.env.log.Log(ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
 			"reason", dr.Reason(), "active", dr.Active)
 		if srv != nil && srv.IsTakenOut() {
-			l.recordDrained(s, srv)
+			s.recordDrained(srv)
 		}
 		if dr.Cause().IsAnnounced() {
-			l.raiseDrained(s, dr.Destination, dr.Reason())
+			s.raiseDrained(dr.Destination, dr.Reason())
 		}
 	}
 }
 
 // raiseDrained records the event for the end of a drain. The sorry page has none, because a handler would take the
 // director's own address for that of a server.
-func (l *loop) raiseDrained(s *service, d ipvs.Destination, reason string) {
+func (s *service) raiseDrained(d ipvs.Destination, reason string) {
 	e := event{kind: model.EventDrained, service: s, server: s.server(d.Addr), reason: reason}
 	if e.server == nil {
-		id, wasServer := l.shared.departed.Find(s.key(), d.Addr)
+		id, wasServer := s.env.departed.Find(s.key(), d.Addr)
 		// The declaration cannot tell, because an edit may have deleted the page.
 		isSorryPage := !wasServer && d.Addr == sorrypage.Destination(s.key()).Addr
 		if isSorryPage {
@@ -320,7 +322,7 @@ func (l *loop) raiseDrained(s *service, d ipvs.Destination, reason string) {
 		e.view = departedView(id)
 		e.view.Destination = d
 	}
-	l.events.record(e)
+	s.env.events.record(e)
 }
 
 // hasDoubtfulDrain reports whether a destination that is being removed may be in the kernel, although the known entry
@@ -359,24 +361,8 @@ func timeText(t time.Time) string {
 	return t.Format(time.RFC3339)
 }
 
-// watchDrains starts to poll the connection counts of draining destinations. readDrains stops it when none is left.
-func (l *loop) watchDrains(now time.Time) {
-	isScheduled := l.drainsDue.Index().Taken()
-	if isScheduled {
-		return
-	}
-	l.drainsDue.Run = func(now time.Time) {
-		l.reader.drainsRequested = true
-		l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
-	}
-	l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
-}
-
-// drainPollInterval is how often the connections of draining destinations are read.
-const drainPollInterval = time.Second
-
 // drainRemoved drains a server that is being removed. If it is draining already, that drain continues with a deadline.
-func (l *loop) drainRemoved(s *service, srv *server.Server, now time.Time) {
+func (s *service) drainRemoved(srv *server.Server, now time.Time) {
 	addr := srv.Addr()
 	srv.SetAdminState(model.AdminState{})
 	if s.hasDrain(addr) {
@@ -384,6 +370,6 @@ func (l *loop) drainRemoved(s *service, srv *server.Server, now time.Time) {
 		return
 	}
 	if d, inRotation := plan.Find(s.members, addr); inRotation {
-		l.startDrain(s, d, srv, now)
+		s.startDrain(d, srv, now)
 	}
 }

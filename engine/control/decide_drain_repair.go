@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"luavs/engine/jobs/joblog"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
 )
@@ -12,14 +13,14 @@ import (
 // remedy is repairing the machine. No further repair begins meanwhile, because remedies leave a drained server alone.
 
 // drainsAwaitingRepair returns the servers of a service whose drain has to wait for that reason, sorted.
-func (l *loop) drainsAwaitingRepair(s *service) []netip.AddrPort {
+func (s *service) drainsAwaitingRepair(work *joblog.Supervisor) []netip.AddrPort {
 	rolled := filter(s.drains.TakenOut(), func(addr netip.AddrPort) bool {
 		return slices.ContainsFunc(s.adminStates[addr], override.IsOfRoll)
 	})
 	if len(rolled) == 0 {
 		return nil
 	}
-	running := l.config.work.List()
+	running := work.List()
 	return filter(rolled, func(addr netip.AddrPort) bool {
 		return slices.ContainsFunc(running, func(w model.Work) bool { return w.Repairs == addr.Addr() })
 	})

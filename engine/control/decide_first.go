@@ -22,7 +22,7 @@ const firstResultsGrace = 10 * time.Second
 // waits for the first run of each discovery source, and then for the servers that are known at that time; later ones do
 // not prolong the wait. After the deadline, one server with a result or a health is enough, because a report for a
 // check.ttl may take hours.
-func (l *loop) awaitFirstResults(s *service) bool {
+func (s *service) awaitFirstResults() bool {
 	w := &s.waits.firstResults
 	if !s.listed.Polled() {
 		return true
@@ -47,7 +47,7 @@ func (l *loop) awaitFirstResults(s *service) bool {
 		return false
 	}
 	if !w.hasBegun() {
-		l.beginWait(s, w, longestTimeout(s.roster.Listed())+firstResultsGrace)
+		s.beginWait(w, longestTimeout(s.roster.Listed())+firstResultsGrace)
 	}
 	return true
 }
@@ -74,11 +74,11 @@ func longestTimeout(servers server.List) (longest time.Duration) {
 // Only servers that are drained or in maintenance leave the rotation.
 func (l *loop) admitEarly(s *service) {
 	if s.decl.Decider == nil {
-		l.setMembers(s, plan.Union(s.members, l.earlyServers(s)))
+		s.setMembers(plan.Union(s.members, l.earlyServers(s)))
 		return
 	}
 	// This takes out the servers that are drained or in maintenance, which never wait for a decision.
-	l.setMembers(s, s.members)
+	s.setMembers(s.members)
 	if !s.isDecisionDue() || !s.mayDecideEarly() {
 		return
 	}
@@ -90,7 +90,7 @@ func (l *loop) admitEarly(s *service) {
 		}
 		up := plan.SortMembers(l.earlyServers(s))
 		selected := filter(d.Members, func(m ipvs.Destination) bool { return m.Weight != 0 && plan.Has(up, m.Addr) })
-		l.setMembers(s, plan.Union(s.members, selected))
+		s.setMembers(plan.Union(s.members, selected))
 	})
 }
 

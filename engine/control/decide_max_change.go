@@ -22,10 +22,10 @@ type limitedChange struct {
 }
 
 // recordChangeStep stores the step of max_change that a service is in, and schedules the next one.
-func (l *loop) recordChangeStep(s *service, step plan.ChangeStep) {
+func (s *service) recordChangeStep(step plan.ChangeStep) {
 	limit := s.decl.MaxChange
 	if s.removing || limit == (plan.MaxChange{}) {
-		l.stopChange(s)
+		s.stopChange()
 		return
 	}
 	if s.changeStep == nil {
@@ -39,17 +39,17 @@ func (l *loop) recordChangeStep(s *service, step plan.ChangeStep) {
 	}
 
 	if !wasPostponing {
-		l.log.Warn("max_change reached; keeping servers until the next step",
+		s.env.log.Warn("max_change reached; keeping servers until the next step",
 			"service", s.decl.Name, "held", len(current.Postponed), "next", limit.Within)
 	}
-	current.next.Run = func(time.Time) { l.changes.add(s, inputChanged) }
-	l.queue.Schedule(&current.next, current.Since.Add(limit.Within))
+	current.next.Run = func(time.Time) { s.env.changes.add(s, inputChanged) }
+	s.env.queue.Schedule(&current.next, current.Since.Add(limit.Within))
 }
 
 // stopChange ends the present step of a service.
-func (l *loop) stopChange(s *service) {
+func (s *service) stopChange() {
 	if s.changeStep != nil {
-		l.queue.Remove(&s.changeStep.next)
+		s.env.queue.Remove(&s.changeStep.next)
 		s.changeStep = nil
 	}
 }

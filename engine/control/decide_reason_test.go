@@ -19,7 +19,7 @@ func TestAReasonIsNoNewEventIfOnlyItsNumbersChange(t *testing.T) {
 
 		err = l.read(t.Context(), func() {
 			for _, reason := range []string{"web1 has load 0.9", "web1 has load 12", "web2 has load 12"} {
-				l.recordReason(l.services.declared[ipvstest.VIP(1)], reason)
+				l.services.declared[ipvstest.VIP(1)].recordReason(reason)
 			}
 		})
 

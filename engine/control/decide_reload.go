@@ -14,7 +14,7 @@ import (
 
 // rerunLuaChecks runs the Lua checks of the servers that are up, and begins that wait. A further reload does not prolong
 // it.
-func (l *loop) rerunLuaChecks(s *service) {
+func (s *service) rerunLuaChecks() {
 	if !s.isSettled() || !s.policyNeedsResults() {
 		return
 	}
@@ -31,7 +31,7 @@ func (l *loop) rerunLuaChecks(s *service) {
 		}
 	}
 	if len(w.servers) > 0 && !w.hasBegun() {
-		l.beginWait(s, w, reopeningWait)
+		s.beginWait(w, reopeningWait)
 	}
 }
 

@@ -89,20 +89,20 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 		}
 	}
 
-	l.recordRemarks(s, d)
+	s.recordRemarks(d)
 	s.recordRoles(d)
 	s.exclusive = d.Exclusive
 	facts := s.facts()
 	facts.ExpectsServers = s.awaitReplacements
 	r := rotation.Apply(rotation.Decide, facts, rotation.Rotation{Members: d.Members, Quorum: d.Quorum})
-	l.setMembers(s, r.Members)
+	s.setMembers(r.Members)
 	s.cutOffUnusable(d.Members)
 	s.failingOpen = d.FailingOpen && !r.Waits()
 	s.recordReplaced(time.Now())
 	s.watchFailOpen(l, d.NotKept, time.Now())
 	if r.Waits() {
 		s.roster.Wait(r.StandIns)
-		l.beginReplacement(s)
+		s.beginReplacement()
 		return
 	}
 
@@ -114,9 +114,9 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	s.phase = phaseSettled
 	s.roster.Decided()
 	s.waits.stop(&l.queue)
-	l.updateQuorum(s, r.Quorum)
+	s.updateQuorum(r.Quorum)
 	s.finishReopening()
-	l.recordReason(s, d.Reason)
+	s.recordReason(d.Reason)
 	s.sorryServers.Record(s.facts())
 }
 
@@ -143,9 +143,9 @@ func (s *service) cutOffUnusable(selected []ipvs.Destination) {
 
 // setMembers puts members in rotation, except those that are taken out, and drains all other destinations. A draining
 // destination that is a member again gets its weight back.
-func (l *loop) setMembers(s *service, members []ipvs.Destination) {
+func (s *service) setMembers(members []ipvs.Destination) {
 	r := rotation.Apply(rotation.Admit, s.facts(), rotation.Rotation{Members: members})
-	l.drainDepartures(s, r.Departures)
+	s.drainDepartures(r.Departures)
 	s.shortenSorryDrains(r)
 	s.updateGraces(time.Now())
 	s.drains.Cancel(func(addr netip.AddrPort) bool { return plan.Has(r.Members, addr) })
@@ -155,7 +155,7 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 	}
 	for _, srv := range s.roster.All() {
 		if srv.IsTakenOut() {
-			l.drainTakenOut(s, srv, time.Now())
+			s.drainTakenOut(srv, time.Now())
 		}
 	}
 }
@@ -178,7 +178,7 @@ func (l *loop) placeAndRecordStep(s *service, now time.Time) rotation.Rotation {
 	facts := s.placementFacts(now)
 	facts.WrittenAt = l.paces.writtenAt(s)
 	r := rotation.Apply(rotation.Place, facts, rotation.Rotation{Members: s.members})
-	l.recordChangeStep(s, r.Step)
+	s.recordChangeStep(r.Step)
 	l.paces.await(s, r.WeightsDue)
 	return r
 }

@@ -55,10 +55,10 @@ func (w *serverWait) stop(q *schedule.Queue) {
 }
 
 // beginWait sets the deadline of a wait, at which a decision is requested.
-func (l *loop) beginWait(s *service, w *serverWait, limit time.Duration) {
+func (s *service) beginWait(w *serverWait, limit time.Duration) {
 	w.since = time.Now()
-	w.deadline.Run = func(time.Time) { l.changes.add(s, inputChanged) }
-	l.queue.Schedule(&w.deadline, w.since.Add(limit))
+	w.deadline.Run = func(time.Time) { s.env.changes.add(s, inputChanged) }
+	s.env.queue.Schedule(&w.deadline, w.since.Add(limit))
 }
 
 // overdueAfter is how long a server that is down stays in rotation while a decision is pending. The server is not
@@ -80,7 +80,7 @@ func (l *loop) watchPending(s *service) {
 		if s.decisionError != "" {
 			l.applyDecision(s, s.decideFallback())
 		} else {
-			l.setMembers(s, s.liveMembers())
+			s.setMembers(s.liveMembers())
 		}
 		l.changes.add(s, rotationChanged)
 	}
@@ -109,12 +109,12 @@ const (
 )
 
 // beginReplacement begins the wait of a decision for new servers, unless it has begun.
-func (l *loop) beginReplacement(s *service) {
+func (s *service) beginReplacement() {
 	if w := &s.waits.replacement; !w.hasBegun() {
 		// Programs match the message, so the other two ends of the wait are attributes.
-		l.log.Info("servers stay in rotation until a new one is up", "service", s.decl.Name, "servers", len(s.roster.StandIns()),
+		s.env.log.Info("servers stay in rotation until a new one is up", "service", s.decl.Name, "servers", len(s.roster.StandIns()),
 			"unless", "the new ones fail their first check", "at_most", replacementLimit)
-		l.beginWait(s, w, replacementLimit)
+		s.beginWait(w, replacementLimit)
 	}
 }
 

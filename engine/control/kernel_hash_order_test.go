@@ -24,6 +24,7 @@ func TestADirectorInAClusterSortsTheDestinationsThatItFinds(t *testing.T) {
 		l.group = &cluster.Group{}
 
 		l.sortDestinations(&service{
+			env:         &l.serviceEnv,
 			decl:        &model.Service{Spec: both[0].Service},
 			kernelEntry: kernelEntry{actual: &both[0]},
 			phase:       phaseSettled,

@@ -19,8 +19,6 @@ const readBatchSize = 64
 type kernelReader struct {
 	// allRequested makes the next cycle read all services.
 	allRequested bool
-	// drainsRequested makes the next cycle read the services with draining destinations.
-	drainsRequested bool
 	// later holds the services that the current resync has yet to read, one batch in each cycle.
 	later []ipvs.ServiceKey
 	// sysctls holds the kernel's settings, which are read only once for all batches of a resync.
@@ -37,7 +35,7 @@ func (l *loop) readKernel() {
 	switch {
 	case l.reader.allRequested:
 		l.readAll()
-	case l.reader.drainsRequested:
+	case l.drainPoll.isDue:
 		l.readDrains()
 	case len(l.reader.later) > 0:
 		l.readNext()
@@ -75,6 +73,7 @@ func (l *loop) readAll() {
 	// This reading satisfies all other requests, so they are dropped. The problem stays, so that it is not logged
 	// again.
 	l.reader = kernelReader{problem: l.reader.problem}
+	l.drainPoll.isDue = false
 	l.readKeys(l.keys())
 }
 
@@ -144,7 +143,7 @@ func (l *loop) readKeys(keys []ipvs.ServiceKey) (ok bool) {
 	var table ipvs.Table
 	if len(inKernel) > 0 {
 		var err error
-		table, err = l.table.Table(inKernel...)
+		table, err = l.readTable(inKernel...)
 		if err != nil {
 			l.readingFailed(err)
 			return false
@@ -187,7 +186,7 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 	now := time.Now()
 	for _, key := range keys {
 		s := l.services.find(key)
-		l.useSysctls(s, sysctls)
+		s.useSysctls(sysctls)
 		l.applyEntry(s, entries[key], now)
 	}
 }
@@ -221,7 +220,7 @@ func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
 		l.adopt(s, entry, now)
 	case !s.uncertain:
 		// If the outcome of our last change is unknown, a difference may be our own work and is not reported.
-		l.detectDrift(s, s.expected(entry), entry, now)
+		s.detectDrift(s.expected(entry), entry, now)
 	}
 	s.setActual(entry)
 	s.kernelError = ""
@@ -229,8 +228,8 @@ func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
 	s.drains.Observe(previous, s.actual, s.mustLoseClients, s.isSticky(), now)
 	// A server that is down already causes no decision when it falls silent.
 	s.updateGraces(now)
-	l.warnSticky(s)
-	l.retainInRotation(s)
+	s.warnSticky()
+	s.retainInRotation()
 	l.changes.add(s, rotationChanged)
 }
 
@@ -276,13 +275,9 @@ func (l *loop) readRetryDelay() time.Duration {
 	return time.Second
 }
 
-// After reading the draining services, the loop waits at least drainReadRestFactor times as long as the reading took.
-// That bounds the share of the loop's time that these readings take, in case there are thousands of services.
-const drainReadRestFactor = 20
-
 // readDrains reads the services with draining destinations, and stops polling if there are none.
 func (l *loop) readDrains() {
-	l.reader.drainsRequested = false
+	l.drainPoll.isDue = false
 	var keys []ipvs.ServiceKey
 	for key, s := range l.services.all() {
 		if s.drains.Len() > 0 {
@@ -290,33 +285,31 @@ func (l *loop) readDrains() {
 		}
 	}
 	if len(keys) == 0 {
-		l.queue.Remove(&l.drainsDue)
+		l.drainPoll.stop()
 		return
 	}
 	started := time.Now()
 	l.readKeys(keys)
-	now := time.Now()
-	interval := max(drainPollInterval, drainReadRestFactor*now.Sub(started))
-	l.queue.Schedule(&l.drainsDue, now.Add(interval))
+	l.drainPoll.rest(started)
 }
 
 // useSysctls stores the kernel's settings, which other programs may change at any time. A change requests a decision,
 // because the settings determine whether a server can stay in the table with weight 0.
-func (l *loop) useSysctls(s *service, sysctls hostcheck.Sysctls) {
+func (s *service) useSysctls(sysctls hostcheck.Sysctls) {
 	if s.sysctls != sysctls {
 		s.sysctls = sysctls
-		l.changes.add(s, inputChanged)
+		s.env.changes.add(s, inputChanged)
 	}
 }
 
 // detectDrift reports the changes that other programs have made to a service that we own. The current cycle reverts
 // them.
-func (l *loop) detectDrift(s *service, expected, found *ipvs.Entry, now time.Time) {
+func (s *service) detectDrift(expected, found *ipvs.Entry, now time.Time) {
 	drift := plan.Differences(expected, found)
-	s.interference = s.interference.after(drift, l.log, s.decl.Name, now)
+	s.interference = s.interference.after(drift, s.env.log, s.decl.Name, now)
 	if len(drift) == 0 {
 		return
 	}
 	repairs := plan.Plan(plan.TableOf(found), plan.TableOf(expected))
-	l.events.record(event{kind: model.EventDrift, service: s, drift: drift, changes: plan.StepLines(repairs)})
+	s.env.events.record(event{kind: model.EventDrift, service: s, drift: drift, changes: plan.StepLines(repairs)})
 }

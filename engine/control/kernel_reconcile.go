@@ -22,7 +22,7 @@ func (l *loop) reconcile() {
 	l.updatePins()
 	for s := range l.changes.needing(stepReconcile) {
 		l.recordReaction(s)
-		l.finishDrains(s)
+		s.finishDrains(l.ctx, l.config.work)
 		l.reportDrained(s)
 		l.sharedRuns(s).Publish()
 		l.sortDestinations(s)

@@ -37,6 +37,7 @@ func (setup rejectionSetup) newLoop(t *testing.T) (*loop, *ipvstest.RejectingKer
 
 	for _, entry := range ipvstest.Table(setup.table) {
 		s := &service{
+			env:         &l.serviceEnv,
 			decl:        &model.Service{Name: "web", Spec: entry.Service},
 			kernelEntry: kernelEntry{actual: &entry},
 			phase:       phaseStarting,
@@ -65,7 +66,7 @@ func (setup rejectionSetup) newServer(decl *model.Service, d ipvs.Destination) *
 func (l *loop) decideOn(desired ipvs.Table) map[ipvs.ServiceKey]*rotation.Rotation {
 	for _, entry := range desired {
 		if l.services.declared[entry.ServiceKey] == nil {
-			l.services.declared[entry.ServiceKey] = &service{decl: &model.Service{Spec: entry.Service}}
+			l.services.declared[entry.ServiceKey] = &service{env: &l.serviceEnv, decl: &model.Service{Spec: entry.Service}}
 		}
 	}
 

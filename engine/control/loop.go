@@ -27,8 +27,7 @@ import (
 // package comment describes its cycle.
 type loop struct {
 	inbox
-	name   string
-	log    *slog.Logger
+	serviceEnv
 	kernel plan.Kernel
 	// table wraps kernel, and hides the changes that a VRRP backup makes to it.
 	table pinnedTable
@@ -49,7 +48,6 @@ type loop struct {
 	services serviceSet
 	// ignored says for each service why some of its added or discovered servers are invalid.
 	ignored   map[ipvs.ServiceKey]string
-	changes   changeQueue
 	monitors  *monitor.Set
 	tracks    track.Set
 	observing observing
@@ -60,15 +58,11 @@ type loop struct {
 	pauses    *jobs.PauseHistory
 	// files is nil until a check, source or job depends on files.
 	files    *filewatch.Watcher[fileDependent]
-	queue    schedule.Queue
 	reader   kernelReader
 	saved    savedState
-	events   eventLog
 	steps    plan.StepLog
 	counters model.PolicyCounters
 
-	// drainsDue is the timer that polls the connections of draining servers.
-	drainsDue schedule.Func
 	// commandsDue is the timer that ends the commands that have expired.
 	commandsDue schedule.Func
 	// assumedUp counts the servers that became up without a check in this cycle.
@@ -82,14 +76,17 @@ func newLoop(
 	traffic *passive.Watcher, reg *shared, log *slog.Logger,
 ) *loop {
 	l := &loop{
-		inbox:   inbox{ctx: ctx, messages: make(chan message)},
-		name:    name,
-		log:     log.With("policy", name),
+		inbox: inbox{ctx: ctx, messages: make(chan message)},
+		serviceEnv: serviceEnv{
+			name:     name,
+			log:      log.With("policy", name),
+			events:   eventLog{policy: name, events: &reg.events, eventSignal: reg.eventSignal},
+			departed: &reg.departed,
+		},
 		stopped: make(chan struct{}),
 		paths:   paths,
 		stalls:  stalls,
 		shared:  reg,
-		events:  eventLog{policy: name, events: &reg.events, eventSignal: reg.eventSignal},
 		saved:   newSavedState(reg),
 		ignored: map[ipvs.ServiceKey]string{},
 	}
@@ -98,6 +95,7 @@ func newLoop(
 	l.config.ctx, l.config.cancel = context.WithCancel(ctx)
 	l.config.work = &joblog.Supervisor{Policy: name, Log: l.log, History: &reg.events, JobLog: reg.jobs, Stop: &reg.stop}
 	l.steps.Log = l.log
+	l.drainPoll.queue = &l.queue
 	l.observing = l.newObserving(traffic)
 	l.paces = newPaces(kernel, &l.queue, &l.changes)
 	l.tracks.Background = l.inBackground
@@ -266,7 +264,7 @@ func (l *loop) runCycle() {
 	}
 	for s := range l.changes.needing(stepReconcile) {
 		l.applyLastResortAdminStates(s)
-		l.applyAdminStates(s)
+		s.applyAdminStates()
 		l.requestDecision(s)
 		l.chooseSuspects(s)
 	}

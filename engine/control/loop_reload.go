@@ -155,7 +155,7 @@ func (l *loop) declareService(decl *model.Service) {
 func (l *loop) newService(key ipvs.ServiceKey) (s *service, restored []model.Added) {
 	saved := l.shared.peek(key)
 	serviceCommands, remains := l.shared.commands.Open(key, saved)
-	s = &service{policy: l.name, commands: serviceCommands, lastGood: remains.Decision}
+	s = &service{env: &l.serviceEnv, commands: serviceCommands, lastGood: remains.Decision}
 	return s, s.restoreAdminStates(cmp.Or(saved, &remains))
 }
 
@@ -166,7 +166,7 @@ func (l *loop) updateServers(s *service, now time.Time) {
 			l.updateServer(srv, s, now)
 			l.catchUpCombiner(srv, s)
 		}
-		l.rerunLuaChecks(s)
+		s.rerunLuaChecks()
 	}
 }
 

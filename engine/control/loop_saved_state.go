@@ -107,7 +107,7 @@ func (l *loop) saveState() {
 		if isForgotten || !s.isManaged() || l.mayBeForeign(s, now) {
 			continue
 		}
-		k := l.stateToSave(s, spare)
+		k := s.stateToSave(spare)
 		spare = nil
 		changed := l.saved.save(key, k)
 		if !changed && !s.removing {
@@ -127,7 +127,7 @@ func (l *loop) saveFinalState() {
 			continue
 		}
 		if hasEndedRuns || hasReports(saved) || key.IsMonitor() {
-			l.saved.write(key, l.stateToSave(s, nil))
+			l.saved.write(key, s.stateToSave(nil))
 		}
 	}
 }
@@ -140,10 +140,10 @@ func hasReports(k *model.SavedService) bool {
 
 // stateToSave returns the state of a service in its saved form. While the service is being removed, that is its state
 // when it was last declared, because it may be declared again. The result may reuse the memory of spare.
-func (l *loop) stateToSave(s *service, spare []model.SavedServer) *model.SavedService {
+func (s *service) stateToSave(spare []model.SavedServer) *model.SavedService {
 	if s.removing && s.lastSaved != nil {
 		k := *s.lastSaved
-		k.Policy = l.name
+		k.Policy = s.env.name
 		k.Drains = s.savedDrains()
 		return &k
 	}
@@ -152,7 +152,7 @@ func (l *loop) stateToSave(s *service, spare []model.SavedServer) *model.SavedSe
 		spare = make([]model.SavedServer, len(servers))
 	}
 	k := &model.SavedService{
-		Policy:       l.name,
+		Policy:       s.env.name,
 		Name:         s.decl.Name,
 		Servers:      spare,
 		Added:        s.listed.Saved(),

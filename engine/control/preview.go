@@ -65,7 +65,7 @@ func (p Previewer) Preview(ctx context.Context, c config.Config, table ipvs.Tabl
 
 	var plain, withFunction []*service
 	for _, decl := range c.Services {
-		s := &service{policy: c.Name, decl: &decl}
+		s := &service{env: &serviceEnv{name: c.Name}, decl: &decl}
 		s.sysctls = p.Sysctls
 		s.actual = Unpinned(kernel[s.key()], decl.Spec)
 		view := p.prepare(ctx, s, maintenance)

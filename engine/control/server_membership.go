@@ -35,7 +35,7 @@ func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) 
 		l.applyListedAdminStates(s, everyEntry)
 	}
 	l.changes.add(s, countersChanged)
-	l.retainInRotation(s)
+	s.retainInRotation()
 }
 
 // sourceFailed records the failure of a discovery source in the event history.
@@ -46,13 +46,13 @@ func (l *loop) sourceFailed(decl *model.Service, problem string) {
 
 // retainInRotation handles a discovery source that fails at startup. The source may have listed the servers that the
 // kernel has in rotation, so those become servers of the service until the source responds.
-func (l *loop) retainInRotation(s *service) {
+func (s *service) retainInRotation() {
 	if !s.isManaged() || s.isSettled() {
 		return
 	}
 	changed := s.listed.RetainInRotation(s.actual)
 	if changed {
-		l.changes.add(s, listingChanged)
+		s.env.changes.add(s, listingChanged)
 	}
 }
 
@@ -102,7 +102,7 @@ func (l *loop) updateMembership() {
 // remaining servers keep running.
 func (l *loop) syncServers(s *service) (removed server.List) {
 	// A server that is about to be removed should still drain as an admin state from this cycle says.
-	l.applyAdminStates(s)
+	s.applyAdminStates()
 
 	s.abandonGoneServers()
 	all, rejected := s.listed.Resolve()

@@ -32,7 +32,7 @@ func (l *loop) removeServers(s *service, removed server.List, now time.Time) {
 		l.shared.departed.Add(identityOf(srv))
 		phase := s.roster.Remove(srv, s.rosterTable())
 		if phase != roster.Outgoing {
-			l.drainRemoved(s, srv, now)
+			s.drainRemoved(srv, now)
 			if plan.Has(s.members, srv.Addr()) {
 				leavesNow[srv.Addr()] = true
 			}

@@ -19,7 +19,8 @@ import (
 // the loop uses it, except for cache. There may be thousands of services, so the small fields are grouped at the end to
 // avoid padding.
 type service struct {
-	policy string
+	// env is all that the service may use of its loop.
+	env *serviceEnv
 	// decl is the declaration. A reload replaces it, but never changes it in place.
 	decl *model.Service
 	// roster has the servers, including removed ones that still get clients.

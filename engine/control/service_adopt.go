@@ -26,7 +26,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		l.takeOwnership(s)
 	}
 	if s.removing {
-		l.adoptForRemoval(s, now)
+		s.adoptForRemoval(now)
 		return
 	}
 	s.applied = actual
@@ -49,7 +49,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		s.beforeStart = rotation.RecallState(saved, now)
 	}
 	s.dropAdminStatesOfFormerServers(saved)
-	l.restoreDrains(s, saved, now)
+	s.restoreDrains(saved, now)
 
 	if actual != nil {
 		s.members = plan.Exclude(plan.Destinations(actual), s.hasDrain)
@@ -163,7 +163,7 @@ func (l *loop) restoreSettings(s *service, srv *server.Server, k *model.SavedSer
 // restoreDrains continues the saved drains of a service with their deadlines, if the kernel still has the destination
 // at weight 0. If the server no longer belongs to the service, nobody can resume it, so a drain without a deadline is
 // given one. A drain whose destination has vanished, as at a reboot, is reported as finished.
-func (l *loop) restoreDrains(s *service, saved *model.SavedService, now time.Time) {
+func (s *service) restoreDrains(saved *model.SavedService, now time.Time) {
 	if saved == nil {
 		return
 	}
@@ -173,7 +173,7 @@ func (l *loop) restoreDrains(s *service, saved *model.SavedService, now time.Tim
 		// The drain of a server with an admin state starts again, and reports its own end.
 		isTakenOut := s.roster.Find(addr) != nil && s.adminStateOf(addr).Kind != ""
 		if inKernel == nil && !isTakenOut && drain.SavedCause(savedDrain.Why).IsAnnounced() {
-			l.raiseDrained(s, ipvs.Destination{Addr: addr, Weight: savedDrain.Weight}, "no longer in the IPVS table")
+			s.raiseDrained(ipvs.Destination{Addr: addr, Weight: savedDrain.Weight}, "no longer in the IPVS table")
 		}
 		if inKernel == nil || inKernel.Weight > 0 {
 			continue
@@ -185,7 +185,7 @@ func (l *loop) restoreDrains(s *service, saved *model.SavedService, now time.Tim
 		if deadline := s.adminStateOf(addr).Until; !deadline.IsZero() {
 			resumed.Until = deadline
 		}
-		l.resumeDrain(s, resumed, now)
+		s.resumeDrain(resumed, now)
 
 		// A deselected destination that was never saved as a server is one that the policy function had added, such as
 		// a sorry server. It has not been removed from the service, so its drain continues as it was.

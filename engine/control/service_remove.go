@@ -57,13 +57,13 @@ func (l *loop) owns(s *service) bool {
 // drainService drains all destinations of a service, and moves it to the services that are being removed.
 func (l *loop) drainService(s *service, now time.Time) {
 	l.rememberState(s)
-	l.stopChange(s)
+	s.stopChange()
 	for _, srv := range s.roster.All() {
-		l.drainRemoved(s, srv, now)
+		s.drainRemoved(srv, now)
 	}
 	for _, d := range s.members {
 		if s.roster.Find(d.Addr) == nil {
-			l.startDrain(s, d, nil, now)
+			s.startDrain(d, nil, now)
 		}
 	}
 	for _, addr := range s.drains.Graces() {
@@ -82,7 +82,7 @@ func (l *loop) drainService(s *service, now time.Time) {
 // the kernel was never read for it, that is its saved state.
 func (l *loop) rememberState(s *service) {
 	if s.isManaged() {
-		s.lastSaved = l.stateToSave(s, nil)
+		s.lastSaved = s.stateToSave(nil)
 		return
 	}
 	s.lastSaved = l.shared.take(s.key())
@@ -97,7 +97,7 @@ func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 		saved := l.shared.take(key)
 		l.saved.resume(key, saved)
 		s := &service{
-			policy:    l.name,
+			env:       &l.serviceEnv,
 			decl:      &model.Service{Name: saved.Name, Spec: ipvs.Service{ServiceKey: key}, Drain: saved.Drain},
 			lastSaved: saved,
 			lastGood:  saved.Decision,
@@ -113,18 +113,18 @@ func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 
 // adoptForRemoval drains a service that this process never declared, once its entry in the kernel is
 // known. Saved state says how long its connections may stay.
-func (l *loop) adoptForRemoval(s *service, now time.Time) {
+func (s *service) adoptForRemoval(now time.Time) {
 	if s.actual == nil {
-		l.restoreDrains(s, s.lastSaved, now)
+		s.restoreDrains(s.lastSaved, now)
 		return
 	}
 	decl := *s.decl
 	decl.Spec = s.actual.Service
 	s.decl = &decl
-	l.restoreDrains(s, s.lastSaved, now)
+	s.restoreDrains(s.lastSaved, now)
 	for _, d := range plan.Destinations(s.actual) {
 		if !s.hasDrain(d.Addr) {
-			l.startDrain(s, d, formerServer(s.lastSaved, s, d), now)
+			s.startDrain(d, formerServer(s.lastSaved, s, d), now)
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (l *loop) forget(s *service) {
 	delete(l.table.problems, key)
 	delete(l.observing.withSuspects, s)
 	delete(l.observing.notSuspended, s)
-	l.stopChange(s)
+	s.stopChange()
 	l.paces.end(s)
 	s.drains.Stop()
 	delete(l.services.removing, key)
@@ -173,7 +173,7 @@ func (l *loop) handOver(s *service) {
 		// For a declared service lastSaved is nil, and the registry still has its state.
 		l.shared.put(s.key(), s.lastSaved)
 	case !s.removing || s.actual != nil:
-		l.shared.put(s.key(), l.stateToSave(s, nil))
+		l.shared.put(s.key(), s.stateToSave(nil))
 	}
 	s.removing = true
 	l.saved.handOver(s.key())

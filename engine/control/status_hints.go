@@ -23,14 +23,14 @@ func currentHints(observer model.Observer) []string {
 }
 
 // warnSticky logs once per service that persistence returns clients to a server whose drain has no deadline.
-func (l *loop) warnSticky(s *service) {
+func (s *service) warnSticky() {
 	if !s.isSticky() || s.stickyLogged {
 		return
 	}
 	hasNoDeadline := func(d model.Drain) bool { return d.Until.IsZero() }
 	if slices.ContainsFunc(s.drains.Draining(), hasNoDeadline) {
 		s.stickyLogged = true
-		l.log.Warn("drain may never finish: persistence returns known clients to a draining server; set a deadline",
+		s.env.log.Warn("drain may never finish: persistence returns known clients to a draining server; set a deadline",
 			"service", s.decl.Name)
 	}
 }

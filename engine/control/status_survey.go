@@ -174,7 +174,7 @@ func (l policyLoop) problemEvent(c tracker.Change) event {
 	e.service = l.services.declared[key]
 	if e.service == nil && c.Problem.Policy == l.name && key != (ipvs.ServiceKey{}) {
 		decl := &model.Service{Name: c.Problem.ServiceName, Spec: ipvs.Service{ServiceKey: key}}
-		e.service = &service{policy: l.name, decl: decl, removing: true}
+		e.service = &service{env: &l.serviceEnv, decl: decl, removing: true}
 	}
 	addr, err := netip.ParseAddrPort(c.Problem.Addr)
 	if err != nil || e.service == nil || !l.events.hasHandler(e.kind, key) {

@@ -120,7 +120,7 @@ func (s *service) currentView() *model.ServiceView {
 func (s *service) newView() *model.ServiceView {
 	awaitsResults := s.phase == phaseStarting || s.awaitsResumedServers()
 	v := &model.ServiceView{
-		Policy:              s.policy,
+		Policy:              s.env.name,
 		Name:                s.decl.Name,
 		Spec:                s.decl.Spec,
 		Settled:             s.isSettled(),

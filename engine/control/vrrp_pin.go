@@ -57,6 +57,7 @@ type pinnedTable struct {
 func (l *loop) useKernel(k plan.Kernel) {
 	l.kernel = k
 	l.table = pinnedTable{Kernel: localnode.NewKernel(k, l.declaredSpec), problems: map[ipvs.ServiceKey]string{}}
+	l.readTable = l.table.Table
 }
 
 // declaredSpec returns the settings of a service, or the zero value if the loop is not responsible for it.

@@ -1,0 +1,27 @@
+package control
+
+import (
+	"log/slog"
+
+	"luavs/engine/pool/roster"
+	"luavs/internal/clock/schedule"
+	"luavs/ipvs"
+)
+
+// A serviceEnv is the part of a loop that its services may use. It gives them no way to change the kernel's table, the
+// saved state or another service: work that needs more than this belongs to the loop.
+//
+// Other goroutines may only use name and log. In a preview only name is set.
+type serviceEnv struct {
+	// name is the name of the policy.
+	name    string
+	log     *slog.Logger
+	queue   schedule.Queue
+	changes changeQueue
+	events  eventLog
+	// departed knows the names of the servers that have left. All loops share it.
+	departed *roster.Departed
+	// readTable reads services from the kernel.
+	readTable func(...ipvs.ServiceKey) (ipvs.Table, error)
+	drainPoll drainPoll
+}
