@@ -156,7 +156,7 @@ func closureKey(owner model.Owner) override.Key {
 }
 
 // isClosed reports whether a service is closed or reopening, so that its servers may be stopped on purpose.
-func (s *serviceSet) isClosed(decl *model.Service) bool {
-	found := s.declared[decl.Spec.ServiceKey]
+func (set *serviceSet) isClosed(decl *model.Service) bool {
+	found := set.declared[decl.Spec.ServiceKey]
 	return found != nil && found.closure != nil
 }

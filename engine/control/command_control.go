@@ -26,7 +26,9 @@ type policyAPI struct {
 	outranked map[serverKey]bool
 }
 
-func (c *policyAPI) AtHand(key ipvs.ServiceKey) *model.ServiceView { return c.l.cachedView(key) }
+func (c *policyAPI) AtHand(key ipvs.ServiceKey) *model.ServiceView {
+	return c.l.services.cachedView(key)
+}
 
 func (c *policyAPI) View(key ipvs.ServiceKey) (*model.ServiceView, error) { return c.l.view(key) }
 

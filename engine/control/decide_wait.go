@@ -112,7 +112,8 @@ const (
 func (s *service) beginReplacement() {
 	if w := &s.waits.replacement; !w.hasBegun() {
 		// Programs match the message, so the other two ends of the wait are attributes.
-		s.env.log.Info("servers stay in rotation until a new one is up", "service", s.decl.Name, "servers", len(s.roster.StandIns()),
+		s.env.log.Info("servers stay in rotation until a new one is up",
+			"service", s.decl.Name, "servers", len(s.roster.StandIns()),
 			"unless", "the new ones fail their first check", "at_most", replacementLimit)
 		s.beginWait(w, replacementLimit)
 	}

@@ -86,7 +86,7 @@ func (e *Engine) Unload(ctx context.Context, name string) error {
 			return err
 		}
 		var stuck []ipvs.ServiceKey
-		if err := l.callBeforeCycle(ctx, func() { stuck = l.blockedRemovals() }); err != nil {
+		if err := l.callBeforeCycle(ctx, func() { stuck = l.services.blockedRemovals() }); err != nil {
 			return err
 		}
 		if len(stuck) > 0 {

@@ -15,8 +15,16 @@ import (
 // services are requested individually, without listing the whole table.
 const readBatchSize = 64
 
-// A kernelReader tracks which of a loop's services are due to be read from the kernel. Other services are never read.
+// A kernelReader reads a loop's services from the kernel when they are due. Other services are never read.
 type kernelReader struct {
+	env      *serviceEnv
+	services *serviceSet
+	kernel   plan.Kernel
+	// resyncInterval is how soon a failed reading is repeated.
+	resyncInterval time.Duration
+	// onEntry gets each service that was read, with its entry or nil.
+	onEntry func(*service, *ipvs.Entry, time.Time)
+
 	// allRequested makes the next cycle read all services.
 	allRequested bool
 	// later holds the services that the current resync has yet to read, one batch in each cycle.
@@ -30,24 +38,24 @@ type kernelReader struct {
 // hasMore reports whether the next cycle should begin immediately to continue reading.
 func (r *kernelReader) hasMore() bool { return r.allRequested || len(r.later) > 0 }
 
-// readKernel reads services at the beginning of a cycle.
-func (l *loop) readKernel() {
+// readDue reads the services that are due, at the beginning of a cycle.
+func (r *kernelReader) readDue() {
 	switch {
-	case l.reader.allRequested:
-		l.readAll()
-	case l.drainPoll.isDue:
-		l.readDrains()
-	case len(l.reader.later) > 0:
-		l.readNext()
+	case r.allRequested:
+		r.readAll()
+	case r.env.drainPoll.isDue:
+		r.readDrains()
+	case len(r.later) > 0:
+		r.readNext()
 	}
 
 	var keys []ipvs.ServiceKey
-	for s := range l.changes.needing(stepDecide) {
+	for s := range r.env.changes.needing(stepDecide) {
 		if s.needsFreshCounters() {
 			keys = append(keys, s.key())
 		}
 	}
-	l.readKeys(keys)
+	r.readKeys(keys)
 }
 
 // needsFreshCounters reports whether the policy function is about to decide on a member that is down, and may have got
@@ -69,48 +77,39 @@ func (s *service) needsFreshCounters() bool {
 }
 
 // readAll reads all our services.
-func (l *loop) readAll() {
-	// This reading satisfies all other requests, so they are dropped. The problem stays, so that it is not logged
-	// again.
-	l.reader = kernelReader{problem: l.reader.problem}
-	l.drainPoll.isDue = false
-	l.readKeys(l.keys())
-}
-
-// keys returns the keys of all our services.
-func (l *loop) keys() []ipvs.ServiceKey {
-	keys := make([]ipvs.ServiceKey, 0, len(l.services.declared)+len(l.services.removing))
-	for key := range l.services.all() {
-		keys = append(keys, key)
-	}
-	return keys
+func (r *kernelReader) readAll() {
+	// This reading satisfies all other requests, so they are dropped.
+	r.allRequested = false
+	r.later = nil
+	r.env.drainPoll.isDue = false
+	r.readKeys(r.services.keys())
 }
 
 // startResync schedules a reading of all services. If there are many, they are read in batches, so that checks and
 // reloads need not wait for thousands of them.
-func (l *loop) startResync() {
-	count := len(l.services.declared) + len(l.services.removing)
+func (r *kernelReader) startResync() {
+	count := len(r.services.declared) + len(r.services.removing)
 	switch {
-	case count <= readBatchSize || l.reader.problem != "":
-		l.reader.allRequested = true
-	case len(l.reader.later) == 0:
-		l.reader.later = l.keys()
-		l.reader.sysctls = hostcheck.ReadSysctls(l.kernel)
+	case count <= readBatchSize || r.problem != "":
+		r.allRequested = true
+	case len(r.later) == 0:
+		r.later = r.services.keys()
+		r.sysctls = hostcheck.ReadSysctls(r.kernel)
 	}
 }
 
 // readNext reads the next batch of a resync. If that fails, it abandons the resync.
-func (l *loop) readNext() {
+func (r *kernelReader) readNext() {
 	keys := make([]ipvs.ServiceKey, 0, readBatchSize)
-	for len(l.reader.later) > 0 && len(keys) < readBatchSize {
-		if key := l.reader.later[0]; l.services.find(key) != nil {
+	for len(r.later) > 0 && len(keys) < readBatchSize {
+		if key := r.later[0]; r.services.find(key) != nil {
 			keys = append(keys, key)
 		}
-		l.reader.later = l.reader.later[1:]
+		r.later = r.later[1:]
 	}
-	ok := l.readKeys(keys)
+	ok := r.readKeys(keys)
 	if !ok {
-		l.reader.later = nil
+		r.later = nil
 	}
 }
 
@@ -127,14 +126,14 @@ func (l *loop) readAfterReload() {
 			keys = append(keys, key)
 		}
 	}
-	ok := l.readKeys(keys)
+	ok := l.reader.readKeys(keys)
 	if ok {
-		l.afterCycle = append(l.afterCycle, l.startResync)
+		l.afterCycle = append(l.afterCycle, l.reader.startResync)
 	}
 }
 
 // readKeys reads some services from the kernel and acts on the result. It returns false if the reading failed.
-func (l *loop) readKeys(keys []ipvs.ServiceKey) (ok bool) {
+func (r *kernelReader) readKeys(keys []ipvs.ServiceKey) (ok bool) {
 	if len(keys) == 0 {
 		return true
 	}
@@ -143,51 +142,51 @@ func (l *loop) readKeys(keys []ipvs.ServiceKey) (ok bool) {
 	var table ipvs.Table
 	if len(inKernel) > 0 {
 		var err error
-		table, err = l.readTable(inKernel...)
+		table, err = r.env.readTable(inKernel...)
 		if err != nil {
-			l.readingFailed(err)
+			r.readingFailed(err)
 			return false
 		}
 	}
 
-	if l.reader.problem != "" {
-		l.log.Info("IPVS table can be read again")
+	if r.problem != "" {
+		r.env.log.Info("IPVS table can be read again")
 	}
-	l.reader.problem = ""
-	l.applyReading(keys, table)
+	r.problem = ""
+	r.applyReading(keys, table)
 	return true
 }
 
 // readingFailed records why the kernel could not be read, with each service, and logs it once.
-func (l *loop) readingFailed(err error) {
-	if l.reader.problem != err.Error() {
-		l.log.Error("cannot read the IPVS table; will retry", "every", l.paths.ResyncInterval, "err", err)
+func (r *kernelReader) readingFailed(err error) {
+	if r.problem != err.Error() {
+		r.env.log.Error("cannot read the IPVS table; will retry", "every", r.resyncInterval, "err", err)
 	}
-	l.reader.problem = err.Error()
-	for _, s := range l.services.all() {
-		s.kernelError = l.reader.problem
-		l.changes.add(s, rotationChanged)
+	r.problem = err.Error()
+	for _, s := range r.services.all() {
+		s.kernelError = r.problem
+		r.env.changes.add(s, rotationChanged)
 	}
 }
 
 // applyReading passes each of some services its entry from a reading of the kernel.
-func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
+func (r *kernelReader) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 	entries := make(map[ipvs.ServiceKey]*ipvs.Entry, len(table))
 	for _, e := range table {
 		// This points to a copy, so that a service that keeps its entry does not keep the whole table in memory.
 		entries[e.ServiceKey] = &e
 	}
 	// While a resync has batches left, the settings that it read at its start are used.
-	sysctls := l.reader.sysctls
-	if len(l.reader.later) == 0 {
-		sysctls = hostcheck.ReadSysctls(l.kernel)
+	sysctls := r.sysctls
+	if len(r.later) == 0 {
+		sysctls = hostcheck.ReadSysctls(r.kernel)
 	}
 
 	now := time.Now()
 	for _, key := range keys {
-		s := l.services.find(key)
+		s := r.services.find(key)
 		s.useSysctls(sysctls)
-		l.applyEntry(s, entries[key], now)
+		r.onEntry(s, entries[key], now)
 	}
 }
 
@@ -268,29 +267,29 @@ func (s *service) expected(found *ipvs.Entry) *ipvs.Entry {
 
 // readRetryDelay returns how long a check should wait before it looks again whether its service has been read from the
 // kernel. Checks do not run before that.
-func (l *loop) readRetryDelay() time.Duration {
-	if l.reader.allRequested {
+func (r *kernelReader) readRetryDelay() time.Duration {
+	if r.allRequested {
 		return batchInterval
 	}
 	return time.Second
 }
 
 // readDrains reads the services with draining destinations, and stops polling if there are none.
-func (l *loop) readDrains() {
-	l.drainPoll.isDue = false
+func (r *kernelReader) readDrains() {
+	r.env.drainPoll.isDue = false
 	var keys []ipvs.ServiceKey
-	for key, s := range l.services.all() {
+	for key, s := range r.services.all() {
 		if s.drains.Len() > 0 {
 			keys = append(keys, key)
 		}
 	}
 	if len(keys) == 0 {
-		l.drainPoll.stop()
+		r.env.drainPoll.stop()
 		return
 	}
 	started := time.Now()
-	l.readKeys(keys)
-	l.drainPoll.rest(started)
+	r.readKeys(keys)
+	r.env.drainPoll.rest(started)
 }
 
 // useSysctls stores the kernel's settings, which other programs may change at any time. A change requests a decision,

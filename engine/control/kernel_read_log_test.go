@@ -15,7 +15,7 @@ func TestAnUnreadableTableAndItsRecoveryAreEachLoggedOnce(t *testing.T) {
 	l.activate(farms(1))
 
 	for range attempts {
-		l.readingFailed(errors.New("no memory"))
+		l.reader.readingFailed(errors.New("no memory"))
 	}
 	for range attempts {
 		l.rereadKernel()

@@ -15,7 +15,7 @@ func (l *loop) retryRejected(keys []ipvs.ServiceKey) {
 	if len(keys) == 0 {
 		return
 	}
-	ok := l.readKeys(keys)
+	ok := l.reader.readKeys(keys)
 	if ok {
 		l.apply()
 	}

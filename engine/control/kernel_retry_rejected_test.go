@@ -66,7 +66,8 @@ func (setup rejectionSetup) newServer(decl *model.Service, d ipvs.Destination) *
 func (l *loop) decideOn(desired ipvs.Table) map[ipvs.ServiceKey]*rotation.Rotation {
 	for _, entry := range desired {
 		if l.services.declared[entry.ServiceKey] == nil {
-			l.services.declared[entry.ServiceKey] = &service{env: &l.serviceEnv, decl: &model.Service{Spec: entry.Service}}
+			decl := &model.Service{Spec: entry.Service}
+			l.services.declared[entry.ServiceKey] = &service{env: &l.serviceEnv, decl: decl}
 		}
 	}
 

@@ -17,7 +17,6 @@ import (
 	"luavs/engine/pool/membership"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/clock/stall"
-	"luavs/internal/files/filewatch"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 	"luavs/ipvs/sorrypage"
@@ -50,18 +49,17 @@ type loop struct {
 	ignored   map[ipvs.ServiceKey]string
 	monitors  *monitor.Set
 	tracks    track.Set
-	observing observing
+	observing *observing
 	paces     paces
 	sources   *membership.Sources
 	jobs      *jobs.Set
 	windows   *window.Set
 	pauses    *jobs.PauseHistory
-	// files is nil until a check, source or job depends on files.
-	files    *filewatch.Watcher[fileDependent]
-	reader   kernelReader
-	saved    savedState
-	steps    plan.StepLog
-	counters model.PolicyCounters
+	files     fileWatches
+	reader    kernelReader
+	saved     savedState
+	steps     plan.StepLog
+	counters  model.PolicyCounters
 
 	// commandsDue is the timer that ends the commands that have expired.
 	commandsDue schedule.Func
@@ -87,7 +85,6 @@ func newLoop(
 		paths:   paths,
 		stalls:  stalls,
 		shared:  reg,
-		saved:   newSavedState(reg),
 		ignored: map[ipvs.ServiceKey]string{},
 	}
 	l.services.declared = map[ipvs.ServiceKey]*service{}
@@ -96,11 +93,16 @@ func newLoop(
 	l.config.work = &joblog.Supervisor{Policy: name, Log: l.log, History: &reg.events, JobLog: reg.jobs, Stop: &reg.stop}
 	l.steps.Log = l.log
 	l.drainPoll.queue = &l.queue
-	l.observing = l.newObserving(traffic)
+	l.reader = kernelReader{
+		env: &l.serviceEnv, services: &l.services, resyncInterval: paths.ResyncInterval, onEntry: l.applyEntry,
+	}
+	l.saved = newSavedState(reg, &l.services, &l.inbox)
+	l.files = fileWatches{inbox: &l.inbox, log: l.log}
 	l.paces = newPaces(kernel, &l.queue, &l.changes)
 	l.tracks.Background = l.inBackground
 	l.useKernel(kernel)
 	l.createComponents()
+	l.observing = l.newObserving(traffic)
 	return l
 }
 
@@ -117,8 +119,8 @@ func (l *loop) createComponents() {
 		IsStarting:    l.awaitsFirstDecisions,
 		Elections:     &l.shared.elections,
 		Sync:          l.shared.sync,
-		WatchFiles:    func(j *jobs.Job, files []string) { l.watchFiles(j, files) },
-		UnwatchFiles:  func(j *jobs.Job) { l.unwatchFiles(j) },
+		WatchFiles:    func(j *jobs.Job, files []string) { l.files.watch(j, files) },
+		UnwatchFiles:  func(j *jobs.Job) { l.files.unwatch(j) },
 	})
 	l.windows = &window.Set{Env: window.Env{
 		Queue:      &l.queue,
@@ -133,8 +135,8 @@ func (l *loop) createComponents() {
 		Background:   l.inBackground,
 		Listed:       l.sourceListed,
 		Failed:       l.sourceFailed,
-		WatchFiles:   func(s *membership.Source, files []string) { l.watchFiles(s, files) },
-		UnwatchFiles: func(s *membership.Source) { l.unwatchFiles(s) },
+		WatchFiles:   func(s *membership.Source, files []string) { l.files.watch(s, files) },
+		UnwatchFiles: func(s *membership.Source) { l.files.unwatch(s) },
 	}}
 	l.monitors = monitor.New(l, monitor.Env{
 		Log:          l.log,
@@ -142,10 +144,10 @@ func (l *loop) createComponents() {
 		Paths:        l.paths,
 		Counters:     &l.counters,
 		Background:   l.inBackground,
-		UntilRead:    l.readRetryDelay,
+		UntilRead:    l.reader.readRetryDelay,
 		IsClosed:     l.services.isClosed,
-		WatchFiles:   func(m *monitor.Monitor, files []string) { l.watchFiles(m, files) },
-		UnwatchFiles: func(m *monitor.Monitor) { l.unwatchFiles(m) },
+		WatchFiles:   func(m *monitor.Monitor, files []string) { l.files.watch(m, files) },
+		UnwatchFiles: func(m *monitor.Monitor) { l.files.unwatch(m) },
 	})
 }
 
@@ -174,7 +176,7 @@ func (l *loop) run() {
 			l.monitors.CollectVerdicts()
 		case <-l.observing.traffic.Ready():
 			l.checkStall()
-			l.takeSignals()
+			l.observing.takeSignals()
 		case <-wake.C:
 			l.checkStall()
 		case now := <-resync.C:
@@ -208,7 +210,7 @@ func (l *loop) run() {
 func (l *loop) shutDown() {
 	l.observing.traffic.Watch(nil, nil)
 	l.config.work.Close()
-	l.saveFinalState()
+	l.saved.saveFinalState()
 	l.jobs.Close()
 	close(l.stopped)
 	l.config.cancel()
@@ -218,11 +220,11 @@ func (l *loop) shutDown() {
 
 // resync does the periodic work, which catches whatever changes without an event.
 func (l *loop) resync(now time.Time) {
-	l.startResync()
+	l.reader.startResync()
 	// The addresses of the host may have changed, so updatePins has to look at all services.
 	l.table.roles = nil
 	l.monitors.Refresh(now)
-	l.refreshObserved(now)
+	l.observing.refresh(now)
 	for _, s := range l.services.declared {
 		// A server may have used up the time that it is given to start.
 		l.applyRegistryHealth(s, now)
@@ -235,7 +237,7 @@ func (l *loop) resync(now time.Time) {
 	// Another director may have got a pause or a resume.
 	l.followPauses(now)
 	l.retryDecisions()
-	l.sweepViews()
+	l.services.sweepViews()
 }
 
 // nextWake returns when the loop has to wake up without being called, or the zero time for never. That is immediately
@@ -256,7 +258,7 @@ func (l *loop) nextWake(lastFired, nextFlush time.Time) time.Time {
 // runCycle acts on all changes since it was last called. The package comment explains the order of its steps, which
 // others rely on.
 func (l *loop) runCycle() {
-	l.readKernel()
+	l.reader.readDue()
 	l.updateMembership()
 	l.updateCommands()
 	for s := range l.changes.needing(stepReconcile) {
@@ -266,7 +268,7 @@ func (l *loop) runCycle() {
 		l.applyLastResortAdminStates(s)
 		s.applyAdminStates()
 		l.requestDecision(s)
-		l.chooseSuspects(s)
+		l.observing.chooseSuspects(s)
 	}
 	l.saveState()
 	l.reconcile()
@@ -275,7 +277,7 @@ func (l *loop) runCycle() {
 	l.saveState()
 	l.renewViews()
 	l.logOmitted()
-	l.persistOwnership()
+	l.saved.persistOwnership()
 	l.events.deliver()
 	l.cycleDone()
 }

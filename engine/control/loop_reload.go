@@ -50,7 +50,7 @@ func (l *loop) activate(c config.Config) {
 
 	l.windows.Declare(c.Windows, time.Now())
 	l.declarePaths()
-	l.declareObserved()
+	l.observing.declare()
 	l.jobs.Declare(c.Jobs, c.Group)
 	l.readAfterReload()
 

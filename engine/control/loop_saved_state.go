@@ -14,7 +14,10 @@ import (
 // savedState tracks what a loop has saved of its services, so that only changes are written.
 type savedState struct {
 	registry *shared
-	last     map[ipvs.ServiceKey]*model.SavedService
+	services *serviceSet
+	inbox    *inbox
+
+	last map[ipvs.ServiceKey]*model.SavedService
 
 	// waiting holds new services, which must not be created in the kernel until their ownership is on disk.
 	waiting map[ipvs.ServiceKey]bool
@@ -22,66 +25,69 @@ type savedState struct {
 	syncing bool
 }
 
-func newSavedState(r *shared) savedState {
-	return savedState{registry: r, last: map[ipvs.ServiceKey]*model.SavedService{}, waiting: map[ipvs.ServiceKey]bool{}}
+func newSavedState(r *shared, services *serviceSet, inbox *inbox) savedState {
+	return savedState{
+		registry: r, services: services, inbox: inbox,
+		last: map[ipvs.ServiceKey]*model.SavedService{}, waiting: map[ipvs.ServiceKey]bool{},
+	}
 }
 
 // save saves the state of a service if it has changed.
-func (s *savedState) save(key ipvs.ServiceKey, k *model.SavedService) (changed bool) {
-	changed = !k.Same(s.last[key])
+func (state *savedState) save(key ipvs.ServiceKey, k *model.SavedService) (changed bool) {
+	changed = !k.Same(state.last[key])
 	if changed {
-		s.write(key, k)
+		state.write(key, k)
 	}
 	return changed
 }
 
 // write saves the state of a service, even if [model.SavedService.Same] sees no change.
-func (s *savedState) write(key ipvs.ServiceKey, k *model.SavedService) {
-	s.last[key] = k
-	s.registry.save(key, k)
+func (state *savedState) write(key ipvs.ServiceKey, k *model.SavedService) {
+	state.last[key] = k
+	state.registry.save(key, k)
 }
 
 // resume records what another loop or process has saved of a service.
-func (s *savedState) resume(key ipvs.ServiceKey, k *model.SavedService) { s.last[key] = k }
+func (state *savedState) resume(key ipvs.ServiceKey, k *model.SavedService) { state.last[key] = k }
 
 // forget deletes the saved state of a service.
-func (s *savedState) forget(key ipvs.ServiceKey) {
-	if _, saved := s.last[key]; saved {
-		delete(s.last, key)
-		s.registry.save(key, nil)
+func (state *savedState) forget(key ipvs.ServiceKey) {
+	if _, saved := state.last[key]; saved {
+		delete(state.last, key)
+		state.registry.save(key, nil)
 	}
 }
 
 // handOver leaves the saved state of a service to another loop: it is neither changed nor deleted
 // from now on.
-func (s *savedState) handOver(key ipvs.ServiceKey) { delete(s.last, key) }
+func (state *savedState) handOver(key ipvs.ServiceKey) { delete(state.last, key) }
 
 // awaitDisk postpones the creation of a service until persistOwnership has saved that we own it.
-func (s *savedState) awaitDisk(key ipvs.ServiceKey) { s.waiting[key] = true }
+func (state *savedState) awaitDisk(key ipvs.ServiceKey) { state.waiting[key] = true }
 
 // persistOwnership waits in the background until the ownership of the waiting services is on disk. The loop and its
 // other services continue in the meantime, because a disk may be slow.
-func (l *loop) persistOwnership() {
-	if l.saved.syncing || len(l.saved.waiting) == 0 {
+func (state *savedState) persistOwnership() {
+	if state.syncing || len(state.waiting) == 0 {
 		return
 	}
-	l.saved.syncing = true
-	keys := slices.Collect(maps.Keys(l.saved.waiting))
-	l.tasks.Go(func() {
-		l.shared.persist(l.ctx, keys)
-		l.send(l.ownershipPersisted)
+	state.syncing = true
+	keys := slices.Collect(maps.Keys(state.waiting))
+	state.inbox.tasks.Go(func() {
+		state.registry.persist(state.inbox.ctx, keys)
+		state.inbox.send(state.ownershipPersisted)
 	})
 }
 
 // ownershipPersisted lets the waiting services be created, if the loop is still responsible for them.
-func (l *loop) ownershipPersisted() {
-	l.saved.syncing = false
-	for key := range l.saved.waiting {
-		if s := l.services.find(key); s != nil {
-			l.changes.add(s, rotationChanged)
+func (state *savedState) ownershipPersisted() {
+	state.syncing = false
+	for key := range state.waiting {
+		if s := state.services.find(key); s != nil {
+			s.env.changes.add(s, rotationChanged)
 		}
 	}
-	clear(l.saved.waiting)
+	clear(state.waiting)
 }
 
 // saveState saves the state of services that may have changed. It runs before the kernel is
@@ -119,15 +125,15 @@ func (l *loop) saveState() {
 // saveFinalState is called after the last cycle. It saves the ends of runs, so that the next process does not warn of one
 // that has just finished. It also saves the latest reports, and when the checks of monitors last ran. Those are otherwise
 // written only if they change something.
-func (l *loop) saveFinalState() {
-	for key, s := range l.services.declared {
+func (state *savedState) saveFinalState() {
+	for key, s := range state.services.declared {
 		_, hasEndedRuns := s.commands.SettleRuns()
-		saved := l.saved.last[key]
+		saved := state.last[key]
 		if saved == nil || !s.isManaged() {
 			continue
 		}
 		if hasEndedRuns || hasReports(saved) || key.IsMonitor() {
-			l.saved.write(key, s.stateToSave(nil))
+			state.write(key, s.stateToSave(nil))
 		}
 	}
 }

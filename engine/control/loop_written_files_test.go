@@ -203,7 +203,7 @@ func (f *watchedFile) startLoop() {
 	controller := *handle.To.Load()
 	f.loop = controller.(*policyAPI).l
 	f.inLoop(func() {
-		f.loop.files = filewatch.New[fileDependent](discardLog)
+		f.loop.files.watcher = filewatch.New[fileDependent](discardLog)
 		f.loop.monitors.WatchFiles = func(m *monitor.Monitor, _ []string) { f.reader = m }
 		f.loop.sources.WatchFiles = func(s *membership.Source, _ []string) { f.reader = s }
 	})

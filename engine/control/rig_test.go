@@ -141,8 +141,8 @@ func idleLoop(ctx context.Context) *loop {
 }
 
 // servers returns the servers of all declared services.
-func (s *serviceSet) servers() (all server.List) {
-	for _, declared := range s.declared {
+func (set *serviceSet) servers() (all server.List) {
+	for _, declared := range set.declared {
 		all = append(all, declared.roster.Listed()...)
 	}
 	return all

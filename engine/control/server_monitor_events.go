@@ -16,7 +16,7 @@ func (l *loop) Checked(e monitor.Checked) {
 		return
 	}
 	srv := e.Server.(*server.Server)
-	s := l.serviceOf(srv)
+	s := l.services.serviceOf(srv)
 	if e.Counted {
 		// The result has moved the check towards another state. Remedies read that progress from the view.
 		l.changes.add(s, progressChanged|countersChanged)

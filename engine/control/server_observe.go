@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/health/monitor"
 	"luavs/engine/health/passive"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -21,6 +22,8 @@ import (
 // observe finds the servers that fail between two scheduled checks. This file suspends them, which gives them weight 0.
 type observing struct {
 	*passive.Set
+	services *serviceSet
+	monitors *monitor.Set
 
 	// traffic delivers the signals about the services whose keys are in observed.
 	traffic  *passive.Subscription
@@ -33,24 +36,25 @@ type observing struct {
 	notSuspended map[*service]reason.ByServer
 }
 
-func (l *loop) newObserving(watcher *passive.Watcher) observing {
-	env := passive.Env{
+func (l *loop) newObserving(watcher *passive.Watcher) *observing {
+	o := &observing{
+		services: &l.services, monitors: l.monitors, traffic: watcher.Subscribe(),
+		withSuspects: map[*service]bool{}, notSuspended: map[*service]reason.ByServer{},
+	}
+	o.Set = passive.NewSet(passive.Env{
 		Queue:      &l.queue,
 		Background: l.inBackground,
 		Rotation: func(of *server.Server) []*server.Server {
-			return l.observedRotation(l.serviceOf(of))
+			return o.rotationOf(l.services.serviceOf(of))
 		},
 		Changed: func(srv *server.Server) {
 			// A suspension is applied on top of the policy's decision, so the policy is not called again.
-			if s := l.serviceOf(srv); s != nil {
+			if s := l.services.serviceOf(srv); s != nil {
 				l.changes.add(s, rotationChanged)
 			}
 		},
-	}
-	return observing{
-		Set: passive.NewSet(env), traffic: watcher.Subscribe(),
-		withSuspects: map[*service]bool{}, notSuspended: map[*service]reason.ByServer{},
-	}
+	})
+	return o
 }
 
 // Suspect casts suspicion on a real server as if it had refused a client. If its service has passive health checks,
@@ -63,7 +67,7 @@ func (e *Engine) Suspect(ctx context.Context, key ipvs.ServiceKey, addr netip.Ad
 				continue
 			}
 			return l.doBeforeCycle(ctx, func() error {
-				l.handleSignal(signal)
+				l.observing.handleSignal(signal)
 				return nil
 			})
 		}
@@ -76,24 +80,24 @@ func (s *service) isObserved() bool {
 	return s.decl.Observe != nil && hostcheck.CanObserve(s.decl.Spec)
 }
 
-// declareObserved adapts the passive health checks to a newly loaded configuration.
-func (l *loop) declareObserved() {
+// declare adapts the passive health checks to a newly loaded configuration.
+func (o *observing) declare() {
 	var keys []ipvs.ServiceKey
 	wantsHandshakes := map[ipvs.ServiceKey]bool{}
-	for key, s := range l.services.declared {
+	for key, s := range o.services.declared {
 		if s.isObserved() {
 			keys = append(keys, key)
 			wantsHandshakes[key] = s.decl.Observe.Handshake != nil
 		}
 	}
-	l.observing.observed = keys
-	l.observing.traffic.Watch(keys, wantsHandshakes)
-	l.observing.Reloaded()
+	o.observed = keys
+	o.traffic.Watch(keys, wantsHandshakes)
+	o.Reloaded()
 }
 
-// observedRotation returns the servers to which the policy's last decision for a service gives a weight above 0,
+// rotationOf returns the servers to which the policy's last decision for a service gives a weight above 0,
 // except forced ones. It returns none if the service is nil, or if no server of it may be suspended now.
-func (l *loop) observedRotation(s *service) []*server.Server {
+func (o *observing) rotationOf(s *service) []*server.Server {
 	if s == nil || !s.isObserved() {
 		return nil
 	}
@@ -101,7 +105,7 @@ func (l *loop) observedRotation(s *service) []*server.Server {
 		return nil
 	}
 	// While the director is cut off from the network, a failed check says nothing about a server.
-	if l.monitors.IsIsolated() {
+	if o.monitors.IsIsolated() {
 		return nil
 	}
 
@@ -116,16 +120,16 @@ func (l *loop) observedRotation(s *service) []*server.Server {
 }
 
 // takeSignals handles the signals that the traffic has produced since the last call.
-func (l *loop) takeSignals() {
-	signals := l.observing.traffic.Take()
+func (o *observing) takeSignals() {
+	signals := o.traffic.Take()
 	for signal := range signals {
-		l.handleSignal(signal)
+		o.handleSignal(signal)
 	}
 }
 
 // handleSignal has the server of a signal tested, unless the server or its service has been removed in the meantime.
-func (l *loop) handleSignal(signal passive.Signal) {
-	s := l.services.declared[signal.Service]
+func (o *observing) handleSignal(signal passive.Signal) {
+	s := o.services.declared[signal.Service]
 	if s == nil {
 		return
 	}
@@ -134,57 +138,59 @@ func (l *loop) handleSignal(signal passive.Signal) {
 		return
 	}
 	if signal.Sign == passive.HandshakeDue {
-		l.observing.Handshake(srv, time.Now())
+		o.Handshake(srv, time.Now())
 	} else {
-		l.observing.Suspect(srv, signal.Sign, time.Now())
+		o.Suspect(srv, signal.Sign, time.Now())
 	}
 }
 
-// refreshObserved periodically prepares the probes of the servers in rotation, and forgets those of all other servers.
-func (l *loop) refreshObserved(now time.Time) {
-	for _, key := range l.observing.observed {
-		rotation := l.observedRotation(l.services.declared[key])
-		l.observing.Prepare(rotation, now)
+// refresh periodically prepares the probes of the servers in rotation, and forgets those of all other servers.
+func (o *observing) refresh(now time.Time) {
+	for _, key := range o.observed {
+		rotation := o.rotationOf(o.services.declared[key])
+		o.Prepare(rotation, now)
 	}
-	l.observing.Sweep(now)
+	o.Sweep(now)
 }
 
 // chooseSuspects begins and ends the suspensions in a service. It runs after the policy's decision and changes nothing
 // that the policy function sees, so a suspension never breaks a quorum or brings in a sorry server.
-func (l *loop) chooseSuspects(s *service) {
-	delete(l.observing.notSuspended, s)
-	if s.decl.Observe == nil && !l.observing.withSuspects[s] {
+func (o *observing) chooseSuspects(s *service) {
+	delete(o.notSuspended, s)
+	if s.decl.Observe == nil && !o.withSuspects[s] {
 		return
 	}
 	now := time.Now()
-	rotation := l.observedRotation(s)
-	l.observing.Prepare(rotation, now)
+	rotation := o.rotationOf(s)
+	o.Prepare(rotation, now)
 
-	chosen, spared := l.selectSuspects(s, rotation, now)
+	chosen, spared := o.selectSuspects(s, rotation, now)
 	if len(spared) > 0 {
-		l.observing.notSuspended[s] = spared
+		o.notSuspended[s] = spared
 	}
 	for _, srv := range s.roster.Listed() {
 		isSuspended := srv.Suspension() != model.Suspension{}
 		switch {
 		case chosen[srv] && !isSuspended:
-			l.suspend(s, srv)
+			o.suspend(s, srv)
 		case isSuspended && !chosen[srv]:
-			l.endSuspension(s, srv, rotation)
+			o.endSuspension(s, srv, rotation)
 		}
 	}
 
 	if len(chosen) > 0 {
-		l.observing.withSuspects[s] = true
+		o.withSuspects[s] = true
 	} else {
-		delete(l.observing.withSuspects, s)
+		delete(o.withSuspects, s)
 	}
 }
 
 // selectSuspects returns the servers of a rotation that get weight 0. They are those that have failed their tests, as
 // far as the limits of the service allow. The second result says which limit spares each of the others.
-func (l *loop) selectSuspects(s *service, rotation []*server.Server, now time.Time) (map[*server.Server]bool, reason.ByServer) {
-	if !slices.ContainsFunc(rotation, l.observing.HasVerdict) {
+func (o *observing) selectSuspects(
+	s *service, rotation []*server.Server, now time.Time,
+) (map[*server.Server]bool, reason.ByServer) {
+	if !slices.ContainsFunc(rotation, o.HasVerdict) {
 		return nil, nil
 	}
 
@@ -198,7 +204,7 @@ func (l *loop) selectSuspects(s *service, rotation []*server.Server, now time.Ti
 		candidates = append(candidates, passive.Candidate{
 			Weight:  weightTowards(s.floor(), view, member),
 			IsUp:    assessment.Dependable || isOnlySuspended,
-			Verdict: l.observing.Verdict(srv),
+			Verdict: o.Verdict(srv),
 		})
 	}
 
@@ -218,22 +224,24 @@ func (l *loop) selectSuspects(s *service, rotation []*server.Server, now time.Ti
 	return chosen, spared
 }
 
-func (l *loop) suspend(s *service, srv *server.Server) {
-	verdict := l.observing.Verdict(srv)
+func (o *observing) suspend(s *service, srv *server.Server) {
+	verdict := o.Verdict(srv)
 	srv.SetSuspension(verdict)
 	s.history.Suspensions++
-	l.log.Info("server suspect; it has weight 0 until a check passes",
+	s.env.log.Info("server suspect; it has weight 0 until a check passes",
 		"service", s.decl.Name, "server", srv.Name(), "reason", verdict.Reason)
-	l.events.record(event{kind: model.EventSuspect, service: s, server: srv, old: srv.State(), reason: verdict.Reason})
+	s.env.events.record(event{
+		kind: model.EventSuspect, service: s, server: srv, old: srv.State(), reason: verdict.Reason,
+	})
 }
 
 // endSuspension gives a server its weight back. It reports that only if the server is up and its service stays, because
 // the server gets no clients otherwise.
-func (l *loop) endSuspension(s *service, srv *server.Server, rotation []*server.Server) {
+func (o *observing) endSuspension(s *service, srv *server.Server, rotation []*server.Server) {
 	srv.SetSuspension(model.Suspension{})
 	isInRotation := slices.Contains(rotation, srv)
 	if !isInRotation {
-		l.observing.Dismiss(srv)
+		o.Dismiss(srv)
 	}
 	if srv.State() != model.StateUp || s.removing {
 		return
@@ -243,21 +251,21 @@ func (l *loop) endSuspension(s *service, srv *server.Server, rotation []*server.
 	switch {
 	case !s.isObserved():
 		reason = "observe no longer applies"
-	case !isInRotation || l.observing.HasVerdict(srv):
+	case !isInRotation || o.HasVerdict(srv):
 		reason = "the rotation has changed"
 	default:
 		reason = "it has passed a check"
 	}
-	l.log.Info("server no longer suspect", "service", s.decl.Name, "server", srv.Name(), "reason", reason)
-	l.events.record(event{kind: model.EventTrusted, service: s, server: srv, old: srv.State(), reason: reason})
+	s.env.log.Info("server no longer suspect", "service", s.decl.Name, "server", srv.Name(), "reason", reason)
+	s.env.events.record(event{kind: model.EventTrusted, service: s, server: srv, old: srv.State(), reason: reason})
 }
 
-// observeHint tells the operator why passive health checks cannot help a service at present. It is empty if they can.
-func (l *loop) observeHint(s *service) string {
+// hintFor tells the operator why passive health checks cannot help a service at present. It is empty if they can.
+func (o *observing) hintFor(s *service) string {
 	if !s.isObserved() {
 		return ""
 	}
 	now := time.Now()
-	rotation := l.observedRotation(s)
-	return cmp.Or(l.observing.traffic.Problem(), l.observing.Hint(rotation, now))
+	rotation := o.rotationOf(s)
+	return cmp.Or(o.traffic.Problem(), o.Hint(rotation, now))
 }

@@ -164,7 +164,7 @@ func (l *loop) updateSharers(srv *server.Server, s *service, now time.Time) {
 	for _, m := range srv.Checks() {
 		for _, user := range m.Servers() {
 			sharer := user.(*server.Server)
-			if other := l.serviceOf(sharer); other != s && other.isManaged() {
+			if other := l.services.serviceOf(sharer); other != s && other.isManaged() {
 				l.updateAndRequestDecision(sharer, other, now)
 			}
 		}
@@ -188,7 +188,7 @@ func (l *loop) scheduleRecovery(srv *server.Server, now time.Time) {
 	}
 	if timer.Run == nil {
 		timer.Run = func(now time.Time) {
-			l.updateAndRequestDecision(srv, l.serviceOf(srv), now)
+			l.updateAndRequestDecision(srv, l.services.serviceOf(srv), now)
 			l.scheduleRecovery(srv, now)
 		}
 	}

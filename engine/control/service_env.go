@@ -8,8 +8,8 @@ import (
 	"luavs/ipvs"
 )
 
-// A serviceEnv is the part of a loop that its services may use. It gives them no way to change the kernel's table, the
-// saved state or another service: work that needs more than this belongs to the loop.
+// A serviceEnv is the part of a loop that its services may use. Work that needs more, such as changing the kernel's
+// table, saving state or looking up another service, belongs to the loop.
 //
 // Other goroutines may only use name and log. In a preview only name is set.
 type serviceEnv struct {

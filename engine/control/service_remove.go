@@ -131,8 +131,8 @@ func (s *service) adoptForRemoval(now time.Time) {
 
 // blockedRemovals returns the services that are being removed and have no draining destination to wait for, which means
 // that the kernel has not let us delete them.
-func (l *loop) blockedRemovals() (keys []ipvs.ServiceKey) {
-	for key, s := range l.services.removing {
+func (set *serviceSet) blockedRemovals() (keys []ipvs.ServiceKey) {
+	for key, s := range set.removing {
 		if len(s.drains.Draining()) == 0 {
 			keys = append(keys, key)
 		}

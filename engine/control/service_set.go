@@ -20,10 +20,10 @@ type serviceSet struct {
 }
 
 // inOrder iterates over the declared services in the order of the policy.
-func (s *serviceSet) inOrder() iter.Seq[*service] {
+func (set *serviceSet) inOrder() iter.Seq[*service] {
 	return func(yield func(*service) bool) {
-		for _, key := range s.sequence {
-			if !yield(s.declared[key]) {
+		for _, key := range set.sequence {
+			if !yield(set.declared[key]) {
 				return
 			}
 		}
@@ -31,9 +31,9 @@ func (s *serviceSet) inOrder() iter.Seq[*service] {
 }
 
 // all iterates over the declared services and those that are being removed, in no particular order.
-func (s *serviceSet) all() iter.Seq2[ipvs.ServiceKey, *service] {
+func (set *serviceSet) all() iter.Seq2[ipvs.ServiceKey, *service] {
 	return func(yield func(ipvs.ServiceKey, *service) bool) {
-		for _, services := range []map[ipvs.ServiceKey]*service{s.declared, s.removing} {
+		for _, services := range []map[ipvs.ServiceKey]*service{set.declared, set.removing} {
 			for key, found := range services {
 				if !yield(key, found) {
 					return
@@ -44,14 +44,31 @@ func (s *serviceSet) all() iter.Seq2[ipvs.ServiceKey, *service] {
 }
 
 // find returns a service for which the loop is responsible, or nil.
-func (s *serviceSet) find(key ipvs.ServiceKey) *service {
-	if found := s.declared[key]; found != nil {
+func (set *serviceSet) find(key ipvs.ServiceKey) *service {
+	if found := set.declared[key]; found != nil {
 		return found
 	}
-	return s.removing[key]
+	return set.removing[key]
 }
 
 // serviceOf returns the declared service that a server belongs to.
-func (l *loop) serviceOf(srv *server.Server) *service {
-	return l.services.declared[srv.Service().Spec.ServiceKey]
+func (set *serviceSet) serviceOf(srv *server.Server) *service {
+	return set.declared[srv.Service().Spec.ServiceKey]
+}
+
+// keys returns the keys of all our services.
+func (set *serviceSet) keys() []ipvs.ServiceKey {
+	keys := make([]ipvs.ServiceKey, 0, len(set.declared)+len(set.removing))
+	for key := range set.all() {
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+// declaredSpec returns the settings of a service, or the zero value if the loop is not responsible for it.
+func (set *serviceSet) declaredSpec(key ipvs.ServiceKey) ipvs.Service {
+	if s := set.find(key); s != nil {
+		return s.decl.Spec
+	}
+	return ipvs.Service{}
 }

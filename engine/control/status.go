@@ -257,7 +257,8 @@ func (l policyLoop) reading(s *service) status.Reading {
 	view.Reasons = l.notesOn(s).Reasons(view)
 	view.Problem = problems.firstEvidence()
 
-	hints := append([]string{view.Hint, s.lastRemarks().hint, l.observeHint(s)}, s.ineffectiveSettings(l.monitors.Machine)...)
+	hints := []string{view.Hint, s.lastRemarks().hint, l.observing.hintFor(s)}
+	hints = append(hints, s.ineffectiveSettings(l.monitors.Machine)...)
 	hints = filter(hints, func(text string) bool { return text != "" })
 	view.Hint = strings.Join(hints, "; ")
 

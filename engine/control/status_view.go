@@ -31,8 +31,8 @@ type viewCache struct {
 
 // cachedView returns the present view of a service, or nil if the loop has to make one. Any goroutine
 // may call it.
-func (l *loop) cachedView(key ipvs.ServiceKey) *model.ServiceView {
-	found, ok := l.services.views.Load(key)
+func (set *serviceSet) cachedView(key ipvs.ServiceKey) *model.ServiceView {
+	found, ok := set.views.Load(key)
 	if !ok {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (l *loop) cachedView(key ipvs.ServiceKey) *model.ServiceView {
 // view returns the present view of a service, or [model.ErrNotInForce] if the policy does not declare it. Any goroutine
 // but the loop's own may call it.
 func (l *loop) view(key ipvs.ServiceKey) (v *model.ServiceView, err error) {
-	if v := l.cachedView(key); v != nil {
+	if v := l.services.cachedView(key); v != nil {
 		return v, nil
 	}
 	err = l.doAfterCycle(context.Background(), func() error {
@@ -89,8 +89,8 @@ func (s *service) renewView() {
 
 // sweepViews runs at each resync. It renews the views that were read since its last call, so that they include check
 // results that changed no state, and drops the other views to save memory.
-func (l *loop) sweepViews() {
-	for _, s := range l.services.all() {
+func (set *serviceSet) sweepViews() {
+	for _, s := range set.all() {
 		s.cache.readOften = s.cache.wasRead.Swap(false)
 		if !s.cache.readOften {
 			for _, srv := range s.roster.All() {

@@ -102,15 +102,15 @@ func TestOnlyViewsThatAreReadStayCached(t *testing.T) {
 
 		web.currentView()
 		web.cache.wasRead.Store(true)
-		l.sweepViews()
+		l.services.sweepViews()
 		expectCachedViews(t, "after a request and a sweep", web, true)
-		if l.cachedView(ipvstest.VIP(1)) == nil {
+		if l.services.cachedView(ipvstest.VIP(1)) == nil {
 			t.Error("other goroutines find no cached view, want the service's")
 		}
 
 		// cachedView has just counted as a request, so the view survives the first of these sweeps.
-		l.sweepViews()
-		l.sweepViews()
+		l.services.sweepViews()
+		l.services.sweepViews()
 		expectCachedViews(t, "without further requests", web, false)
 	})
 }

@@ -56,16 +56,12 @@ type pinnedTable struct {
 // useKernel makes the loop manage the IPVS table of k, in which no service is known to be pinned yet.
 func (l *loop) useKernel(k plan.Kernel) {
 	l.kernel = k
-	l.table = pinnedTable{Kernel: localnode.NewKernel(k, l.declaredSpec), problems: map[ipvs.ServiceKey]string{}}
-	l.readTable = l.table.Table
-}
-
-// declaredSpec returns the settings of a service, or the zero value if the loop is not responsible for it.
-func (l *loop) declaredSpec(key ipvs.ServiceKey) ipvs.Service {
-	if s := l.services.find(key); s != nil {
-		return s.decl.Spec
+	l.reader.kernel = k
+	l.table = pinnedTable{
+		Kernel:   localnode.NewKernel(k, l.services.declaredSpec),
+		problems: map[ipvs.ServiceKey]string{},
 	}
-	return ipvs.Service{}
+	l.readTable = l.table.Table
 }
 
 // updatePins pins or unpins the services that have changed in this cycle, or all services if the VRRP roles have
