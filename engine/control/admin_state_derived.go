@@ -61,7 +61,7 @@ func (s *service) updateListedAdminStates(which entryFilter, set func(*server.Se
 				// The entry only reflects a failed check of the registry, which takes the server down instead.
 				wantedKind = ""
 			case m.LastResort && mustKeepServing(srv, takeover()):
-				// A last resort keeps its clients until another server can take over; see marks_last_resort.go.
+				// A last resort keeps its clients until another can take over; see admin_state_last_resort.go.
 				wantedKind = ""
 			}
 			if wantedKind != currentKind {

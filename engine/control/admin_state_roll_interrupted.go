@@ -52,7 +52,7 @@ func (c *policyAPI) ExpireRolls(ctx context.Context, key ipvs.ServiceKey, job mo
 func expiring(drain override.Record) override.Record {
 	// Zero would mean never.
 	drain.For = max(time.Since(drain.Since)+drain.Grace, time.Nanosecond)
-	// The old deadline would cut off the clients that the server gets as a last resort; see marks_waiver.go.
+	// The old deadline would cut off the clients that the server gets as a last resort; see admin_state_waiver.go.
 	drain.Deadline = 0
 	return drain
 }

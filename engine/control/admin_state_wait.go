@@ -23,8 +23,8 @@ import (
 // else's drain, or with too few servers left. A waiting drain tests all of that until the server is out.
 //
 // While it waits, a run of the kind [model.RunWait] is responsible for the admin state. No work has begun, so whatever
-// ends that run early may return the server; see marks_unfinished.go. A wait that succeeds passes the admin state on to
-// its caller.
+// ends that run early may return the server; see admin_state_unfinished.go. A wait that succeeds passes the admin
+// state on to its caller.
 
 const (
 	// drainWaitInterval is how often a waiting drain looks at its server.

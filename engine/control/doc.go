@@ -1,4 +1,4 @@
-// Package engine makes the kernel's IPVS table match the decisions of policies.
+// Package control makes the kernel's IPVS table match the decisions of policies.
 //
 // # Who this package is for
 //
@@ -21,38 +21,45 @@
 //
 // Each policy has one loop. Its goroutine alone uses the parts below it, which are plain structs without locks.
 // A feature that can be separated is a package that owns its state, and sees the loop only through a small Env
-// or interface. None of them may import this package.
+// or interface. These are the main ones, by their paths below engine:
 //
-//	rotation    the rules between a decision and the kernel, in their order
-//	model       types that policies and the engine share, and the assessment of a server
-//	server      state and weight of a server
-//	membership  which servers belong to a service
-//	roster      the servers of a service, and the phases in which they leave
-//	monitor     runs checks, counts results, detects isolation
-//	observe     which servers are suspect, by their traffic and checks on demand
-//	drain       destinations that are being removed
-//	plan        desired against actual entries: steps and their order
-//	hashorder   the order of destinations that sh, mh and dh depend on
-//	vrrppin     the table of a backup director that is also a real server
-//	jobs        runs a policy's jobs on their schedules
-//	window      which windows are active, and whom they keep out
-//	commands    what operators and policies have set, here and on other directors
-//	checkpath   private services for checks
-//	status      the JSON form of the state
+//	model               types that policies and the engine share, and the assessment of a server
+//	pool/membership     which servers belong to a service
+//	pool/roster         the servers of a service, and the phases in which they leave
+//	pool/override       what operators and policies have set, here and on other directors
+//	health/monitor      runs checks, counts results, detects isolation
+//	health/server       state and weight of a server
+//	health/passive      which servers are suspect, by their traffic and checks on demand
+//	health/datapath     private services for checks
+//	rotation            the rules between a decision and the kernel, in their order
+//	rotation/drain      destinations that are being removed
+//	rotation/localnode  the table of a backup director that is also a real server
+//	jobs                runs a policy's jobs on their schedules
+//	jobs/window         which windows are active, and whom they keep out
+//	status              the JSON form of the state
 //
-// What remains here shares the types loop and service, and its files call each other freely. They are grouped by name:
+// Package [luavs/ipvs/plan] compares desired with actual entries, and orders the steps between them.
 //
-//	engine*   the loops of all policies, and which of them owns a service
-//	loop*     one loop: its cycle, its reloads and its saved state
-//	service*  services come and go
-//	server*   servers come, go and change their state
-//	command*  what operators and the policy's code request
+// Within this package, the receiver of a method says what it may touch:
+//
+//   - A service changes its own rotation, drains and waits. Of its loop it sees only the serviceEnv.
+//   - A part of the loop, such as kernelReader, savedState, fileWatches or observing, does one job for all services.
+//     Its fields name what it uses.
+//   - The loop has the cycle, and the work that involves several parts or services.
+//
+// The files are grouped by name:
+//
+//	engine*       the loops of all policies, and which of them owns a service
+//	loop*         one loop: its cycle, its reloads, its saved state and its file watches
+//	service*      one virtual server, what it may use of its loop, and how it comes and goes
+//	server*       servers come, go and change their state
+//	command*      what operators and the policy's code request
 //	admin_state*  drains and maintenance
-//	decide*   calls the policy function, runs the rules of rotation, and acts on their results
-//	kernel*   reads and changes the IPVS table
-//	vrrp*     whether this director can serve a VIP, and the table of a backup director
-//	status*   what others can read: views, events, problems and hints
-//	preview*  "luavs plan"
+//	decide*       calls the policy function, runs the rules of rotation, and acts on their results
+//	kernel*       reads and changes the IPVS table
+//	vrrp*         whether this director can serve a VIP, and the table of a backup director
+//	status*       what others can read: views, events, problems and hints
+//	preview*      "luavs plan"
 //
 // A service is a virtual server, a member is a destination in rotation, and an admin state is a drain or a maintenance.
 // Code that changes a service reports that with changeQueue.add, and the next cycle does the rest.
@@ -65,7 +72,7 @@
 //
 // [Engine] owns the loops, and records which loop is responsible for a service: never more
 // than one. Check paths, the private services by which checks reach one server through the virtual
-// address, belong to no policy: package checkpath owns them.
+// address, belong to no policy: package datapath owns them.
 //
 // # The order of a cycle
 //
@@ -81,17 +88,17 @@
 // # How a service goes from one policy to another
 //
 // Its old loop hands it over: it changes nothing in the kernel, and puts what it knows into
-// the registry. The new loop adopts what the kernel holds, with that state, so that no
+// the state that all loops share. The new loop adopts what the kernel holds, with that state, so that no
 // connection is lost. A service that no policy has declared by [Engine.Release] is removed. See
 // service_remove.go.
 //
 // # What a caller may rely on
 //
 // A service that no policy declared is never touched, but for firewall marks of our own range
-// ([PathMarks]). Until its first decision nothing of a service is removed, except
+// ([datapath.FWMarkRange]). Until its first decision nothing of a service is removed, except
 // servers that are down, drained or in maintenance. If all servers are replaced, the old ones stay in
 // rotation until a new one is up. No server goes down because the process stalled, or because no
-// server at all responds ([Isolation]). Drift is restored and reported. A rejected change is shown
+// server at all responds ([model.Isolation]). Drift is restored and reported. A rejected change is shown
 // by [Engine.Status] and tried again after reading the service again; it never ends Run. While the
 // kernel rejects a new server or a higher weight, the present servers stay in rotation, unless they
 // are down or taken out. Run leaves the table in place and returns when everything it started has ended.

@@ -11,7 +11,7 @@ import (
 )
 
 // The hashing schedulers sh, mh and dh map clients to servers by the order of the destinations in the kernel. Directors
-// only agree on that mapping if they keep the destinations in the same order; see package hashorder.
+// only agree on that mapping if they keep the destinations in the same order; see [plan.HashOrder].
 
 // sortDestinations restores the order of a service's destinations, or records why that has to wait.
 func (l *loop) sortDestinations(s *service) {

@@ -14,7 +14,7 @@ import (
 )
 
 // An event about a server has its name, address, tags and origin, also after the server has gone. This file enters
-// servers in the register of package departed, and describes them from there.
+// servers in a [roster.Departed], and describes them from there.
 
 // UseDepartedSaver lets events name the servers that were removed before a restart. Call it before Run.
 func (e *Engine) UseDepartedSaver(k history.Saver) { e.shared.departed.UseSaver(k) }

@@ -148,7 +148,7 @@ func (s *service) removalEvent(srv *server.Server) event {
 	return event{kind: model.EventRemoved, service: s, server: srv, view: srv.View(s.actual), reason: reason}
 }
 
-// declarePaths requests the private services that the policy's data-path checks need; see package checkpath.
+// declarePaths requests the private services that the policy's data-path checks need; see package datapath.
 func (l *loop) declarePaths() {
 	var requests datapath.PathRequests
 	for s := range l.services.inOrder() {

@@ -19,7 +19,7 @@ import (
 )
 
 // observing is the state of a loop's passive health checks, which a policy enables with the field "observe". Package
-// observe finds the servers that fail between two scheduled checks. This file suspends them, which gives them weight 0.
+// passive finds the servers that fail between two scheduled checks. This file suspends them, which gives them weight 0.
 type observing struct {
 	*passive.Set
 	services *serviceSet

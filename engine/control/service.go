@@ -31,7 +31,7 @@ type service struct {
 
 	// adminStates holds the drains and maintenance of each server; see admin_state.go. It is nil until the first one is set.
 	adminStates map[netip.AddrPort]model.AdminStateSet
-	// closure is nil unless the service is closed or reopening; see marks_closure.go.
+	// closure is nil unless the service is closed or reopening; see admin_state_closure.go.
 	closure *closure
 	// waiver is nil unless a drain is suspended because no other server can take the clients.
 	waiver *waiver

@@ -42,7 +42,7 @@ func Unpinned(e *ipvs.Entry, declared ipvs.Service) *ipvs.Entry {
 }
 
 // pinnedTable is the IPVS table together with the state that a loop needs to pin services to the director's own server;
-// see package vrrppin.
+// see package localnode.
 type pinnedTable struct {
 	*localnode.Kernel
 	// roles holds the VRRP roles with which updatePins last went through all services. Setting it to nil makes
