@@ -43,7 +43,7 @@ func (e *Engine) Health(ctx context.Context, policy string) (vrrp.Health, error)
 		})
 		err = cmp.Or(err, readErr)
 	}
-	if len(t.standing.all.ratings) == 0 {
+	if t.standing.isEmpty() {
 		t.addFirstLoad(&e.firstLoad, e.kernel)
 	}
 	return t.result(), err
@@ -129,8 +129,7 @@ func (t *healthTally) decisiveAbility() ability {
 // result says why the director cannot serve, unless it can.
 func (t *healthTally) result() vrrp.Health {
 	h := t.Health
-	h.Standing, h.Lacks = t.standing.all.result()
-	h.SiteStanding, h.SiteLacks = t.standing.sites.result()
+	t.standing.storeIn(&h)
 	a := t.decisiveAbility()
 	if !a.hasEvidence {
 		return h

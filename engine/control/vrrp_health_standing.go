@@ -19,8 +19,8 @@ type standingTally struct {
 	isVIP     map[netip.Addr]bool
 	obstacles map[string]string
 
-	// sites leaves out the monitors.
-	all, sites ratingList
+	// Each service is in one of these lists.
+	sites, monitors ratingList
 }
 
 type ratingList struct {
@@ -41,10 +41,31 @@ func (t *standingTally) add(s *service, a ability) {
 		level = vrrp.Lost
 	}
 	rating := vrrp.Rating{ID: s.standingID, Level: level, IsOnVIP: t.isVIP[s.key().Addr.Addr()]}
-	t.all.add(s, rating)
-	if !s.key().IsMonitor() {
+	if s.key().IsMonitor() {
+		t.monitors.add(s, rating)
+	} else {
 		t.sites.add(s, rating)
 	}
+}
+
+func (t *standingTally) isEmpty() bool { return len(t.sites.ratings)+len(t.monitors.ratings) == 0 }
+
+// storeIn sets the standings of h, with and without the monitors. Most of their cost lies in sorting the virtual
+// servers, so that is done only once.
+func (t *standingTally) storeIn(h *vrrp.Health) {
+	if len(t.monitors.ratings) == 0 {
+		h.Standing, h.Lacks = t.sites.result()
+		h.SiteStanding, h.SiteLacks = h.Standing, h.Lacks
+		return
+	}
+	// This leaves little to do for the sorting in [vrrp.NewStanding].
+	slices.SortFunc(t.sites.ratings, func(a, b vrrp.Rating) int { return cmp.Compare(a.ID, b.ID) })
+	all := ratingList{
+		ratings: slices.Concat(t.sites.ratings, t.monitors.ratings),
+		lacking: slices.Concat(t.sites.lacking, t.monitors.lacking),
+	}
+	h.Standing, h.Lacks = all.result()
+	h.SiteStanding, h.SiteLacks = t.sites.result()
 }
 
 func (t *standingTally) isObstructed(s *service) bool {

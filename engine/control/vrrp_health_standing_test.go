@@ -1,6 +1,7 @@
 package control
 
 import (
+	"fmt"
 	"testing"
 
 	"luavs/engine/ha/vrrp"
@@ -46,19 +47,43 @@ func TestTheStandingRatesEachServiceThatCounts(t *testing.T) {
 	}
 }
 
+func TestWithoutMonitorsBothStandingsAreTheSame(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		healthOf(t, e, []model.Service{serviceIn(passing, 1), serviceIn(allDead, 2)})
+
+		got, err := e.Health(t.Context(), "file0")
+
+		must(t, err)
+		if got.Standing == "" || got.SiteStanding != got.Standing {
+			t.Errorf("got the standings %q and %q, want two equal ones with ratings", got.Standing, got.SiteStanding)
+		}
+		if got.Lacks != "site2" || got.SiteLacks != "site2" {
+			t.Errorf("they lack %q and %q, want site2 in both", got.Lacks, got.SiteLacks)
+		}
+	})
+}
+
 // BenchmarkHealth measures what VRRP asks five times a second, for 3,000 virtual servers.
 func BenchmarkHealth(b *testing.B) {
-	l := idleLoop(b.Context())
-	l.activate(sharingFarm(3000, 2, farmCheck(passes)))
-	l.runCycle()
-	l.reportPasses(l.services.servers())
+	for _, monitors := range []int{0, 10} {
+		b.Run(fmt.Sprint("monitors=", monitors), func(b *testing.B) {
+			farm := sharingFarm(3000+monitors, 2, farmCheck(passes))
+			for i := range monitors {
+				farm.Services[i].Spec = ipvs.Service{ServiceKey: ipvs.MonitorKey(uint32(i + 1))}
+			}
+			l := idleLoop(b.Context())
+			l.activate(farm)
+			l.runCycle()
+			l.reportPasses(l.services.servers())
 
-	b.ReportAllocs()
-	for b.Loop() {
-		var t healthTally
-		for _, s := range l.services.declared {
-			t.add(s, l.monitors)
-		}
-		t.result()
+			b.ReportAllocs()
+			for b.Loop() {
+				var t healthTally
+				for _, s := range l.services.declared {
+					t.add(s, l.monitors)
+				}
+				t.result()
+			}
+		})
 	}
 }
