@@ -2,7 +2,6 @@ package doctest
 
 import (
 	"io/fs"
-	"os"
 	"path"
 	"slices"
 	"testing"
@@ -44,11 +43,11 @@ func TestBlocks(t *testing.T) {
 	}
 }
 
-// A page that is not embedded would escape the tests that read every page.
-func TestEveryPageIsEmbedded(t *testing.T) {
-	err := fs.WalkDir(os.DirFS("."), ".", func(name string, _ fs.DirEntry, err error) error {
+// A page that is not listed, such as one in a deeper folder, would escape the tests that read every page.
+func TestEveryPageIsListed(t *testing.T) {
+	err := fs.WalkDir(pages, ".", func(name string, _ fs.DirEntry, err error) error {
 		if path.Ext(name) == ".md" && (!slices.Contains(Pages(), name) || Page(t, name) == "") {
-			t.Errorf("%s is empty or not embedded", name)
+			t.Errorf("%s is empty or not listed", name)
 		}
 		return err
 	})
