@@ -16,14 +16,14 @@ import (
 	"luavs/luaapi/bind/callback"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/modules/notify"
+	"luavs/luaapi/modules/alertlib"
 )
 
 // A dispatcher receives the events of the engine and calls the policy's handlers, each in its [work.Lane].
 type dispatcher struct {
 	rt        *runtime
 	handlers  map[model.EventKind][]*handler
-	notifiers []*notify.Notifier
+	notifiers []*alertlib.Notifier
 
 	// otherHandlers are the handlers of windows and of file.watch. The dispatcher does not call them, but
 	// [dispatcher.TakeOver] carries their errors across a reload.

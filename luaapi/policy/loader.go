@@ -13,7 +13,7 @@ import (
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/compile"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/modules/notify"
+	"luavs/luaapi/modules/alertlib"
 )
 
 // A loader runs a policy file, and collects what it declares in a draft. It implements the Lua functions for
@@ -107,7 +107,7 @@ type draft struct {
 	windows     []*window
 	vips        []vrrp.Spec
 	share       *cluster.Spec
-	notifiers   []*notify.Notifier
+	notifiers   []*alertlib.Notifier
 	remedyCalls []*remedyCall
 	rollScopes  []rollScope
 	followers   []*follower

@@ -10,8 +10,8 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/luaapi/bind/args"
+	"luavs/luaapi/modules/alertlib"
 	"luavs/luaapi/modules/joblib"
-	"luavs/luaapi/modules/notify"
 )
 
 // emptyServicesHint is for a notifier whose author probably expects an empty list to select nothing.
@@ -20,7 +20,7 @@ const emptyServicesHint = "services = {} covers all virtual servers of this file
 
 // notifyModule returns the Lua module notify, with the kinds of notifier in Go and those in lib/notify.
 func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
-	module := notify.Module(ld.rt.Host, L, ld.declareNotifier)
+	module := alertlib.NotifyModule(ld.rt.Host, L, ld.declareNotifier)
 	reject := func(L *lua.LState) int {
 		ld.rt.ReportMisuse(L, "%s", L.CheckString(1))
 		return 0
@@ -30,7 +30,7 @@ func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 
 // declareNotifier completes a call such as notify.mail {...}. It adds a job that sends the notifier's pending messages
 // at its interval, except while its fields during or except forbid that.
-func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fields) {
+func (ld *loader) declareNotifier(L *lua.LState, n *alertlib.Notifier, f *args.Fields) {
 	rt := ld.rt
 	rt.RequireLoading(L, n.What)
 	if f.Has("name") {
@@ -48,13 +48,13 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 		err := n.Run(ctx)
 		rt.LogResultAs(problem.NotifierFailed, n.String, err)
 	}
-	n.ActiveVersion = func() *notify.Notifier { return rt.activeVersion().notifier(n.Key()) }
+	n.ActiveVersion = func() *alertlib.Notifier { return rt.activeVersion().notifier(n.Key()) }
 	ld.notifiers = append(ld.notifiers, n)
 	ld.declareJob(model.Job{Name: n.String(), Schedule: joblib.Aligned(n.Interval()), Run: send})
 }
 
 // notifierPauses returns [config.Config.Notifiers].
-func notifierPauses(notifiers []*notify.Notifier) map[string]model.PauseSwitch {
+func notifierPauses(notifiers []*alertlib.Notifier) map[string]model.PauseSwitch {
 	pauses := map[string]model.PauseSwitch{}
 	for _, n := range notifiers {
 		if n.Name != "" {
@@ -66,7 +66,7 @@ func notifierPauses(notifiers []*notify.Notifier) map[string]model.PauseSwitch {
 
 // connectNotifiers tells each notifier which virtual servers the policy has, and reports a name in its field services
 // that matches none of them. It must be called after the whole file has run.
-func connectNotifiers(r *errorReporter, notifiers []*notify.Notifier, declared []*declaredService) {
+func connectNotifiers(r *errorReporter, notifiers []*alertlib.Notifier, declared []*declaredService) {
 	for _, n := range notifiers {
 		var services []model.Service
 		for _, d := range declared {
@@ -80,7 +80,7 @@ func connectNotifiers(r *errorReporter, notifiers []*notify.Notifier, declared [
 
 // forwardFailovers passes the state changes of the director's VIPs to the notifiers, whichever policy declares the VIP.
 // It does so while this policy is active, until stop is called.
-func (rt *runtime) forwardFailovers(notifiers []*notify.Notifier) (stop func()) {
+func (rt *runtime) forwardFailovers(notifiers []*alertlib.Notifier) (stop func()) {
 	if rt.vips == nil || len(notifiers) == 0 {
 		return func() {}
 	}
@@ -98,7 +98,7 @@ func (rt *runtime) forwardFailovers(notifiers []*notify.Notifier) (stop func()) 
 }
 
 // Notifiers returns the notifiers that the policy declares.
-func (p *Policy) Notifiers() []*notify.Notifier { return p.events.notifiers }
+func (p *Policy) Notifiers() []*alertlib.Notifier { return p.events.notifiers }
 
 // chooseCoverage lets the notifiers of a file that has nothing of its own to report cover all files. In a file with
 // virtual servers, it warns of an empty list of them. It must be called after the whole file has run.
@@ -106,10 +106,10 @@ func (ld *loader) chooseCoverage() {
 	// With data.follow, virtual servers may still arrive later.
 	hasOwnSubjects := len(ld.services) > 0 || len(ld.followers) > 0 || !ld.rt.alerts.IsEmpty()
 	for _, n := range ld.notifiers {
-		if !hasOwnSubjects {
-			n.DefaultToAllPolicies()
+		if !hasOwnSubjects && n.LacksServices {
+			n.CoverAllPolicies()
 		}
-		if len(ld.services) > 0 && n.HasEmptyServices() {
+		if len(ld.services) > 0 && n.HasEmptyServices {
 			ld.hints.add(n.At, emptyServicesHint)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/bind/callback"
 	"luavs/luaapi/bind/work"
-	"luavs/luaapi/modules/notify"
+	"luavs/luaapi/modules/alertlib"
 )
 
 // Prepare is called by the engine before it uses this version of the policy. It settles which declaration continues
@@ -31,7 +31,7 @@ func (rt *runtime) activeVersion() *dispatcher {
 }
 
 // notifier returns the notifier that has a key, or nil.
-func (d *dispatcher) notifier(key string) *notify.Notifier {
+func (d *dispatcher) notifier(key string) *alertlib.Notifier {
 	for _, n := range d.notifiers {
 		if n.Key() == key {
 			return n
@@ -58,7 +58,7 @@ func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	}
 	for _, n := range d.notifiers {
 		if old := previous.notifier(n.Key()); old != nil {
-			n.TakeOver(old)
+			n.TakeOver(old.Notifier)
 		}
 	}
 	d.rt.jobs.ContinueWatches(previous.rt.jobs)

@@ -24,7 +24,7 @@ import (
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/compile"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/modules/notify"
+	"luavs/luaapi/modules/alertlib"
 	"luavs/luaapi/policy"
 	"luavs/luaapi/policy/follow"
 )
@@ -72,7 +72,7 @@ func newDaemon(lifetime context.Context, root string) *daemon {
 			isNotifier := p == problem.NotifierFailed
 			if isLuaError || !isNotifier {
 				d.failure(what + ": " + err.Error())
-			} else if errors.Is(err, notify.ErrInvalidBody) {
+			} else if errors.Is(err, alertlib.ErrInvalidBody) {
 				d.remark("%s has sent nothing: %v", what, err)
 			}
 		},

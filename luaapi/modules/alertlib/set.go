@@ -1,7 +1,10 @@
-// Package alerts implements the Lua function alert, which opens a problem once a condition of the user's has lasted.
+// Package alertlib implements the Lua function alert, which opens a problem once a condition of the user's has lasted,
+// and the Lua module notify, which declares who is told of problems.
 //
 // An alert is inactive, pending or firing; see [status]. Its function moves it between these, on the one director whose
 // [role] lets it decide. Its [records] in the store carry it across a restart, and to the other directors.
+//
+// The files notify*.go read the declaration of a [Notifier], and call its Lua functions. Package notify delivers.
 package alertlib
 
 import (

@@ -7,11 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	lua "github.com/yuin/gopher-lua"
-
 	"luavs/engine/model/problem"
 	"luavs/engine/status/summary"
-	"luavs/luaapi/bind/object"
 )
 
 // These are the kinds of messages and alerts. Receivers match on them, so they never change.
@@ -37,9 +34,9 @@ type alertName string
 // nameRemoved names a resolved problem whose real name is unknown, because only its ID was saved.
 const nameRemoved alertName = "removed"
 
-// An alert is the machine-readable form of one problem or note. Between the first message and the one that resolves the
+// An Alert is the machine-readable form of one problem or note. Between the first message and the one that resolves the
 // problem only Kind and Summary change, so that a receiver can match the two.
-type alert struct {
+type Alert struct {
 	Kind     string    `json:"kind"`
 	Name     alertName `json:"name"`
 	Key      string    `json:"key"`
@@ -53,27 +50,27 @@ type alert struct {
 }
 
 // subject names what the alert is about, such as "web1 in shop".
-func (a alert) subject() string {
+func (a Alert) subject() string {
 	return problem.Problem{ServiceName: a.Service, Server: a.Server}.Subject()
 }
 
 // problemName returns the name of the problem that the alert is about.
-func (a alert) problemName() problem.Name { return problem.Name(a.Name) }
+func (a Alert) problemName() problem.Name { return problem.Name(a.Name) }
 
 // isUnnamed reports whether the alert is empty, which happens when the store had room only for the ID of its problem.
-func (a alert) isUnnamed() bool { return a.Key == "" }
+func (a Alert) isUnnamed() bool { return a.Key == "" }
 
-func (a alert) isCriticalProblem() bool { return a.Kind == kindProblem && a.Severity == critical }
+func (a Alert) isCriticalProblem() bool { return a.Kind == kindProblem && a.Severity == critical }
 
 // sentence returns a finished text about the alert as a statement.
-func (a alert) sentence(text string) summary.Statement {
+func (a Alert) sentence(text string) summary.Statement {
 	return summary.Statement{Subject: a.Service, Effect: text, IsSentence: true}
 }
 
 const resolvedPrefix = "Resolved: "
 
 // resolvedAs returns the alert that resolves a, with a new summary.
-func (a alert) resolvedAs(summary string) alert {
+func (a Alert) resolvedAs(summary string) Alert {
 	a.Kind = kindResolved
 	a.Summary = resolvedPrefix + summary
 	return a
@@ -112,22 +109,22 @@ func (o origin) keyOf(id problemID) string {
 func (id problemID) keySuffix() string { return fmt.Sprintf("-%08x", id) }
 
 // identify returns the alert with its Key and Director filled in.
-func (o origin) identify(a alert, id problemID) alert {
+func (o origin) identify(a Alert, id problemID) Alert {
 	a.Key = o.keyOf(id)
 	a.Director = o.director
 	return a
 }
 
 // oneOffAlert returns the alert for a note or a test. No later alert resolves it.
-func (o origin) oneOffAlert(kind, text string) alert {
-	a := alert{Kind: kind, Name: alertName(kind), Severity: info, Summary: text}
+func (o origin) oneOffAlert(kind, text string) Alert {
+	a := Alert{Kind: kind, Name: alertName(kind), Severity: info, Summary: text}
 	id := problemID(checksum(kind + " " + text))
 	return o.identify(a, id)
 }
 
 // ownOrigin returns the origin of the alerts that concern this director alone.
 func (n *Notifier) ownOrigin() origin {
-	o := origin{policy: filepath.Base(n.host.Name)}
+	o := origin{policy: filepath.Base(n.env.Policy)}
 	if list := n.problemList(); list != nil {
 		o.director = list.Director
 	}
@@ -140,11 +137,11 @@ func (n *Notifier) ownOrigin() origin {
 
 // commonOrigin returns the origin of the alerts that any director of the pair or cluster may resolve.
 func (n *Notifier) commonOrigin(policies map[string]bool) origin {
-	o := origin{policy: filepath.Base(n.host.Name), policies: policies}
-	if n.host.VIPs == nil {
+	o := origin{policy: filepath.Base(n.env.Policy), policies: policies}
+	if n.env.VIPs == nil {
 		return o
 	}
-	for _, vip := range n.host.VIPs() {
+	for _, vip := range n.env.VIPs() {
 		if len(vip.Addresses) > 0 {
 			o.site = vip.Addresses[0].Prefix.Addr().String()
 			break
@@ -153,15 +150,15 @@ func (n *Notifier) commonOrigin(policies map[string]bool) origin {
 	return o
 }
 
-// A notification is a message with its alerts. It repeats some fields of the first alert, which is the one that the
+// A Notification is a message with its alerts. It repeats some fields of the first alert, which is the one that the
 // subject describes. Its JSON form is the body that notify.webhook sends.
-type notification struct {
+type Notification struct {
 	Message
 	Key      string   `json:"key"`
 	Severity severity `json:"severity"`
 	Service  string   `json:"service"`
 	Server   string   `json:"server"`
-	Alerts   []alert  `json:"alerts"`
+	Alerts   []Alert  `json:"alerts"`
 
 	// headline is a shorter subject for mail, without the addresses, times and causes of critical problems. It is empty
 	// unless the message is a summary.
@@ -169,9 +166,9 @@ type notification struct {
 }
 
 // newNotification combines a message with its alerts, of which there must be at least one.
-func newNotification(message Message, alerts []alert) notification {
+func newNotification(message Message, alerts []Alert) Notification {
 	first := alerts[0]
-	return notification{
+	return Notification{
 		Message:  message,
 		Key:      first.Key,
 		Severity: first.Severity,
@@ -181,12 +178,12 @@ func newNotification(message Message, alerts []alert) notification {
 	}
 }
 
-func (m notification) beginsCriticalProblem() bool {
+func (m Notification) beginsCriticalProblem() bool {
 	return m.Kind == kindProblem && m.Severity == critical
 }
 
 // notificationOf returns a notification whose text has one line for each alert.
-func notificationOf(alerts ...alert) notification {
+func notificationOf(alerts ...Alert) Notification {
 	var summaries []string
 	for _, a := range alerts {
 		summaries = append(summaries, a.Summary)
@@ -195,41 +192,9 @@ func notificationOf(alerts ...alert) notification {
 	return newNotification(message, alerts)
 }
 
-// table returns the notification as a Lua table, with the same keys as its JSON form.
-func (m notification) table(L *lua.LState) *lua.LTable {
-	table := object.StringTable(L, map[string]string{
-		"kind":     m.Kind,
-		"subject":  m.Subject,
-		"text":     m.Text,
-		"host":     m.Host,
-		"policy":   m.Policy,
-		"key":      m.Key,
-		"severity": string(m.Severity),
-		"service":  m.Service,
-		"server":   m.Server,
-	})
-	alerts := object.List(L, m.Alerts, func(a alert) lua.LValue { return a.table(L) })
-	table.RawSetString("alerts", alerts)
-	return table
-}
-
-// table returns the alert as a Lua table, with the same keys as its JSON form.
-func (a alert) table(L *lua.LState) *lua.LTable {
-	return object.StringTable(L, map[string]string{
-		"kind":     a.Kind,
-		"name":     string(a.Name),
-		"key":      a.Key,
-		"severity": string(a.Severity),
-		"service":  a.Service,
-		"server":   a.Server,
-		"director": a.Director,
-		"summary":  a.Summary,
-	})
-}
-
 // alertFor returns the alert for a problem, without a summary.
-func (o origin) alertFor(p problem.Problem) alert {
-	a := alert{
+func (o origin) alertFor(p problem.Problem) Alert {
+	a := Alert{
 		Kind:     kindProblem,
 		Name:     alertName(p.Name),
 		Severity: severity(p.Severity),

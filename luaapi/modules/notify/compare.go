@@ -30,14 +30,14 @@ func (r *report) addOpen(t *tracker, p problem.Problem, election string) {
 		return
 	}
 
-	current := reportedProblem{alert: previous.alert, Reach: previous.Reach}
+	current := reportedProblem{Alert: previous.Alert, Reach: previous.Reach}
 	if !r.holdsNews {
 		current.Reach = max(previous.Reach, len(p.Services))
 	}
 	current.WasBelowQuorum = previous.WasBelowQuorum || p.BelowQuorum
 	current.WasFailingOpen = previous.WasFailingOpen || p.FailingOpen
 	if current.isUnnamed() {
-		current.alert = t.origin.alertFor(p)
+		current.Alert = t.origin.alertFor(p)
 		current.Summary = r.summaryOf(p)
 	}
 	t.after[id] = current
@@ -61,14 +61,14 @@ func (r *report) addOpen(t *tracker, p problem.Problem, election string) {
 		case mustBeSaved:
 			// If a finding has only spread, the receiver has its alert, which needs a resolution even during a pause.
 			mayBeOpen := previous.Unconfirmed || receiverHasIt
-			t.after[id] = reportedProblem{alert: current.alert, Reach: current.Reach, Undelivered: true, Unconfirmed: mayBeOpen}
+			t.after[id] = reportedProblem{Alert: current.Alert, Reach: current.Reach, Undelivered: true, Unconfirmed: mayBeOpen}
 		case wasReported:
 			t.after[id] = previous
 		default:
 			delete(t.after, id)
 		}
 	}
-	opening := change{alert: current.alert, statement: r.opening(p), isOpen: true, isRepeat: !isNew, withhold: withhold}
+	opening := change{Alert: current.Alert, statement: r.opening(p), isOpen: true, isRepeat: !isNew, withhold: withhold}
 	opening.problem = problemRef{Scope: t.scope, ID: id, Reach: current.Reach, Election: election}
 	opening.problem.WasBelowQuorum = current.WasBelowQuorum
 	opening.problem.WasFailingOpen = current.WasFailingOpen
@@ -79,7 +79,7 @@ func (r *report) addOpen(t *tracker, p problem.Problem, election string) {
 // keeps the others. It must be called after addOpen has seen all open problems.
 func (r *report) addAbsent(t *tracker, resolver *resolver) {
 	ids := t.absent()
-	alerts := map[problemID]alert{}
+	alerts := map[problemID]Alert{}
 	for _, id := range ids {
 		alerts[id] = resolver.savedAlert(t, id)
 	}
@@ -104,37 +104,37 @@ func (r *report) addAbsent(t *tracker, resolver *resolver) {
 		}
 		ending := resolver.ending(id, a)
 		if a.isUnnamed() {
-			a = t.origin.identify(alert{Name: nameRemoved, Severity: warning}, id)
+			a = t.origin.identify(Alert{Name: nameRemoved, Severity: warning}, id)
 		}
 		r.addResolved(t, id, a, ending)
 	}
 }
 
 // reportsLate reports whether the start of a problem is delivered even if the problem has ended meanwhile.
-func (r *report) reportsLate(a alert) bool { return a.Severity == critical && !r.holdsNews }
+func (r *report) reportsLate(a Alert) bool { return a.Severity == critical && !r.holdsNews }
 
 // addUndecided keeps a problem that may or may not be over. A refresh repeats its alert, so that the receiver does not
 // let it expire.
-func (r *report) addUndecided(t *tracker, id problemID, a alert) {
+func (r *report) addUndecided(t *tracker, id problemID, a Alert) {
 	t.after[id] = t.before[id]
 	isHeldBack := r.holdsNews && t.before[id].Unconfirmed
 	canRepeat := !a.isUnnamed() && !t.before[id].Undelivered && !isHeldBack
 	if r.isRefresh && canRepeat {
-		repeat := change{alert: a, isOpen: true, isRepeat: true, problem: t.refOf(id), withhold: func() {}}
+		repeat := change{Alert: a, isOpen: true, isRepeat: true, problem: t.refOf(id), withhold: func() {}}
 		r.changes = append(r.changes, repeat)
 	}
 }
 
 // addMissed adds the start of a critical problem that ended before it could be delivered. The caller must add its
 // resolution next.
-func (r *report) addMissed(t *tracker, id problemID, a alert) {
-	a.Summary = checks.Printable("Delivered late, and already resolved: "+a.Summary, maxSummary)
+func (r *report) addMissed(t *tracker, id problemID, a Alert) {
+	a.Summary = checks.Printable("Delivered late, and already resolved: "+a.Summary, MaxSummary)
 	withhold := func() { t.after[id] = t.before[id] }
-	r.changes = append(r.changes, change{alert: a, statement: a.sentence(a.Summary), problem: t.refOf(id), withhold: withhold})
+	r.changes = append(r.changes, change{Alert: a, statement: a.sentence(a.Summary), problem: t.refOf(id), withhold: withhold})
 }
 
 // addResolved adds the resolution of a problem.
-func (r *report) addResolved(t *tracker, id problemID, a alert, ending summary.Statement) {
+func (r *report) addResolved(t *tracker, id problemID, a Alert, ending summary.Statement) {
 	isPrecaution := t.before[id].Undelivered && !r.reportsLate(a)
 	withhold := func() {
 		if t.staysReported(id) {
@@ -146,7 +146,7 @@ func (r *report) addResolved(t *tracker, id problemID, a alert, ending summary.S
 		previous.Undelivered = isPrecaution
 		t.after[id] = previous
 	}
-	resolution := change{alert: a.resolvedAs(ending.String()), statement: ending, problem: t.refOf(id), withhold: withhold}
+	resolution := change{Alert: a.resolvedAs(ending.String()), statement: ending, problem: t.refOf(id), withhold: withhold}
 	resolution.isPrecaution = isPrecaution
 	r.changes = append(r.changes, resolution)
 }

@@ -9,7 +9,6 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status/assess"
-	"luavs/luaapi/bind/args"
 )
 
 // allPolicies is the value of the Lua field "services" that covers the virtual servers of every policy.
@@ -24,54 +23,38 @@ const (
 	plannedFailover problem.Name = "planned-failover"
 )
 
-// A coverage says which problems a notifier reports.
-type coverage struct {
-	// services is the Lua field "services". If it is empty, all virtual servers of the policy are covered.
-	services []string
+// A Coverage says which problems a notifier reports.
+type Coverage struct {
+	// Services is the Lua field "services". If it is empty, all virtual servers of the policy are covered.
+	Services []string
+
+	// OnlyCritical and Ignored are the Lua fields "min_severity" and "ignore".
+	OnlyCritical bool
+	Ignored      []problem.Name
+
+	// Grace is how long a server that was added or resumed may be down before it is reported.
+	Grace time.Duration
 
 	// names has both the name and the key of each covered virtual server of the policy. [Notifier.Watch] fills it in.
 	names map[string]bool
 
-	// lacksServices is true if the Lua field "services" is omitted, and isGlobal if the notifier covers all
-	// policies for that reason.
-	lacksServices, isGlobal bool
-
-	onlyCritical bool
-	ignored      []problem.Name
-
-	// grace is how long a server that was added or resumed may be down before it is reported.
-	grace time.Duration
+	// isGlobal is set by [Notifier.CoverAllPolicies].
+	isGlobal bool
 }
 
-func readCoverage(f *args.Fields) coverage {
-	c := coverage{services: f.Strings("services"), grace: f.Duration("grace", defaultGrace, 0)}
-	c.lacksServices = !f.Has("services")
-	minSeverity := f.Enum("min_severity", string(warning), string(warning), string(critical))
-	c.onlyCritical = severity(minSeverity) == critical
-
-	known := append(problemNames(), string(belowQuorum), string(plannedFailover))
-	for _, name := range f.Strings("ignore") {
-		if !slices.Contains(known, name) {
-			hint := args.Hint(name, known)
-			f.Mistake("ignore", "no problem has the name %q%s; docs/reference/problems.md lists them", name, hint)
-		}
-		c.ignored = append(c.ignored, problem.Name(name))
-	}
-	return c
-}
-
-func problemNames() (all []string) {
+// IgnorableNames returns the names that [Coverage.Ignored] may have.
+func IgnorableNames() (all []string) {
 	for _, kind := range problem.Kinds() {
 		all = append(all, string(kind.Name))
 	}
 	for _, name := range problem.FindingNames() {
 		all = append(all, string(name))
 	}
-	return all
+	return append(all, string(belowQuorum), string(plannedFailover))
 }
 
-func (c *coverage) coversAllPolicies() bool {
-	return c.isGlobal || slices.Contains(c.services, allPolicies)
+func (c *Coverage) coversAllPolicies() bool {
+	return c.isGlobal || slices.Contains(c.Services, allPolicies)
 }
 
 // Watch binds the notifier to the virtual servers that its policy declares; it starts nothing. The notifier covers
@@ -80,11 +63,11 @@ func (c *coverage) coversAllPolicies() bool {
 func (n *Notifier) Watch(declared []model.Service) error {
 	c := &n.coverage
 	c.names = map[string]bool{}
-	unknown := slices.DeleteFunc(slices.Clone(c.services), func(name string) bool { return name == allPolicies })
+	unknown := slices.DeleteFunc(slices.Clone(c.Services), func(name string) bool { return name == allPolicies })
 	for _, service := range declared {
 		subject := history.Subject{Service: service.Spec.ServiceKey.String(), Name: service.Name}
 		unknown = slices.DeleteFunc(unknown, subject.IsService)
-		isCovered := len(c.services) == 0 || slices.ContainsFunc(c.services, subject.IsService)
+		isCovered := len(c.Services) == 0 || slices.ContainsFunc(c.Services, subject.IsService)
 		if isCovered {
 			c.names[subject.Name] = true
 			c.names[subject.Service] = true
@@ -97,20 +80,13 @@ func (n *Notifier) Watch(declared []model.Service) error {
 	return nil
 }
 
-// DefaultToAllPolicies makes the notifier cover all policies, unless it has the Lua field "services".
-func (n *Notifier) DefaultToAllPolicies() {
-	n.coverage.isGlobal = n.coverage.lacksServices
-}
-
-// HasEmptyServices reports whether the Lua field "services" is an empty list.
-func (n *Notifier) HasEmptyServices() bool {
-	return !n.coverage.lacksServices && len(n.coverage.services) == 0
-}
+// CoverAllPolicies makes the notifier report the problems of every policy. It must precede the first [Notifier.Run].
+func (n *Notifier) CoverAllPolicies() { n.coverage.isGlobal = true }
 
 // covered returns the problems that a notifier in the given policy reports. Problems with the same key are merged into
 // one, which lists the covered virtual servers of all of them. That happens to findings (the problems that "luavs
 // doctor" detects) of one kind.
-func (c *coverage) covered(all []problem.Problem, policy string) []problem.Problem {
+func (c *Coverage) covered(all []problem.Problem, policy string) []problem.Problem {
 	var covered []problem.Problem
 	indexOf := map[problem.Key]int{}
 	for _, p := range all {
@@ -137,16 +113,16 @@ func sortedUnion(a, b []string) []string {
 }
 
 // wants reports whether a problem passes the Lua fields "ignore" and "min_severity".
-func (c *coverage) wants(p problem.Problem) bool {
-	isSevereEnough := p.Severity == problem.Critical || !c.onlyCritical
+func (c *Coverage) wants(p problem.Problem) bool {
+	isSevereEnough := p.Severity == problem.Critical || !c.OnlyCritical
 	return isSevereEnough && !c.ignores(p.Name)
 }
 
-func (c *coverage) ignores(name problem.Name) bool { return slices.Contains(c.ignored, name) }
+func (c *Coverage) ignores(name problem.Name) bool { return slices.Contains(c.Ignored, name) }
 
 // hasSubject reports whether a problem is about something that a notifier in the given policy covers. Every notifier
 // covers the director itself, and its own policy as a whole.
-func (c *coverage) hasSubject(p problem.Problem, policy string) bool {
+func (c *Coverage) hasSubject(p problem.Problem, policy string) bool {
 	if c.coversAllPolicies() {
 		return true
 	}
@@ -155,22 +131,22 @@ func (c *coverage) hasSubject(p problem.Problem, policy string) bool {
 		affectsCovered := slices.ContainsFunc(p.Services, func(name string) bool { return c.names[name] })
 		return len(p.Services) == 0 || affectsCovered
 	}
-	coversService := p.Service == "" || len(c.services) == 0 || c.names[p.Service]
+	coversService := p.Service == "" || len(c.Services) == 0 || c.names[p.Service]
 	return p.Policy == policy && coversService
 }
 
-func (c *coverage) excludesService(name string) bool { return !c.names[name] && !c.coversAllPolicies() }
+func (c *Coverage) excludesService(name string) bool { return !c.names[name] && !c.coversAllPolicies() }
 
 // problemList returns the problems of the director, or nil if they are not known yet. The daemon includes its findings
-// in that list. A program that embeds the engine supplies them through the host instead, so they are added here.
+// in that list. A program that embeds the engine supplies them through the [Env] instead, so they are added here.
 func (n *Notifier) problemList() *model.ProblemList {
 	// A reload disconnects the old version from the engine, although it may still be delivering.
-	list := n.newest.Load().host.Handle.Problems()
-	if list == nil || n.host.Diagnosis == nil {
+	list := n.newest.Load().env.Handle.Problems()
+	if list == nil || n.env.Diagnosis == nil {
 		return list
 	}
 
-	diagnosis := n.host.Diagnosis()
+	diagnosis := n.env.Diagnosis()
 	extended := *list
 	extended.Director = diagnosis.Director
 	extended.Diagnosed = diagnosis.Complete

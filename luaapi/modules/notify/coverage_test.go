@@ -91,7 +91,7 @@ func TestWhichFindingsAreReported(t *testing.T) {
 		finding := status.Finding{Name: "no-route", Severity: severity}
 		diagnosis := status.Diagnosis{Complete: true, Findings: []status.Finding{finding}}
 		return func(r *rig) {
-			r.bench.Host.Diagnosis = func() status.Diagnosis { return diagnosis }
+			r.notifier.env.Diagnosis = func() status.Diagnosis { return diagnosis }
 		}
 	}
 	runScenarios(t, []scenario{

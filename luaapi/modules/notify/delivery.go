@@ -62,21 +62,21 @@ type delivery struct {
 func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	d := &delivery{notifier: n, report: r, stoppedEarly: n.retries.isWaiting(), withheldKeys: map[string]bool{}}
 	n.refreshed = n.refreshed.only(r.changes)
-	d.changes = d.inSendingOrder(n.refreshed.remaining(r.changes, n.refreshInterval))
+	d.changes = d.inSendingOrder(n.refreshed.remaining(r.changes, n.settings.RefreshInterval))
 	d.settled = map[changeID]bool{}
 	d.skipped = map[changeID]bool{}
 	for _, c := range d.changes {
-		d.settled[c.id()] = c.Kind == kindResolved && !n.sendsResolved
+		d.settled[c.id()] = c.Kind == kindResolved && !n.settings.SendsResolved
 	}
 	changes := d.unsettled()
 	n.rejections.keepOnly(changes)
 	n.refusals = n.refusals.only(changes)
 	n.overloads = n.overloads.only(changes)
 
-	batchSize := cmp.Or(n.batchSize, max(1, len(changes)))
+	batchSize := cmp.Or(n.settings.BatchSize, max(1, len(changes)))
 	// Probes will probably be rejected again, so they go last, and in messages of their own.
 	probes, others := n.rejections.splitProbes(changes)
-	if n.batchSize == 1 {
+	if n.settings.BatchSize == 1 {
 		d.sendSingly(ctx, others)
 	} else {
 		for batch := range slices.Chunk(others, batchSize) {
@@ -272,10 +272,10 @@ func (d *delivery) sendOnce(ctx context.Context, changes []change) error {
 	}
 	d.admitsNews = false
 	continues := false
-	if n.batchSize == 1 && mayBeRefusal(err) {
+	if n.settings.BatchSize == 1 && mayBeRefusal(err) {
 		continues = d.noteRefusal(changes[0], err)
 	}
-	if n.batchSize == 1 && isTransient(err) {
+	if n.settings.BatchSize == 1 && isTransient(err) {
 		n.overloads[changes[0].id()] = time.Now()
 	}
 	if continues {
@@ -288,8 +288,8 @@ func (d *delivery) sendOnce(ctx context.Context, changes []change) error {
 
 // notificationFor returns the message for some changes. A notifier with batches lists each alert, because its receiver
 // tracks them one by one. Any other sends a summary for people to read.
-func (d *delivery) notificationFor(changes []change) notification {
-	if d.notifier.batchSize > 0 {
+func (d *delivery) notificationFor(changes []change) Notification {
+	if d.notifier.settings.BatchSize > 0 {
 		return notificationOf(alertsOf(changes)...)
 	}
 	return d.report.summaryNotification(changes)
@@ -305,7 +305,7 @@ func (d *delivery) sendShortened(ctx context.Context, c change, rejection error)
 
 	err := d.sendOnce(ctx, []change{short})
 	if err == nil {
-		log := d.notifier.host.Log()
+		log := d.notifier.env.Log()
 		log.Warn("notification rejected; sent it shortened", "in", d.notifier.String(),
 			"text", c.Summary, "err", rejection)
 		return
@@ -330,7 +330,7 @@ func (d *delivery) reject(c change, err error) {
 	}
 
 	if attempts == maxAttempts {
-		log := d.notifier.host.Log()
+		log := d.notifier.env.Log()
 		if rejections.isProbe(c) {
 			log = log.With("retry", "until the problem ends")
 		}

@@ -10,8 +10,8 @@ import (
 )
 
 // rejectIf makes the receiver reject the content of some messages, and accept the others.
-func (r *rig) rejectIf(isRejected func(notification) bool) {
-	r.respond = func(_ context.Context, m notification) error {
+func (r *rig) rejectIf(isRejected func(Notification) bool) {
+	r.respond = func(_ context.Context, m Notification) error {
 		if isRejected(m) {
 			return errBadRequest
 		}
@@ -21,7 +21,7 @@ func (r *rig) rejectIf(isRejected func(notification) bool) {
 
 // rejectText makes the receiver reject each message that contains some text.
 func (r *rig) rejectText(text string) {
-	r.rejectIf(func(m notification) bool { return strings.Contains(m.Text, text) })
+	r.rejectIf(func(m Notification) bool { return strings.Contains(m.Text, text) })
 }
 
 // withEvidence returns a copy of a problem with other evidence.
@@ -49,7 +49,7 @@ func TestARejectedMessageDelaysNothingElse(t *testing.T) {
 			rule:   "a message that is too long is sent in halves",
 			fields: "batch = 10",
 			script: func(r *rig) {
-				r.rejectIf(func(m notification) bool { return len(m.Alerts) > 2 })
+				r.rejectIf(func(m Notification) bool { return len(m.Alerts) > 2 })
 				r.bench.Must(r.t, `note "a"; note "b"; note "c"; note "d"`)
 			},
 			want: []string{"10s a | b | c | d FAILED", "10s a | b", "10s c | d"},
@@ -74,7 +74,7 @@ func TestARejectedMessageDelaysNothingElse(t *testing.T) {
 				r.transcript = nil
 
 				r.notifier.Add("harmless")
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					r.failWith(errUnreachable)
 					return errBadRequest
 				}
@@ -112,7 +112,7 @@ func TestADroppedNoteIsLoggedAndCountsAsAFailureUntilTheNextDelivery(t *testing.
 
 				// The other alerts arrive immediately.
 				r.runUntil(15 * time.Second)
-				var alerts []alert
+				var alerts []Alert
 				for _, m := range r.accepted {
 					alerts = append(alerts, m.Alerts...)
 				}

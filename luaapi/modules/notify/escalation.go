@@ -56,7 +56,7 @@ func likelyEscalations(covered []problem.Problem, urgentAge time.Duration) (all 
 
 // withoutIgnoredQuorums returns the list as a notifier sees it that ignores [belowQuorum]: service-affected then begins
 // and ends with the failure of the clients. For any other notifier, it returns the list itself.
-func (c *coverage) withoutIgnoredQuorums(list *model.ProblemList) *model.ProblemList {
+func (c *Coverage) withoutIgnoredQuorums(list *model.ProblemList) *model.ProblemList {
 	if !c.ignores(belowQuorum) {
 		return list
 	}

@@ -21,7 +21,7 @@ func stages(letters string) func(*rig) {
 				r.setOpen(worsened(lostQuorum))
 			case 'x':
 				r.setOpen(worsened(lostQuorum))
-				r.runUntil(time.Since(r.start) + defaultGather/2)
+				r.runUntil(time.Since(r.start) + DefaultGather/2)
 				r.setOpen(lostQuorum)
 			case 'r':
 				r.reload()
@@ -53,7 +53,7 @@ func TestALostQuorumAndFailingClientsAreSeparateNews(t *testing.T) {
 			script: func(r *rig) {
 				lostQuorum := quorumLost()
 				r.setOpen(lostQuorum)
-				r.runUntil(defaultGather / 2)
+				r.runUntil(DefaultGather / 2)
 				r.setOpen(worsened(lostQuorum))
 			},
 			want: []string{"7.5s " + shopFails + " (tcp 10.0.0.1:80, since TIME): all down"},

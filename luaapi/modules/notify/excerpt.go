@@ -23,10 +23,10 @@ const (
 // longWord matches a word that is long enough to be a token or a key.
 var longWord = regexp.MustCompile(`[\w+=-]{20,}`)
 
-// excerpt formats a receiver's explanation for the end of an error message: a colon, and the start of the text on one
+// Excerpt formats a receiver's explanation for the end of an error message: a colon, and the start of the text on one
 // line. The result is empty if the text is blank. Receivers often quote the request, so excerpt redacts the given
 // secrets and anything that looks like a token.
-func excerpt(text string, secrets ...string) string {
+func Excerpt(text string, secrets ...string) string {
 	text = text[:min(len(text), maxErrorBody)]
 	for _, secret := range secrets {
 		if len(secret) >= minSecretLength {

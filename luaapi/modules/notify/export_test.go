@@ -12,4 +12,4 @@ var (
 )
 
 // UseVIPs replaces the state of the director's VIPs, because a simulated director is always the VRRP master.
-func (n *Notifier) UseVIPs(vips func() []vrrp.Status) { n.host.VIPs = vips }
+func (n *Notifier) UseVIPs(vips func() []vrrp.Status) { n.env.VIPs = vips }

@@ -14,14 +14,14 @@ import (
 // become ineligible for it. A director that becomes a backup sends nothing, because the new master reports the
 // failover. NoteFailover does not block.
 func (n *Notifier) NoteFailover(c vrrp.Change) {
-	isCovered := c.Policy == n.host.Name || n.coverage.coversAllPolicies()
+	isCovered := c.Policy == n.env.Policy || n.coverage.coversAllPolicies()
 	hasTakenOver := c.Kind == history.Master && !c.IsReturn
 	isNoteworthy := hasTakenOver || c.Kind == history.Unfit
 	isIgnored := c.IsPlanned && n.coverage.ignores(plannedFailover)
 	if !isCovered || !isNoteworthy || isIgnored {
 		return
 	}
-	note := checks.Printable(n.failoverText(c), maxSummary)
+	note := checks.Printable(n.failoverText(c), MaxSummary)
 	n.Add(note)
 	if c.Kind == history.Unfit {
 		n.mu.Lock()
@@ -40,10 +40,10 @@ func (n *Notifier) failoverText(c vrrp.Change) string {
 		return fmt.Sprintf("%s is ineligible: %s", c.Of, reason)
 	}
 	text := fmt.Sprintf("%s is master: %s", c.Of, reason)
-	if n.host.Candidate.Group == nil {
+	if n.env.Candidate.Group == nil {
 		return text
 	}
-	return text + causesAtPeers(n.host.Candidate.Group.Status())
+	return text + causesAtPeers(n.env.Candidate.Group.Status())
 }
 
 // causesAtPeers returns a clause for each peer that has said why it cannot hold the VIPs. The status may be nil.
@@ -64,7 +64,7 @@ func causesAtPeers(s *cluster.Status) (clauses string) {
 
 // peerNames returns those of the last survey. It takes no lock, so a watcher of the VIPs may call it.
 func (n *Notifier) peerNames() model.PeerNames {
-	list := n.host.Handle.Problems()
+	list := n.env.Handle.Problems()
 	if list == nil {
 		return nil
 	}

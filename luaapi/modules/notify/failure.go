@@ -11,7 +11,6 @@ import (
 
 	"luavs/internal/feed"
 	"luavs/internal/textfmt"
-	"luavs/luaapi/lua/vm"
 )
 
 const (
@@ -77,7 +76,7 @@ func (b *backoff) isWaiting() bool { return time.Now().Before(b.nextAttempt) }
 type statusError struct {
 	status int
 
-	// excerpt is the start of the body, as the function [excerpt] formats it.
+	// excerpt is the start of the body, as the function [Excerpt] formats it.
 	excerpt string
 
 	// retryAfter is the delay that the Retry-After header asks for, or zero.
@@ -90,6 +89,13 @@ func (e *statusError) Error() string {
 		return fmt.Sprintf("status %d: the URL redirects; use the final URL", e.status)
 	}
 	return fmt.Sprintf("status %d%s", e.status, e.excerpt)
+}
+
+// ResponseError returns the error for an unsuccessful HTTP response that a [Function] has got from a URL. The notifier
+// then treats it as it would that of a [Webhook].
+func ResponseError(url string, status int, body string, header func(name string) string) error {
+	excerpt := Excerpt(body, urlSecrets(url)...)
+	return &statusError{status: status, excerpt: excerpt, retryAfter: retryAfterOf(url, header)}
 }
 
 // errMailRejected marks the error for a mail that the server has read and then refused permanently.
@@ -132,23 +138,27 @@ func mayHaveArrived(err error) bool {
 	return !isUnsent(err) && !isMailReply && !isRefusal
 }
 
-// A functionError is the failure of the function of notify.call, or of the body function of a webhook.
-type functionError struct{ error }
+// A FunctionError is the failure of a [Function], or of the function that makes the body for a [Webhook].
+type FunctionError struct{ Err error }
 
-func (e functionError) Unwrap() error { return e.error }
+func (e FunctionError) Error() string { return e.Err.Error() }
+
+func (e FunctionError) Unwrap() error { return e.Err }
 
 // mayBeUnknownIncident reports whether a resolution may have failed because its receiver has no such incident.
 func mayBeUnknownIncident(err error) bool {
 	if response, ok := errors.AsType[*statusError](err); ok {
 		return response.status == http.StatusNotFound
 	}
-	_, isFunction := errors.AsType[functionError](err)
+	_, isFunction := errors.AsType[FunctionError](err)
 	return isFunction && !policyWasReplaced(err)
 }
 
-func policyWasReplaced(err error) bool {
-	return errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed)
-}
+// ErrCanceled says that a round or a message was interrupted because its policy was replaced or stopped. That is no
+// failure of the receiver.
+var ErrCanceled = errors.New("canceled")
+
+func policyWasReplaced(err error) bool { return errors.Is(err, ErrCanceled) }
 
 // isTransient reports whether a receiver has responded that it is overloaded or broken for now.
 func isTransient(err error) bool {

@@ -76,7 +76,7 @@ func TestAFailedMessageIsRetried(t *testing.T) {
 			rule:   "a batch that has arrived is not repeated",
 			fields: "batch = 1",
 			script: func(r *rig) {
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					r.failWith(errUnreachable)
 					return nil
 				}

@@ -12,9 +12,6 @@ import (
 	"luavs/ipvs"
 )
 
-// defaultGrace is how long a server that was added or resumed may take to start. Remedies have the same default.
-const defaultGrace = time.Minute
-
 // confirmTimeout limits how long one run waits for a busy engine, because all other problems wait too. The remaining
 // servers are then reported by their last results.
 const confirmTimeout = 5 * time.Second
@@ -41,7 +38,7 @@ func (n *Notifier) withoutStarting(ctx context.Context, list *model.ProblemList)
 		case !isStarting:
 		case n.coverage.isInGrace(startup):
 			undecided[key] = true
-		case n.coverage.wants(p) && n.coverage.hasSubject(p, n.host.Name):
+		case n.coverage.wants(p) && n.coverage.hasSubject(p, n.env.Policy):
 			lateStarts[key] = n.confirm(ctx, p, n.lateStarts[key])
 			if !lateStarts[key].isConfirmed {
 				undecided[key] = true
@@ -61,13 +58,13 @@ func (n *Notifier) confirm(ctx context.Context, p problem.Problem, late lateStar
 	service, _ := ipvs.ParseServiceKey(p.Service)
 	addr, _ := netip.ParseAddrPort(p.Addr)
 	late.noticed = cmp.Or(late.noticed, time.Now())
-	isFailing := n.newest.Load().host.Handle.ConfirmFailure(ctx, service, addr, late.noticed)
+	isFailing := n.newest.Load().env.Handle.ConfirmFailure(ctx, service, addr, late.noticed)
 	late.isConfirmed = isFailing || errors.Is(ctx.Err(), context.DeadlineExceeded)
 	return late
 }
 
 // isInGrace reports whether a server still has time to start. That time is granted by the notifier's field grace, or by
 // the rolling restart that has resumed the server.
-func (c *coverage) isInGrace(s model.Startup) bool {
-	return time.Since(s.Since) < c.grace || time.Now().Before(s.Awaited)
+func (c *Coverage) isInGrace(s model.Startup) bool {
+	return time.Since(s.Since) < c.Grace || time.Now().Before(s.Awaited)
 }

@@ -10,7 +10,6 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/ipvs"
-	"luavs/luaapi/bind/host"
 )
 
 // A busyEngine needs a minute to confirm each failure.
@@ -29,9 +28,9 @@ func (busyEngine) Repaired(context.Context, ipvs.ServiceKey, netip.AddrPort, tim
 
 func TestABusyEngineDoesNotHoldUpAReport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &Notifier{host: &host.Host{Handle: &model.Handle{}}}
+		n := &Notifier{env: Env{Handle: &model.Handle{}}}
 		n.lineage = newLineage(n)
-		n.host.Handle.To.Store(new(model.Controller(busyEngine{})))
+		n.env.Handle.To.Store(new(model.Controller(busyEngine{})))
 		list := &model.ProblemList{Startups: map[problem.Key]model.Startup{}}
 		for _, addr := range []string{"192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"} {
 			down := problem.Problem{Name: problem.ServerDown, Addr: addr}

@@ -129,7 +129,7 @@ type pager struct {
 }
 
 // take handles a message, and returns the response with its delay.
-func (p *pager) take(m notification) (time.Duration, error) {
+func (p *pager) take(m Notification) (time.Duration, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.behaviour == refuses {
@@ -187,7 +187,7 @@ func (p *process) runVersion() {
 	})
 }
 
-func (p *process) send(ctx context.Context, m notification) error {
+func (p *process) send(ctx context.Context, m Notification) error {
 	delay, err := p.pager.take(m)
 	select {
 	case <-time.After(delay):

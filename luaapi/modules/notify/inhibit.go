@@ -22,13 +22,13 @@ type inhibited map[problem.Key]time.Time
 // withoutInhibited returns a list in which two kinds of problem are undecided: that this director is ineligible in an
 // outage that leaves no director eligible, and that commands do not reach a director that is gone.
 func (n *Notifier) withoutInhibited(list *model.ProblemList) *model.ProblemList {
-	if n.host.VIPs == nil {
+	if n.env.VIPs == nil {
 		return list
 	}
 	if n.inhibited == nil {
 		n.inhibited = inhibited{}
 	}
-	for _, vip := range n.host.VIPs() {
+	for _, vip := range n.env.VIPs() {
 		if isUnfitEverywhere(vip) && n.coversOutage(list, vip) {
 			n.inhibited[problem.Key{Name: problem.VIPUnfit, Owner: vip.String()}] = time.Now()
 			n.retractUnfitNote(vip.String())
@@ -60,7 +60,7 @@ func (n *Notifier) coversOutage(list *model.ProblemList, vip vrrp.Status) bool {
 		isUnserved := p.Name == problem.VIPUnserved && p.VIP == vip.String()
 		return p.Name == problem.ServiceAffected || isUnserved
 	}
-	return slices.ContainsFunc(n.coverage.covered(list.Open, n.host.Name), isAffected)
+	return slices.ContainsFunc(n.coverage.covered(list.Open, n.env.Policy), isAffected)
 }
 
 // addMissingPeers inhibits the problem of an unreachable peer if VRRP has lost that director too. Peers may have other

@@ -102,7 +102,7 @@ func (n *Notifier) followJointProblems(list *model.ProblemList) {
 	n.peers.states.publish(state)
 
 	before := *joint
-	joint.updateWaiting(view, n.gatherPeriod)
+	joint.updateWaiting(view, n.settings.GatherPeriod)
 	joint.updateHeld(view, state.Joint)
 	if !maps.Equal(before.overdue, joint.overdue) || !maps.Equal(before.held, joint.held) {
 		n.startGathering()
@@ -116,7 +116,7 @@ func (n *Notifier) jointViewOf(list *model.ProblemList) *jointView {
 		undecided: map[problemID]bool{}, successes: map[problemID]time.Time{}, isComplete: list.Complete,
 		alerts: n.peers.log.commonAlertsIn(n.peers.file), reportsFor: resp.reportsFor,
 	}
-	for _, p := range n.coverage.covered(list.Open, n.host.Name) {
+	for _, p := range n.coverage.covered(list.Open, n.env.Policy) {
 		if resp.isJoint(p) {
 			id := commonID(p.Key(), list.Policies)
 			v.open[id], v.inCharge[id] = p, resp.reportsFor(resp.electionFor(p).Election)
@@ -218,7 +218,7 @@ func jointDelayOf(p problem.Problem, gatherPeriod time.Duration) time.Duration {
 	if p.Severity == problem.Critical {
 		return criticalJointDelay
 	}
-	return jointDelay - min(gatherPeriod, defaultGather)
+	return jointDelay - min(gatherPeriod, DefaultGather)
 }
 
 // updateHeld finds the alerts that some director keeps open. One that is gone does so only with a problem that was open,

@@ -37,7 +37,7 @@ func (r *rig) runsOnce(lastSuccess time.Time) {
 // covers both. A job fails in the files of the given sites.
 func (s *site) failInFiles(sites ...string) {
 	for _, r := range s.lb {
-		r.notifier.coverage.services = []string{allPolicies}
+		r.notifier.coverage.Services = []string{allPolicies}
 		r.editList(func(list *model.ProblemList) {
 			pathOf := func(site string) string { return filepath.Join("/etc", list.Director, site, "policy.lua") }
 			list.Policies = map[string]bool{pathOf("shop"): true, pathOf("blog"): true}
@@ -51,7 +51,7 @@ func (s *site) failInFiles(sites ...string) {
 	}
 }
 
-func (s *site) wantSameKey(a, b []alert) {
+func (s *site) wantSameKey(a, b []Alert) {
 	s.t.Helper()
 	if a[0].Key != b[0].Key {
 		s.t.Errorf("got the keys %s and %s, want the same", a[0].Key, b[0].Key)
@@ -79,7 +79,7 @@ var jointScripts = map[string]func(*site){
 		s.expect(atLength, "lb2 resolved source-failed")
 	},
 	"a short gather period does not shorten that minute": func(s *site) {
-		s.lb[1].notifier.gatherPeriod = time.Second
+		s.lb[1].notifier.settings.GatherPeriod = time.Second
 		s.lb[1].setOpen(sourceFailed())
 		s.expect(55 * time.Second)
 		s.expect(10*time.Second, "lb2 problem source-failed")
@@ -88,7 +88,7 @@ var jointScripts = map[string]func(*site){
 		s.lb[1].setOpen(splitBrain())
 		s.expect(15 * time.Second)
 		s.lb[1].hotReload()
-		s.expect(defaultGather, "lb2 problem split-brain")
+		s.expect(DefaultGather, "lb2 problem split-brain")
 	},
 	"the wait of the backup goes on while its problem comes and goes": func(s *site) {
 		p := sourceFailed()
@@ -97,7 +97,7 @@ var jointScripts = map[string]func(*site){
 		s.lb[1].editList(func(list *model.ProblemList) {
 			list.Open, list.Undecided = nil, map[problem.Key]bool{p.Key(): true}
 		})
-		s.expect(defaultGather)
+		s.expect(DefaultGather)
 		s.lb[1].setOpen(sourceFailed())
 		s.expect(promptly, "lb2 problem source-failed")
 	},
@@ -137,7 +137,7 @@ var jointScripts = map[string]func(*site){
 		s.losePower()
 		s.expect(atLength)
 		s.lb[1].endProblems()
-		s.expect(defaultGather / 2)
+		s.expect(DefaultGather / 2)
 		s.lb[1].reload()
 		s.expect(promptly, "lb2 resolved source-failed")
 	},
@@ -214,12 +214,12 @@ var jointScripts = map[string]func(*site){
 		s.expect(promptly, "lb1 problem check-broken", "lb2 problem check-broken")
 	},
 	"alerts that an earlier release has opened are resolved with their keys, and not repeated": func(s *site) {
-		p, keys := sourceFailed(), []alert{}
+		p, keys := sourceFailed(), []Alert{}
 		for _, r := range s.lb {
 			n, director := r.notifier, r.Problems().Director
 			earlier := n.ownOrigin().alertFor(p)
 			keys = append(keys, earlier)
-			wantError(s.t, n.saveProblems(n.ownProblemsKey(director), problemSet{idOf(p.Key()): {alert: earlier}}), "")
+			wantError(s.t, n.saveProblems(n.ownProblemsKey(director), problemSet{idOf(p.Key()): {Alert: earlier}}), "")
 			r.setOpen(p)
 			r.reload()
 		}

@@ -75,7 +75,7 @@ func (n *Notifier) loadLastFailure() string {
 
 // setLastFailure saves the reason of the last failure. An empty reason clears it.
 func (n *Notifier) setLastFailure(reason string) error {
-	reason = checks.Printable(reason, maxSummary)
+	reason = checks.Printable(reason, MaxSummary)
 	if reason == n.loadLastFailure() {
 		return nil
 	}

@@ -19,10 +19,10 @@ type lineage struct {
 	// turn is full during a run. It guards the fields below.
 	turn chan struct{}
 
-	// lastSettings has the settings of the version that has run last.
+	// lastSettings is the [Settings.Hash] of the version that has run last.
 	lastSettings identity.CodeHash
 
-	// pausedUntil is when minInterval has passed since the last delivered message.
+	// pausedUntil is when [Settings.MinInterval] has passed since the last delivered message.
 	pausedUntil time.Time
 
 	// lastSeenPaused is the last run during an operator's pause, and holdsNews the result of [Notifier.followPause].
@@ -90,7 +90,7 @@ func (n *Notifier) TakeOver(previous *Notifier) {
 }
 
 // wasEdited reports whether a version with other settings has replaced this one.
-func (n *Notifier) wasEdited() bool { return n.newest.Load().settings != n.settings }
+func (n *Notifier) wasEdited() bool { return n.newest.Load().settings.Hash != n.settings.Hash }
 
 // awaitTurn waits until no other version runs. Unless it returns false, the caller must call [lineage.endTurn].
 func (n *Notifier) awaitTurn(ctx context.Context) bool {
@@ -103,9 +103,9 @@ func (n *Notifier) awaitTurn(ctx context.Context) bool {
 		n.endTurn()
 		return false
 	}
-	if n.settings != n.lastSettings {
+	if n.settings.Hash != n.lastSettings {
 		// Retry-After was the response to other settings, such as a wrong token.
-		n.lastSettings = n.settings
+		n.lastSettings = n.settings.Hash
 		n.retries.notBefore = time.Time{}
 		// The receiver has even the refreshed alerts with the former settings.
 		n.refreshed = nil
@@ -114,7 +114,7 @@ func (n *Notifier) awaitTurn(ctx context.Context) bool {
 		// The edit may have corrected the notifier, or shortened its pause.
 		n.hasRun = true
 		n.retries.expedite()
-		n.pausedUntil = time.Now().Add(min(time.Until(n.pausedUntil), n.minInterval))
+		n.pausedUntil = time.Now().Add(min(time.Until(n.pausedUntil), n.settings.MinInterval))
 		n.restoreRefresh()
 	}
 	return true

@@ -65,7 +65,7 @@ func TestWhatAReloadKeeps(t *testing.T) {
 			rule: "a delivery that outlasts its version does not erase the notes of the next",
 			script: func(r *rig) {
 				r.notifier.Add("one")
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					r.acceptAll()
 					r.hotReload()
 					r.notifier.Add("two")

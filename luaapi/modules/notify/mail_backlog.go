@@ -63,7 +63,7 @@ type backlog struct {
 
 // send delivers a message to each recipient, or keeps it for those that cannot get it now. If it returns an error, it
 // has neither delivered nor kept anything, so the notifier can retry the whole message.
-func (b *backlog) send(ctx context.Context, m notification) error {
+func (b *backlog) send(ctx context.Context, m Notification) error {
 	// A mail client shows only the start of a subject, so the short form is used. The text has the details.
 	m.Subject = cmp.Or(m.headline, m.Subject)
 	if m.Kind == kindTest {

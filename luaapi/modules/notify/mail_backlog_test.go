@@ -54,7 +54,7 @@ func (r *mailRig) reload() {
 	r.notifier.retryDeferred = b.retry
 }
 
-// sendTo returns what [mailer.send] would.
+// sendTo returns what [Mail.send] would.
 func (r *mailRig) sendTo(_ context.Context, recipients []string, m Message) error {
 	if len(recipients) == 0 {
 		r.t.Error("got a mail without recipients, want no session for it")

@@ -32,8 +32,8 @@ type limitedConn struct {
 func (c limitedConn) Read(b []byte) (int, error) { return c.limited.Read(b) }
 
 // send delivers one mail over a new connection.
-func (m *mailer) send(ctx context.Context, message Message) error {
-	conn, err := dns.Dialer{}.DialContext(ctx, "tcp", m.server)
+func (m *Mail) send(ctx context.Context, message Message) error {
+	conn, err := dns.Dialer{}.DialContext(ctx, "tcp", m.Server)
 	if err != nil {
 		return unsentError{err}
 	}
@@ -52,22 +52,22 @@ func (m *mailer) send(ctx context.Context, message Message) error {
 }
 
 // openSession greets the server, starts TLS and logs in. The host is the name of this director.
-func (m *mailer) openSession(conn net.Conn, host string) (*smtp.Client, error) {
-	if m.secure == implicitTLS {
-		conn = tls.Client(conn, m.tls.Config())
+func (m *Mail) openSession(conn net.Conn, host string) (*smtp.Client, error) {
+	if m.TLSMode == ImplicitTLS {
+		conn = tls.Client(conn, m.TLS.Config())
 	}
-	name, _, _ := net.SplitHostPort(m.server)
+	name, _, _ := net.SplitHostPort(m.Server)
 	c, err := smtp.NewClient(conn, name)
 	if err != nil {
 		return nil, err
 	}
 
-	helo := cmp.Or(m.helo, greetingName(host, conn.LocalAddr()))
+	helo := cmp.Or(m.Helo, greetingName(host, conn.LocalAddr()))
 	if err := c.Hello(helo); err != nil {
 		return nil, err
 	}
-	if m.secure == startTLS {
-		if err := c.StartTLS(m.tls.Config()); err != nil {
+	if m.TLSMode == StartTLS {
+		if err := c.StartTLS(m.TLS.Config()); err != nil {
 			return nil, explainStartTLS(err)
 		}
 	}
@@ -88,12 +88,12 @@ func explainStartTLS(err error) error {
 
 // login authenticates if a user or a password is set. It uses PLAIN, or LOGIN with a server that offers only that, as
 // Exchange does.
-func (m *mailer) login(c *smtp.Client, serverName string) error {
-	password, err := m.passwordFile.Or(m.password)
+func (m *Mail) login(c *smtp.Client, serverName string) error {
+	password, err := m.PasswordFile.Or(m.Password)
 	if err != nil {
 		return err
 	}
-	if m.user == "" && password == "" {
+	if m.User == "" && password == "" {
 		return nil
 	}
 
@@ -102,15 +102,15 @@ func (m *mailer) login(c *smtp.Client, serverName string) error {
 	_, list := c.Extension("AUTH")
 	offered := strings.Fields(strings.ToUpper(list))
 	if slices.Contains(offered, "LOGIN") && !slices.Contains(offered, "PLAIN") {
-		return c.Auth(smtp.LoginAuth(m.user, password, serverName, allowUnencrypted))
+		return c.Auth(smtp.LoginAuth(m.User, password, serverName, allowUnencrypted))
 	}
-	return c.Auth(smtp.PlainAuth("", m.user, password, serverName, allowUnencrypted))
+	return c.Auth(smtp.PlainAuth("", m.User, password, serverName, allowUnencrypted))
 }
 
 // deliver sends a mail to all recipients that the server accepts. If the server refuses some, the mail names them, and
 // the error is a [refusedError]. It does not use [gomail.Client.Send], which sends nothing if one address is refused.
-func (m *mailer) deliver(c *smtp.Client, message Message) error {
-	from := &mail.Address{Address: cmp.Or(m.from.Address, "luavs@"+mailDomain(message.Host))}
+func (m *Mail) deliver(c *smtp.Client, message Message) error {
+	from := &mail.Address{Address: cmp.Or(m.From.Address, "luavs@"+mailDomain(message.Host))}
 	if err := c.Mail(from.String()); err != nil {
 		return fmt.Errorf("from %s: %w", from.Address, err)
 	}
@@ -171,19 +171,19 @@ func mailDomain(host string) string {
 	return cmp.Or(strings.ReplaceAll(host, "_", "-"), "localhost")
 }
 
-func (m *mailer) recipients() (all []*mail.Address) {
-	for _, to := range m.to {
+func (m *Mail) recipients() (all []*mail.Address) {
+	for _, to := range m.To {
 		all = append(all, &mail.Address{Address: to})
 	}
 	return all
 }
 
-func (m *mailer) compose(from string, message Message) *gomail.Msg {
+func (m *Mail) compose(from string, message Message) *gomail.Msg {
 	subject := checks.OneLine("[" + message.Host + "] " + message.Subject)
 	body := fmt.Sprintf("%s\n\nSent by %s on %s.\n", message.Text, message.Policy, message.Host)
 
 	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	msg.FromMailAddress(&mail.Address{Name: cmp.Or(m.from.Name, "LuaVS"), Address: from})
+	msg.FromMailAddress(&mail.Address{Name: cmp.Or(m.From.Name, "LuaVS"), Address: from})
 	msg.ToMailAddress(m.recipients()...)
 	msg.Subject(checks.Printable(subject, maxMailSubject))
 	// This header suppresses automatic replies, such as out-of-office notices (RFC 3834).

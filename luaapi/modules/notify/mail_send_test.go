@@ -19,7 +19,7 @@ import (
 )
 
 // mustSend sends a mail, and ends the test if that fails.
-func mustSend(t *testing.T, m *mailer, message Message) {
+func mustSend(t *testing.T, m *Mail, message Message) {
 	t.Helper()
 	if err := m.send(t.Context(), message); err != nil {
 		t.Fatalf("got the error %q, want the mail to be sent", err)
@@ -128,7 +128,7 @@ func TestTheTextOfAMailArrivesUnchanged(t *testing.T) {
 func TestAMailReachesTheAcceptedRecipientsAndNamesTheOthers(t *testing.T) {
 	server := &smtpRelay{}
 	m := server.start(t)
-	m.to = []string{"gone@example.org", "busy@example.org", "ops@example.org"}
+	m.To = []string{"gone@example.org", "busy@example.org", "ops@example.org"}
 
 	err := m.send(t.Context(), Message{})
 
@@ -141,7 +141,7 @@ func TestAMailReachesTheAcceptedRecipientsAndNamesTheOthers(t *testing.T) {
 func TestNoMailIsSentIfAllRecipientsAreRefused(t *testing.T) {
 	server := &smtpRelay{}
 	m := server.start(t)
-	m.to = []string{"gone@example.org"}
+	m.To = []string{"gone@example.org"}
 
 	err := m.send(t.Context(), Message{})
 
@@ -174,8 +174,8 @@ func TestAMailerLogsInWithPlainUnlessOnlyLoginIsOffered(t *testing.T) {
 	for _, tt := range loginTests {
 		server := &smtpRelay{mechanisms: tt.mechanisms}
 		m := server.start(t)
-		m.user = "lb"
-		m.password = "s3cret"
+		m.User = "lb"
+		m.Password = "s3cret"
 
 		mustSend(t, m, Message{})
 
@@ -186,7 +186,7 @@ func TestAMailerLogsInWithPlainUnlessOnlyLoginIsOffered(t *testing.T) {
 func TestAPasswordIsNotSentToAnotherMachineWithoutTLS(t *testing.T) {
 	for _, tt := range loginTests {
 		// The mailer believes that it talks to another machine, but the session runs over a pipe.
-		m := &mailer{server: "mail.example.org:25", secure: noTLS, user: "lb", password: "s3cret"}
+		m := &Mail{Server: "mail.example.org:25", TLSMode: NoTLS, User: "lb", Password: "s3cret"}
 		server := &smtpRelay{mechanisms: tt.mechanisms}
 		clientEnd, serverEnd := net.Pipe()
 		go server.serve(serverEnd)
@@ -201,11 +201,11 @@ func TestAPasswordIsNotSentToAnotherMachineWithoutTLS(t *testing.T) {
 func TestAPasswordFileIsReadForEachMail(t *testing.T) {
 	server := &smtpRelay{}
 	m := server.start(t)
-	m.user = "lb"
-	m.passwordFile = credential.SecretFile{Path: filepath.Join(t.TempDir(), "password")}
+	m.User = "lb"
+	m.PasswordFile = credential.SecretFile{Path: filepath.Join(t.TempDir(), "password")}
 
 	for _, password := range []string{"first", "second"} {
-		checktest.Write(t, m.passwordFile.Path, []byte(password+"\n"))
+		checktest.Write(t, m.PasswordFile.Path, []byte(password+"\n"))
 
 		mustSend(t, m, Message{})
 
@@ -215,21 +215,21 @@ func TestAPasswordFileIsReadForEachMail(t *testing.T) {
 }
 
 // startTLSRelay starts a relay with a self-signed certificate, and returns it with a mailer that uses the given mode.
-func startTLSRelay(t *testing.T, mode tlsMode) (*smtpRelay, *mailer) {
+func startTLSRelay(t *testing.T, mode TLSMode) (*smtpRelay, *Mail) {
 	server := &smtpRelay{tlsConfig: &tls.Config{}}
 	// ServeTLS also puts the certificate into the configuration, so it is needed for STARTTLS too.
 	implicitAddr := checktest.ServeTLS(t, server.tlsConfig, func(c *tls.Conn) { server.serve(c) })
 
 	m := mailerFor(implicitAddr)
-	if mode == startTLS {
+	if mode == StartTLS {
 		m = server.start(t)
 	}
-	m.secure = mode
+	m.TLSMode = mode
 	return server, m
 }
 
 func TestMailIsSentOverTLS(t *testing.T) {
-	for _, mode := range []tlsMode{implicitTLS, startTLS} {
+	for _, mode := range []TLSMode{ImplicitTLS, StartTLS} {
 		t.Run(string(mode), func(t *testing.T) {
 			server, m := startTLSRelay(t, mode)
 
@@ -241,15 +241,15 @@ func TestMailIsSentOverTLS(t *testing.T) {
 }
 
 func TestAnUnknownCertificateIsRefused(t *testing.T) {
-	for _, mode := range []tlsMode{implicitTLS, startTLS} {
+	for _, mode := range []TLSMode{ImplicitTLS, StartTLS} {
 		t.Run(string(mode), func(t *testing.T) {
 			_, m := startTLSRelay(t, mode)
-			m.tls = tlsclient.NewClient(tlsclient.TLSSettings{ServerName: "127.0.0.1"})
+			m.TLS = tlsclient.NewClient(tlsclient.TLSSettings{ServerName: "127.0.0.1"})
 
 			err := m.send(t.Context(), Message{})
 
 			wantError(t, err, "x509")
-			if mode == startTLS {
+			if mode == StartTLS {
 				wantError(t, err, "set roots")
 			}
 		})
@@ -259,7 +259,7 @@ func TestAnUnknownCertificateIsRefused(t *testing.T) {
 func TestTheErrorForARelayWithoutTLSSaysWhatToWrite(t *testing.T) {
 	server := &smtpRelay{}
 	m := server.start(t)
-	m.secure = startTLS
+	m.TLSMode = StartTLS
 
 	err := m.send(t.Context(), Message{})
 

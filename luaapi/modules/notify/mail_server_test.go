@@ -92,7 +92,7 @@ func (r *smtpRelay) readLine(c *textproto.Conn) string {
 }
 
 // start lets the relay listen on the loopback interface, and returns a mailer for it.
-func (r *smtpRelay) start(t *testing.T) *mailer {
+func (r *smtpRelay) start(t *testing.T) *Mail {
 	addr := checktest.Serve(t, func(c *net.TCPConn) { r.serve(c) })
 	return mailerFor(addr)
 }
@@ -113,11 +113,11 @@ func (r *smtpRelay) receivedContent() string {
 
 // mailerFor returns a mailer that sends to ops@example.org without TLS. If a test turns TLS on, the mailer accepts any
 // certificate.
-func mailerFor(server netip.AddrPort) *mailer {
-	return &mailer{
-		server: server.String(),
-		to:     []string{"ops@example.org"},
-		secure: noTLS,
-		tls:    tlsclient.NewClient(tlsclient.TLSSettings{InsecureSkipVerify: true}),
+func mailerFor(server netip.AddrPort) *Mail {
+	return &Mail{
+		Server:  server.String(),
+		To:      []string{"ops@example.org"},
+		TLSMode: NoTLS,
+		TLS:     tlsclient.NewClient(tlsclient.TLSSettings{InsecureSkipVerify: true}),
 	}
 }

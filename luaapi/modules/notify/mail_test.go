@@ -28,24 +28,6 @@ func TestASimulatedMailGoesToAllRecipients(t *testing.T) {
 	}
 }
 
-func TestOnlyALocalRelayGetsMailWithoutTLS(t *testing.T) {
-	tests := []struct {
-		host, port string
-		want       tlsMode
-	}{
-		{"127.0.0.1", "25", noTLS},
-		{"localhost", "587", noTLS},
-		{"localhost", "465", implicitTLS},
-		{"192.0.2.1", "25", startTLS},
-		{"mail.example.org", "587", startTLS},
-	}
-	for _, tt := range tests {
-		if got := defaultTLSMode(tt.host, tt.port); got != tt.want {
-			t.Errorf("%s:%s: got %q, want %q", tt.host, tt.port, got, tt.want)
-		}
-	}
-}
-
 func TestMailGreetsWithAFullNameOrAnAddress(t *testing.T) {
 	tests := []struct{ hostName, localAddr, want string }{
 		{"lb1.example.org", "192.0.2.1:1025", "lb1.example.org"},

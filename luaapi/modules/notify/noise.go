@@ -13,7 +13,7 @@ import (
 
 // withoutNoise returns a list in which the outage of a server is undecided while the server flaps. The notifier
 // neither reports nor resolves an undecided problem. The given list is not modified.
-func (c *coverage) withoutNoise(list *model.ProblemList) *model.ProblemList {
+func (c *Coverage) withoutNoise(list *model.ProblemList) *model.ProblemList {
 	// Flapping is only a warning, so it cannot stand for the failure of a critical monitor.
 	isCritical := map[problem.Key]bool{}
 	for _, p := range list.Open {
@@ -58,10 +58,10 @@ const reliefGrace = 15 * time.Second
 func (n *Notifier) withoutRelieved(list *model.ProblemList) *model.ProblemList {
 	leader := n.responsibility.elections.Leader
 	leadsCluster := leader.Basis == leadership.Cluster && leader.Location == leadership.Here
-	if n.host.VIPs == nil || leadsCluster {
+	if n.env.VIPs == nil || leadsCluster {
 		return list
 	}
-	vips := n.host.VIPs()
+	vips := n.env.VIPs()
 	undecided, relievedAt := map[problem.Key]bool{}, map[problem.Key]time.Time{}
 	for _, p := range list.Open {
 		if p.Name != problem.ServiceAffected {

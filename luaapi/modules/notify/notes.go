@@ -1,99 +1,22 @@
 package notify
 
 import (
-	"context"
-	"fmt"
 	"slices"
-	"time"
-
-	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine/ha/cluster"
-	"luavs/engine/model"
-	"luavs/engine/model/history"
-	"luavs/luaapi/bind/object"
-	"luavs/luaapi/lua/vm"
 )
 
 // A note is a line of text that the policy adds to the next message. Unlike a problem, a note cannot be rebuilt from
 // the state of the director, so it is saved until it is delivered.
-
-// duplicateNoteWindow is the time within which equal notes of several directors count as one.
-const duplicateNoteWindow = time.Minute
-
-// reportedEvents are the kinds of events that a notifier reports by itself. A note about one would be a duplicate.
-var reportedEvents = []model.EventKind{
-	model.EventUp, model.EventDown,
-	model.EventQuorumLost, model.EventQuorumGained,
-	model.EventIsolated, model.EventConnected,
-	model.EventProblem, model.EventResolved,
-	model.EventKind(history.Master), model.EventKind(history.Unfit),
-}
-
-// luaAddNote is the Lua function that a call such as notify.mail {...} returns. It takes a string or an event.
-func (n *Notifier) luaAddNote(L *lua.LState) int {
-	n.host.RequireActive(L, n.What)
-	event, isEvent := L.Get(1).(*lua.LUserData)
-	if !isEvent {
-		n.addOnce(L, object.ArgText(L, 1, n.What))
-		return 0
-	}
-	kind := model.EventKind(L.GetField(event, "kind").String())
-	if !slices.Contains(reportedEvents, kind) {
-		n.addOnce(L, describeEvent(L, kind, event))
-	}
-	return 0
-}
-
-// describeEvent returns the note for an event: its kind, the names of its subjects, and its reason.
-func describeEvent(L *lua.LState, kind model.EventKind, event *lua.LUserData) string {
-	note := string(kind)
-	for _, field := range []string{"service", "server", "vip"} {
-		subject := L.GetField(event, field)
-		if subject != lua.LNil {
-			note += " " + L.GetField(subject, "name").String()
-		}
-	}
-	return note + ": " + L.GetField(event, "reason").String()
-}
-
-// addOnce adds a note, unless another director has just added the same one.
-func (n *Notifier) addOnce(L *lua.LState, note string) {
-	isFirst := true
-	if n.isShared() {
-		key := cluster.Key{Topic: n.host.PolicyName() + " " + n.Key(), Name: fmt.Sprintf("%x", cluster.Hash(note))}
-		vm.Wait(L, func(ctx context.Context) {
-			isFirst = n.host.Candidate.Group.Values.Claim(ctx, key, duplicateNoteWindow)
-		})
-	}
-	if isFirst {
-		n.addToActiveVersion(note)
-	}
-}
-
-// addToActiveVersion also serves a run that finishes after a reload, when its own notifier sends nothing any more.
-func (n *Notifier) addToActiveVersion(note string) {
-	active := n
-	if n.host.Work.IsReplaced() {
-		active = n.ActiveVersion()
-	}
-	if active == nil {
-		n.host.Log().Info("note was not sent, because a reload has removed its notifier",
-			"in", n.String(), "note", checks.Printable(note, maxSummary))
-		return
-	}
-	active.Add(note)
-}
 
 // Add adds a line to the next message. The line survives a reload and a restart. A line that is already waiting moves
 // to the end, so that "on", "off" and "on" do not leave the receiver with "off".
 //
 // During an operator's pause, the line is only logged. A note never stays open, so it would be stale afterwards.
 func (n *Notifier) Add(line string) {
-	line = checks.Printable(line, maxSummary)
+	line = checks.Printable(line, MaxSummary)
 	if n.isPaused() {
-		n.host.Log().Info("note was not sent, because its notifier is paused", "in", n.String(), "note", line)
+		n.env.Log().Info("note was not sent, because its notifier is paused", "in", n.String(), "note", line)
 		return
 	}
 
@@ -105,8 +28,8 @@ func (n *Notifier) Add(line string) {
 	index := slices.Index(n.notes, line)
 	isAlreadyLast := index >= 0 && index == len(n.notes)-1
 	limit := maxLines
-	if n.batchSize > 0 {
-		limit = maxAlerts
+	if n.settings.BatchSize > 0 {
+		limit = MaxAlerts
 	}
 	// The first line beyond the limit becomes a marker that lines are missing, and all later ones are dropped.
 	switch {

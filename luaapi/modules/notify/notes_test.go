@@ -41,7 +41,7 @@ func TestEachNoteIsSentOnce(t *testing.T) {
 			fields: "batch = 10",
 			script: func(r *rig) {
 				r.notifier.Add("on")
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					r.acceptAll()
 					r.notifier.Add("off")
 					r.notifier.Add("on")
@@ -151,12 +151,12 @@ func TestNotesBeyondTheTwentiethAreCutOff(t *testing.T) {
 
 func TestANotifierWithBatchesKeepsMoreNotes(t *testing.T) {
 	withNotifier(t, "batch = 1", func(_ *testing.T, r *rig) {
-		for number := range maxAlerts {
+		for number := range MaxAlerts {
 			r.notifier.Add(fmt.Sprint("note ", number))
 		}
 		r.runUntil(time.Minute)
 
-		r.mustHaveAccepted(maxAlerts)
+		r.mustHaveAccepted(MaxAlerts)
 	})
 }
 

@@ -31,7 +31,7 @@ type sharedChange struct {
 	Skipped bool `json:"skipped,omitempty"`
 
 	// A log entry has the other fields only if it leaves a problem open.
-	Alert   alert      `json:"alert,omitzero"`
+	Alert   Alert      `json:"alert,omitzero"`
 	Problem problemRef `json:"entry,omitzero"`
 
 	// Files has the names that the policy file of the notifier has had since the problem was reported.
@@ -46,7 +46,7 @@ type sharedChange struct {
 
 func (c sharedChange) opensProblem() bool { return c.Alert.Kind == kindProblem }
 
-// isFrom reports whether an entry belongs to the notifier in a file, which is given by its [host.Host.PolicyName].
+// isFrom reports whether an entry belongs to the notifier in a file, which is given by its [Notifier.policyName].
 // Releases up to 0.18.0 log the base name even of a file that goes by its path.
 func (c sharedChange) isFrom(file string) bool {
 	return slices.Contains(c.Files, file) || slices.Contains(c.Files, filepath.Base(file))
@@ -158,7 +158,7 @@ func (l notificationLog) applyTo(t *tracker, file string, reportsFor func(electi
 			delete(t.before, id)
 		case last.Problem.Reach >= t.before[id].Reach:
 			t.before[id] = reportedProblem{
-				alert: last.Alert, Reach: last.Problem.Reach,
+				Alert: last.Alert, Reach: last.Problem.Reach,
 				WasBelowQuorum: last.Problem.WasBelowQuorum || t.before[id].WasBelowQuorum,
 				WasFailingOpen: last.Problem.WasFailingOpen || t.before[id].WasFailingOpen,
 			}

@@ -16,8 +16,6 @@ import (
 	"luavs/engine/model/problem"
 	"luavs/engine/store/identity"
 	"luavs/internal/clock/pausable"
-	"luavs/luaapi/bind/host"
-	"luavs/luaapi/lua/vm"
 )
 
 const sendTimeout = 30 * time.Second
@@ -26,56 +24,21 @@ var errNoResponse = fmt.Errorf("the receiver did not respond within %v", sendTim
 
 // A Notifier sends the messages of one declaration in a policy, such as notify.mail {...}.
 type Notifier struct {
-	// What is the name of the Lua function that declared the notifier, such as "notify.mail".
-	What string
+	// Identity provides [Notifier.Key]. It must be set before the first run.
+	Identity *identity.Declaration
 
-	// At is the position of the declaration.
-	At host.Position
-
-	// ActiveVersion returns the same notifier in the active version of the policy, or nil if a reload has removed it.
-	ActiveVersion func() *Notifier
-
-	// Name is the Lua field name, and Pause holds the operator's pause of all notifiers with that name. Both are zero
-	// without the field. The name is no part of [Notifier.Key], so that adding or changing it loses no open problem.
-	Name  string
+	// Pause holds the operator's pause of all notifiers with the same name. It is nil for one without a name.
 	Pause model.PauseSwitch
 
-	// host connects the notifier to its policy, and to the engine and the store.
-	host *host.Host
+	env      Env
+	settings Settings
+	coverage Coverage
 
-	// coverage selects the problems that the notifier reports.
-	coverage coverage
-
-	// identity provides [Notifier.Key].
-	identity *identity.Declaration
-
-	// settings differs between two versions of the notifier if its declaration was edited.
-	settings identity.CodeHash
-
-	// ordinal numbers the notifiers that one line of the policy declares, starting at 1.
-	ordinal int
-
-	// sendToReceiver sends one message in the way of this kind of notifier: by SMTP, by HTTP or through a Lua function.
-	sendToReceiver func(context.Context, notification) error
+	// sendToReceiver sends one message in the way of the [Receiver].
+	sendToReceiver func(context.Context, Notification) error
 
 	// retryDeferred retries the mail that a server has deferred for some recipients. It is nil for other notifiers.
 	retryDeferred func(context.Context) error
-
-	// gatherPeriod is how long the problems must stay unchanged before a message is sent. It is the Lua field gather.
-	gatherPeriod time.Duration
-
-	// minInterval is the least time between two messages, which the Lua field pause sets. An urgent problem (see
-	// [isUrgent]) waits neither for this interval nor for other problems to stop changing.
-	minInterval time.Duration
-
-	// refreshInterval is how often the open problems are sent again. Zero means never.
-	refreshInterval time.Duration
-
-	// batchSize is the largest number of alerts in a message. Zero means that one message summarizes all changes.
-	batchSize int
-
-	// sendsResolved is false if the receiver wants no message when a problem ends.
-	sendsResolved bool
 
 	// wasTested is true if a test message has arrived since the last run. That proves that the receiver works, so the
 	// next run clears the last failure and retries undelivered messages without delay.
@@ -157,27 +120,33 @@ type runState struct {
 	rejections rejections
 }
 
-// String names the notifier in messages. The name is unique, because the status keeps one error for each name.
-func (n *Notifier) String() string {
-	if n.ordinal > 1 {
-		return fmt.Sprintf("%s #%d at %s", n.What, n.ordinal, n.At)
-	}
-	return fmt.Sprintf("%s at %s", n.What, n.At)
+// New returns a notifier that sends the covered problems to a receiver. It does nothing until [Notifier.Run] is called.
+func New(env Env, settings Settings, coverage Coverage, to Receiver) *Notifier {
+	n := &Notifier{env: env, settings: settings, coverage: coverage, unfitNotes: map[string]string{}}
+	n.lineage = newLineage(n)
+	to.attach(n)
+	return n
 }
 
+// String returns [Settings.Label].
+func (n *Notifier) String() string { return n.settings.Label }
+
 // ID identifies the notifier among those of all policies. It is the same in each process that loads the policy.
-func (n *Notifier) ID() string { return filepath.Base(n.host.Name) + " " + n.identity.DefaultKey }
+func (n *Notifier) ID() string { return filepath.Base(n.env.Policy) + " " + n.Identity.DefaultKey }
 
 // Key identifies the notifier within its policy, across edits and among directors. It begins the keys of everything that
 // the notifier saves.
-func (n *Notifier) Key() string { return n.identity.Key() }
+func (n *Notifier) Key() string { return n.Identity.Key() }
 
 // election names the job whose leader reports in a cluster. Files of one name have it in common, which only gives them
 // the same leader.
-func (n *Notifier) election() string { return filepath.Base(n.host.Name) + " " + n.Key() }
+func (n *Notifier) election() string { return filepath.Base(n.env.Policy) + " " + n.Key() }
+
+// policyName returns the name by which other directors know the policy. It is settled only when the policy is active.
+func (n *Notifier) policyName() string { return n.storedValues().PolicyName() }
 
 // isShared reports whether this director shares state with others, in a cluster or a pair.
-func (n *Notifier) isShared() bool { return n.host.Candidate.Group.IsDeclared() }
+func (n *Notifier) isShared() bool { return n.env.Candidate.Group.IsDeclared() }
 
 // Run sends the messages that are due. After a failed delivery, every call returns the reason until a message has
 // arrived. Calls must not overlap.
@@ -185,7 +154,7 @@ func (n *Notifier) Run(ctx context.Context) error {
 	hasTurn := n.awaitTurn(ctx)
 	if !hasTurn {
 		// Without an error, the notifier would count as recovered.
-		return vm.ErrCanceled
+		return ErrCanceled
 	}
 	defer n.endTurn()
 	defer n.handOnFailure()
@@ -244,7 +213,7 @@ func (n *Notifier) reportIfDue(ctx context.Context, list *model.ProblemList) err
 
 	n.resetGathering()
 	r := n.newReport(list)
-	hasDropped := n.offline.conclude(r, n.host.Log())
+	hasDropped := n.offline.conclude(r, n.env.Log())
 	if hasDropped {
 		// The next report resolves an earlier outage with the same key, if the notification log has that open.
 		n.startGathering()
@@ -260,7 +229,7 @@ func (n *Notifier) reportIfDue(ctx context.Context, list *model.ProblemList) err
 	}
 
 	if n.peers != nil {
-		r.changes = slices.DeleteFunc(r.changes, func(c change) bool { return n.peers.wasRelayed(c, n.refreshInterval) })
+		r.changes = slices.DeleteFunc(r.changes, func(c change) bool { return n.peers.wasRelayed(c, n.settings.RefreshInterval) })
 		n.offline.add(r)
 		n.offline.hold(r)
 		n.relay.addTo(r)
@@ -301,7 +270,7 @@ func (n *Notifier) newReport(list *model.ProblemList) *report {
 	// Any director of a cluster or a pair may resolve the problem of a server, so its key must not name a director.
 	common := n.commonOrigin(list.Policies)
 	serversScope, serversOrigin := scope("servers of "+director), own
-	if n.host.Elections().IsCluster() {
+	if n.env.IsCluster() {
 		serversScope, serversOrigin = clusterScope, common
 	}
 	r := &report{
@@ -345,7 +314,7 @@ func (n *Notifier) compare(ctx context.Context, r *report, list *model.ProblemLi
 
 	// To tell a server that has recovered from one that was removed, the resolver needs the list of all servers. That
 	// list is expensive, so it is fetched only when a problem of a server may have ended.
-	subjects, err := n.host.Handle.Subjects(ctx, list.Policies)
+	subjects, err := n.env.Handle.Subjects(ctx, list.Policies)
 	if err != nil {
 		return err
 	}
@@ -361,7 +330,7 @@ func (n *Notifier) compare(ctx context.Context, r *report, list *model.ProblemLi
 
 // addOpenProblems adds to a report the open problems that the notifier covers and this director is responsible for.
 func (n *Notifier) addOpenProblems(r *report, open []problem.Problem) {
-	for _, p := range n.coverage.covered(open, n.host.Name) {
+	for _, p := range n.coverage.covered(open, n.env.Policy) {
 		// The Part of this kind of problem is the unique name of the notifier that has failed.
 		isOwnFailure := p.Name == problem.NotifierFailed && p.Part == n.String()
 		if isOwnFailure {
@@ -390,7 +359,7 @@ func (n *Notifier) addressesFor(ctx context.Context, list *model.ProblemList) (m
 	if !slices.ContainsFunc(list.Open, listsNames) {
 		return nil, nil
 	}
-	subjects, err := n.host.Handle.Subjects(ctx, list.Policies)
+	subjects, err := n.env.Handle.Subjects(ctx, list.Policies)
 	if err != nil {
 		return nil, err
 	}
@@ -409,10 +378,10 @@ func sendContext(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // sendWithSender fills in the host and the policy that a message comes from, and sends it. If ctx ends first, it
 // returns the cause of the cancellation, such as errNoResponse, which says more than the error of the connection.
-func (n *Notifier) sendWithSender(ctx context.Context, m notification) error {
+func (n *Notifier) sendWithSender(ctx context.Context, m Notification) error {
 	// The host name is only displayed, so a message without it is better than none.
 	m.Host, _ = os.Hostname()
-	m.Policy = n.host.Name
+	m.Policy = n.env.Policy
 
 	err := n.sendToReceiver(ctx, m)
 	if err == nil || ctx.Err() == nil {
@@ -432,7 +401,7 @@ func (n *Notifier) Test(ctx context.Context) error {
 	ctx, cancel := pausable.WithTimeout(pausable.Start(ctx), sendTimeout, errNoResponse)
 	defer cancel()
 
-	test := n.ownOrigin().oneOffAlert(kindTest, "Test of "+n.What)
+	test := n.ownOrigin().oneOffAlert(kindTest, "Test of "+n.settings.Kind)
 	m := notificationOf(test)
 	m.Text = "This is a test of " + n.String() + ". No action is needed."
 	return n.sendWithSender(ctx, m)

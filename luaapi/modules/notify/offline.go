@@ -38,10 +38,10 @@ var errLinkIsBack = errors.New("the link of this director was down")
 // isOffline reports whether this director is one of a pair with share, holds no VIP, and lacks the link to hear a
 // master. It is safe to call from any goroutine.
 func (n *Notifier) isOffline() bool {
-	if n.host.VIPs == nil || !n.isShared() || n.host.Elections().IsCluster() {
+	if n.env.VIPs == nil || !n.isShared() || n.env.IsCluster() {
 		return false
 	}
-	vips := n.host.VIPs()
+	vips := n.env.VIPs()
 	lacksLink := func(vip vrrp.Status) bool { return vip.Offline }
 	isMaster := func(vip vrrp.Status) bool { return vip.State == vrrp.Master }
 	return slices.ContainsFunc(vips, lacksLink) && !slices.ContainsFunc(vips, isMaster)

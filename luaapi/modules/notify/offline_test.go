@@ -81,14 +81,14 @@ var offlineScripts = map[string]func(*site){
 	"a page that is under way does not arrive when the link returns": func(s *site) {
 		s.unplug(1, isolated())
 		var hasLink atomic.Bool
-		s.lb[1].bench.Host.VIPs = func() []vrrp.Status {
+		s.lb[1].useVIPs(func() []vrrp.Status {
 			if hasLink.Load() {
 				return []vrrp.Status{asBackup}
 			}
 			return []vrrp.Status{withoutLink}
-		}
+		})
 		// The first attempt times out, and the link returns during the second. A connection is tried once a second.
-		s.lb[1].respond = func(ctx context.Context, _ notification) error {
+		s.lb[1].respond = func(ctx context.Context, _ Notification) error {
 			for !hasLink.Load() {
 				select {
 				case <-ctx.Done():
@@ -139,7 +139,7 @@ var offlineScripts = map[string]func(*site){
 		s.expect(time.Minute)
 		s.plugIn(1, asBackup)
 		alerts, got := s.run(atLength)
-		if !slices.ContainsFunc(alerts, alert.isCriticalProblem) {
+		if !slices.ContainsFunc(alerts, Alert.isCriticalProblem) {
 			s.t.Errorf("got %q, want a page", got)
 		}
 	},
@@ -210,7 +210,7 @@ var offlineScripts = map[string]func(*site){
 	},
 	"a page that may have arrived is resolved": func(s *site) {
 		s.unplug(1, serviceDown("shop"))
-		s.lb[1].failWith(functionError{errors.New("no response")})
+		s.lb[1].failWith(FunctionError{errors.New("no response")})
 		s.expect(time.Minute)
 		s.network.Cut(peerIP(1), false)
 		s.lb[1].become(asBackup)
@@ -224,14 +224,14 @@ var offlineScripts = map[string]func(*site){
 	"a director that reaches the pager without that link pages at once": func(s *site) {
 		s.unplug(1, isolated())
 		s.lb[1].acceptAll()
-		s.expect(defaultGather, "lb2 problem "+string(problem.Isolated))
+		s.expect(DefaultGather, "lb2 problem "+string(problem.Isolated))
 	},
 	"without a master, a peer on another link relays the page": func(s *site) {
 		for _, r := range s.lb {
 			r.become(withoutLink)
 		}
 		s.lb[0].failWith(errUnreachable)
-		s.expect(defaultGather)
+		s.expect(DefaultGather)
 		s.setOpen(serviceDown("shop"))
 		s.expect(time.Minute, "lb2 problem service-affected")
 	},

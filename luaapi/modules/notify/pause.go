@@ -9,7 +9,7 @@ import (
 // refresh and resolve what the receiver has. Nothing is queued: a problem that was left out is not recorded as reported,
 // so the first report after the pause finds it if it is still open, on whichever director is then in charge.
 //
-// This is unrelated to the Lua field pause, which is [Notifier.minInterval].
+// This is unrelated to the Lua field pause, which is [Settings.MinInterval].
 
 // isPaused reports whether an operator's pause is in effect.
 func (n *Notifier) isPaused() bool { return n.Pause != nil && n.Pause.Get() != nil }
@@ -21,7 +21,7 @@ func (n *Notifier) followPause() {
 	if isPaused {
 		n.lastSeenPaused = time.Now()
 	}
-	holdsNews := isPaused || time.Since(n.lastSeenPaused) < n.gatherPeriod
+	holdsNews := isPaused || time.Since(n.lastSeenPaused) < n.settings.GatherPeriod
 	if holdsNews != n.holdsNews {
 		// At the start, a report withdraws the requests to relay news. At the end, it sends what is still open.
 		n.startGathering()

@@ -28,7 +28,7 @@ func (r *rig) expectAlerts(until time.Duration, want ...string) {
 		}
 	}
 	r.accepted = nil
-	if r.notifier.refreshInterval > 0 {
+	if r.notifier.settings.RefreshInterval > 0 {
 		got = slices.Compact(got)
 	}
 	if !slices.Equal(got, want) {
@@ -57,19 +57,19 @@ func TestAPausedNotifierReportsNothingNew(t *testing.T) {
 			r.setOpen(shop)
 			r.reload()
 			r.expectAlerts(pauseEnd)
-			r.expectAlerts(pauseEnd+defaultGather, "problem shop")
+			r.expectAlerts(pauseEnd+DefaultGather, "problem shop")
 			r.expectAlerts(testEnd)
 		}},
 		{"so is a warning, although no problem changes", "", func(r *rig) {
 			pauseAfterAMinute(r)
 			r.setOpen(serverDown("shop", 1))
 			r.expectAlerts(pauseEnd)
-			r.expectAlerts(pauseEnd+3*defaultGather, "problem shop")
+			r.expectAlerts(pauseEnd+3*DefaultGather, "problem shop")
 		}},
 		{"an outage that ends together with the pause is not sent", "", func(r *rig) {
 			pauseAfterAMinute(r)
 			r.setOpen(serviceDown("shop"))
-			r.expectAlerts(pauseEnd + defaultGather/2)
+			r.expectAlerts(pauseEnd + DefaultGather/2)
 			r.endProblems()
 			r.expectAlerts(testEnd)
 		}},

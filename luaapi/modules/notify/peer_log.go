@@ -62,7 +62,7 @@ func (ps *peers) stamped(c change) sharedChange {
 	previous := ps.log[c.Key]
 	ps.lastStamp = max(stamp(time.Now().UnixMicro()), ps.lastStamp+1, previous.Stamp+1)
 	c.problem.Election = cmp.Or(c.problem.Election, previous.Problem.Election)
-	return sharedChange{Stamp: ps.lastStamp, Alert: c.alert, Problem: c.problem, Files: []string{ps.file}}
+	return sharedChange{Stamp: ps.lastStamp, Alert: c.Alert, Problem: c.problem, Files: []string{ps.file}}
 }
 
 // logDelivered adds delivered and skipped changes to the notification log, as far as they matter to another director.

@@ -71,7 +71,7 @@ func (n *Notifier) publishWaitingNotes() {
 	if !n.peers.group.Elects() {
 		// After a reload during a delivery, the notes are those of the new version.
 		for _, text := range n.newest.Load().waitingNotes() {
-			notes = append(notes, change{alert: n.ownOrigin().oneOffAlert(kindNote, text)})
+			notes = append(notes, change{Alert: n.ownOrigin().oneOffAlert(kindNote, text)})
 		}
 	}
 	n.peers.publishNotes(notes)

@@ -22,7 +22,7 @@ func (s *site) leaveNotes(notes ...string) {
 	for _, note := range notes {
 		s.lb[0].notifier.Add(note)
 	}
-	s.expect(defaultGather / 4)
+	s.expect(DefaultGather / 4)
 }
 
 func (s *site) powerOffMaster() {
@@ -41,7 +41,7 @@ func (s *site) powerOnMaster() {
 func (s *site) expectNotes(period time.Duration, want ...string) {
 	s.t.Helper()
 	alerts, _ := s.run(period)
-	if !slices.EqualFunc(alerts, want, func(a alert, text string) bool { return a.Summary == text }) {
+	if !slices.EqualFunc(alerts, want, func(a Alert, text string) bool { return a.Summary == text }) {
 		s.t.Fatalf("got the notes %+v, want %q", alerts, want)
 	}
 }
@@ -60,7 +60,7 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 		"a note whose delivery has failed is relayed too": func(s *site) {
 			s.lb[0].failWith(errUnreachable)
 			s.leaveNotes("hello")
-			s.expect(defaultGather)
+			s.expect(DefaultGather)
 			s.powerOffMaster()
 			s.expect(afterSilence, "lb2 note note")
 		},
@@ -76,19 +76,19 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 		},
 		"a delivered note is not repeated": func(s *site) {
 			s.leaveNotes("hello")
-			s.expect(defaultGather, "lb1 note note")
+			s.expect(DefaultGather, "lb1 note note")
 			s.powerOffMaster()
 			s.expect(atLength)
 		},
 		"a note that was delivered during a reload is not repeated": func(s *site) {
-			s.lb[0].respond = func(context.Context, notification) error {
+			s.lb[0].respond = func(context.Context, Notification) error {
 				previous := s.lb[0].notifier
 				s.lb[0].reload()
 				s.lb[0].notifier.TakeOver(previous)
 				return nil
 			}
 			s.leaveNotes("hello")
-			s.expect(defaultGather, "lb1 note note")
+			s.expect(DefaultGather, "lb1 note note")
 			s.powerOffMaster()
 			s.expect(atLength)
 		},
@@ -115,7 +115,7 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 		},
 		"a note that waits for the pause is left to a director that is heard": func(s *site) {
 			s.leaveNotes("first")
-			s.expect(defaultGather, "lb1 note note")
+			s.expect(DefaultGather, "lb1 note note")
 			s.leaveNotes("second")
 			s.elect(1)
 			s.expect(atLength, "lb1 note note")
@@ -138,7 +138,7 @@ func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
 		"the receiver gets the time that it has asked the master for": func(s *site) {
 			s.lb[0].failWith(&statusError{status: http.StatusTooManyRequests, retryAfter: 3 * time.Minute})
 			s.leaveNotes("hello")
-			s.expect(2 * defaultGather)
+			s.expect(2 * DefaultGather)
 			s.powerOffMaster()
 			s.expect(2 * time.Minute)
 			s.expect(2*time.Minute, "lb2 note note")
@@ -163,9 +163,9 @@ func TestOnlyOneOfSeveralSurvivorsRelaysANote(t *testing.T) {
 }
 
 func TestARelayedAlertOfOneDirectorBeginsWithItsName(t *testing.T) {
-	own := alert{Kind: kindProblem, Director: "lb1", Summary: "lost contact with lb2"}
-	common := alert{Kind: kindProblem, Summary: "web is down"}
-	for want, a := range map[string]alert{
+	own := Alert{Kind: kindProblem, Director: "lb1", Summary: "lost contact with lb2"}
+	common := Alert{Kind: kindProblem, Summary: "web is down"}
+	for want, a := range map[string]Alert{
 		"lb1 reported: lost contact with lb2 (lb1 could not deliver this)":    own,
 		"Resolved: lb1 reported: it has cleared (lb1 could not deliver this)": own.resolvedAs("it has cleared"),
 		"web is down (lb1 could not deliver this)":                            common,

@@ -57,7 +57,7 @@ func TestABackupFinishesTheWorkOfAMasterOfAnEarlierVersion(t *testing.T) {
 		readPeersFixture(t).restore(s.lb[0])
 		s.running = s.lb[1:]
 		// The fixture has a state of lb2, which must arrive there before lb2 writes the next one.
-		time.Sleep(defaultGather)
+		time.Sleep(DefaultGather)
 
 		s.elect(1)
 
@@ -70,6 +70,7 @@ func TestABackupFinishesTheWorkOfAMasterOfAnEarlierVersion(t *testing.T) {
 func TestAFileThatIsRenamedDuringAnUpgradeResolvesItsAlerts(t *testing.T) {
 	withPeers(t, 2, "", func(s *site) {
 		s.lb[0].bench.Host.Name = "new.lua"
+		s.lb[0].reload()
 		readPeersFixture(t).restore(s.lb[0])
 		s.running = s.lb[:1]
 

@@ -20,9 +20,9 @@ import (
 // The peers in these tests gossip for hours of virtual time in total, which is slow under the race detector.
 
 func TestOneOtherDirectorDeliversWhatTheMasterCannot(t *testing.T) {
-	for name, respond := range map[string]func(context.Context, notification) error{
-		"refused": func(context.Context, notification) error { return errUnreachable },
-		"dropped": func(ctx context.Context, _ notification) error { <-ctx.Done(); return ctx.Err() },
+	for name, respond := range map[string]func(context.Context, Notification) error{
+		"refused": func(context.Context, Notification) error { return errUnreachable },
+		"dropped": func(ctx context.Context, _ Notification) error { <-ctx.Done(); return ctx.Err() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withPeers(t, 3, "", func(s *site) {
@@ -122,7 +122,7 @@ var peerScripts = map[string]func(*site){
 	},
 	"a failover during a rename repeats nothing, and a further rename loses nothing": func(s *site) {
 		s.elect(1)
-		s.expect(defaultGather)
+		s.expect(DefaultGather)
 		s.setOpen(serviceDown("shop"))
 		s.expect(promptly, "lb2 problem service-affected")
 		s.renamePolicy("second.lua")
@@ -144,22 +144,22 @@ var peerScripts = map[string]func(*site){
 	},
 	"a director that returns with the former file name does not reopen an alert": func(s *site) {
 		s.missRecovery(serverDown("shop", 1), "new.lua")
-		s.expect(2 * defaultGather)
+		s.expect(2 * DefaultGather)
 		s.lb[0].endProblems()
 		s.expect(promptly)
 	},
 	"a master that returns reopens an alert only if the problem outlasts its start": func(s *site) {
 		s.missRecovery(serviceDown("shop"), "test.lua")
 		s.elect(0)
-		s.expect(2 * defaultGather)
+		s.expect(2 * DefaultGather)
 		s.lb[0].editList(func(list *model.ProblemList) { list.Complete = true })
-		s.expect(defaultGather, "lb1 problem service-affected")
+		s.expect(DefaultGather, "lb1 problem service-affected")
 	},
 	"a master that returns does not delay a new outage": func(s *site) {
 		s.missRecovery(serviceDown("shop"), "test.lua")
 		s.elect(0)
 		s.setOpen(serviceDown("shop"))
-		s.expect(defaultGather, "lb1 problem service-affected")
+		s.expect(DefaultGather, "lb1 problem service-affected")
 	},
 	"an outage that only the backup sees is a warning, and pages nobody": func(s *site) {
 		s.lb[1].setOpen(serviceDown("shop"), serverDown("shop", 1))
@@ -239,7 +239,7 @@ var peerScripts = map[string]func(*site){
 		s.cutOffBackup(func(*vrrp.Status) {})
 		s.expect(time.Minute)
 		s.cutOffBackup(func(role *vrrp.Status) { role.MasterIsUnfit = true })
-		s.expect(defaultGather, "lb2 problem service-affected")
+		s.expect(DefaultGather, "lb2 problem service-affected")
 	},
 	"a backup that has only yielded still pages for a master that is out of touch": func(s *site) {
 		s.cutOffBackup(func(role *vrrp.Status) { role.Yield.Since = time.Now() })
@@ -293,7 +293,7 @@ func TestMoreAlertsThanFitIntoOneWriteAreEachRelayedOnce(t *testing.T) {
 		for _, open := range [][]problem.Problem{serversDown(count), nil} {
 			s.setOpen(open...)
 			alerts, _ := s.run(atLength)
-			slices.SortFunc(alerts, func(a, b alert) int { return strings.Compare(a.Key, b.Key) })
+			slices.SortFunc(alerts, func(a, b Alert) int { return strings.Compare(a.Key, b.Key) })
 			if distinct := len(slices.Compact(alerts)); len(alerts) != count || distinct != count {
 				s.t.Errorf("got %d alerts, of which %d differ; want %d", len(alerts), distinct, count)
 			}
@@ -303,7 +303,7 @@ func TestMoreAlertsThanFitIntoOneWriteAreEachRelayedOnce(t *testing.T) {
 
 func TestASlowReceiverGetsNothingTwice(t *testing.T) {
 	withPeers(t, 2, "batch = 1", func(s *site) {
-		s.lb[0].respond = func(context.Context, notification) error { time.Sleep(8 * time.Second); return nil }
+		s.lb[0].respond = func(context.Context, Notification) error { time.Sleep(8 * time.Second); return nil }
 		s.setOpen(serversDown(20)...)
 		s.expect(atLength, slices.Repeat([]string{"lb1 problem server-down"}, 20)...)
 	})
@@ -336,7 +336,7 @@ func TestAPausedPairRelaysOnlyWhatIsNoNews(t *testing.T) {
 		s.expect(promptly, "lb1 problem service-affected")
 		s.lb[0].failWith(errUnreachable)
 		s.setOpen(serviceDown("blog"))
-		s.expect(defaultGather + relayDelay/2)
+		s.expect(DefaultGather + relayDelay/2)
 
 		// The request to relay the outage of blog is still pending, and lb1 has yet to learn of the pause.
 		s.lb[1].pauseFor(atLength)

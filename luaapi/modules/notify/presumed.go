@@ -70,7 +70,7 @@ func (resp *responsibility) inherit(r *report) {
 		}
 		inherited := r.pair.before[id]
 		if !isOnRecord {
-			inherited = reportedProblem{alert: r.pair.origin.alertFor(presumed.problem), Unconfirmed: true}
+			inherited = reportedProblem{Alert: r.pair.origin.alertFor(presumed.problem), Unconfirmed: true}
 			inherited.Summary = r.summaryOf(presumed.problem)
 		}
 		if presumed.hasReturned || !presumed.ended.IsZero() {

@@ -71,7 +71,7 @@ func (w recoveryWatch) hasSettled(list *model.ProblemList) bool {
 		return false
 	}
 	resolver := newResolver(list)
-	return slices.ContainsFunc(absent, func(id problemID) bool { return !resolver.isUndecided(id, w[id].alert) })
+	return slices.ContainsFunc(absent, func(id problemID) bool { return !resolver.isUndecided(id, w[id].Alert) })
 }
 
 func hasFlappingServer(list *model.ProblemList, service string) bool {

@@ -61,21 +61,21 @@ func TestCriticalNewsOvertakesQueuedWarnings(t *testing.T) {
 		within time.Duration
 	}{
 		"the end of a problem": {func(problem.Problem) []problem.Problem { return nil }, settleTime},
-		"an escalation":        {func(p problem.Problem) []problem.Problem { return []problem.Problem{worsened(p)} }, defaultGather},
+		"an escalation":        {func(p problem.Problem) []problem.Problem { return []problem.Problem{worsened(p)} }, DefaultGather},
 	} {
 		withNotifier(t, longPause+", batch = 1", func(t *testing.T, r *rig) {
-			r.respond = func(context.Context, notification) error {
+			r.respond = func(context.Context, Notification) error {
 				time.Sleep(perMessage)
 				return nil
 			}
 			first := quorumLost()
 			r.setOpen(append(serversDown(warnings), first)...)
-			time.AfterFunc(defaultGather, func() { r.setOpen(append(serversDown(warnings), c.next(first)...)...) })
+			time.AfterFunc(DefaultGather, func() { r.setOpen(append(serversDown(warnings), c.next(first)...)...) })
 
 			r.runUntil(5 * time.Minute)
 
 			later := r.mustHaveAccepted(warnings + 2)[1:]
-			ahead := slices.IndexFunc(later, func(m notification) bool { return m.Severity == critical })
+			ahead := slices.IndexFunc(later, func(m Notification) bool { return m.Severity == critical })
 			if time.Duration(ahead)*perMessage > c.within {
 				t.Errorf("%s has waited for %d warnings", name, ahead)
 			}

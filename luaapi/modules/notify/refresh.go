@@ -19,17 +19,17 @@ type savedRefresh struct {
 }
 
 func (n *Notifier) isRefreshDue() bool {
-	return n.refreshInterval > 0 && !time.Now().Before(n.nextRefresh)
+	return n.settings.RefreshInterval > 0 && !time.Now().Before(n.nextRefresh)
 }
 
 // scheduleRefresh records that all open problems have just been repeated.
 func (n *Notifier) scheduleRefresh() {
 	now := time.Now()
-	n.nextRefresh = now.Add(n.refreshInterval)
+	n.nextRefresh = now.Add(n.settings.RefreshInterval)
 	n.refreshed = nil
-	if n.refreshInterval > longRefresh {
+	if n.settings.RefreshInterval > longRefresh {
 		// If the store is full, the next version of the policy only refreshes early.
-		_ = n.save(n.ownKey(refreshName), savedRefresh{At: now, Settings: n.settings})
+		_ = n.save(n.ownKey(refreshName), savedRefresh{At: now, Settings: n.settings.Hash})
 	}
 }
 
@@ -39,8 +39,8 @@ func (n *Notifier) restoreRefresh() {
 	var last savedRefresh
 	n.load(n.ownKey(refreshName), &last)
 	// A time in the future means that the clock was set back, which must not postpone the refresh.
-	isCurrent := last.Settings == n.settings && !last.At.After(time.Now())
-	if n.refreshInterval > longRefresh && isCurrent {
-		n.nextRefresh = last.At.Add(n.refreshInterval)
+	isCurrent := last.Settings == n.settings.Hash && !last.At.After(time.Now())
+	if n.settings.RefreshInterval > longRefresh && isCurrent {
+		n.nextRefresh = last.At.Add(n.settings.RefreshInterval)
 	}
 }

@@ -21,7 +21,7 @@ type limitedPager struct {
 	accepted []string
 }
 
-func (p *limitedPager) respond(_ context.Context, m notification) error {
+func (p *limitedPager) respond(_ context.Context, m Notification) error {
 	const limit = 10
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -112,14 +112,14 @@ func TestNewsGoesBeforeTheRestOfARefresh(t *testing.T) {
 }
 
 func TestEachProblemIsRefreshedEvenIfNoRefreshCanFinish(t *testing.T) {
-	failAtOne := func(_ context.Context, m notification) error {
+	failAtOne := func(_ context.Context, m Notification) error {
 		if m.Service == "site3" {
 			return errUnreachable
 		}
 		return nil
 	}
 	for name, test := range map[string]struct {
-		respond func(context.Context, notification) error
+		respond func(context.Context, Notification) error
 		want    int
 	}{
 		"the limit is too low for the interval": {(&limitedPager{}).respond, 25},
@@ -149,7 +149,7 @@ func TestEachProblemIsRefreshedEvenIfNoRefreshCanFinish(t *testing.T) {
 // Rejected warnings never arrive, so they would otherwise count as news for ever, and end each refresh before it began.
 func TestRejectedWarningsDoNotStopTheRefreshOfAnOutage(t *testing.T) {
 	withNotifier(t, `refresh = "30m", batch = 1`, func(_ *testing.T, r *rig) {
-		r.respond = func(_ context.Context, m notification) error {
+		r.respond = func(_ context.Context, m Notification) error {
 			if m.Severity != critical {
 				return errBadRequest
 			}
@@ -179,7 +179,7 @@ func TestASlowRefreshMakesWayForNews(t *testing.T) {
 				r.runUntil(30*time.Minute - time.Second)
 
 				var editedAt, sentAt time.Time
-				r.respond = func(ctx context.Context, m notification) error {
+				r.respond = func(ctx context.Context, m Notification) error {
 					if editedAt.IsZero() {
 						editedAt = time.Now()
 						r.setOpen(test.edit(r.Problems().Open)...)

@@ -56,7 +56,7 @@ func mayBeRefusal(err error) bool {
 		isClientError := response.status/100 == 4
 		return isClientError && response.retryAfter == 0 && !isRateLimit(err) && !isContentRejection(err)
 	}
-	_, isFunction := errors.AsType[functionError](err)
+	_, isFunction := errors.AsType[FunctionError](err)
 	return isFunction && !policyWasReplaced(err)
 }
 

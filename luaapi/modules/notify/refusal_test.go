@@ -17,14 +17,14 @@ var refusalErrors = map[string]error{
 	"410":           &statusError{status: http.StatusGone},
 	"403":           &statusError{status: http.StatusForbidden},
 	"409":           &statusError{status: http.StatusConflict},
-	"returned 410":  functionError{&statusError{status: http.StatusGone}},
-	"body function": unsentError{functionError{errors.New("no such team")}},
-	"notify.call":   functionError{errors.New("no such team")},
+	"returned 410":  FunctionError{&statusError{status: http.StatusGone}},
+	"body function": unsentError{FunctionError{errors.New("no such team")}},
+	"notify.call":   FunctionError{errors.New("no such team")},
 }
 
 // refuse makes the receiver fail at the messages about some virtual servers, and accept the others.
 func (r *rig) refuse(err error, services ...string) {
-	r.respond = func(_ context.Context, m notification) error {
+	r.respond = func(_ context.Context, m Notification) error {
 		if slices.Contains(services, m.Service) {
 			return err
 		}
@@ -41,7 +41,7 @@ func TestARefusedMessageBlocksNoOther(t *testing.T) {
 				r.runUntil(atLength)
 
 				r.setOpen(outagesOf("api", "auth", "cart")...)
-				r.runUntil(atLength + defaultGather)
+				r.runUntil(atLength + DefaultGather)
 				r.mustHaveAccepted(1)
 
 				r.setOpen(append(outagesOf("api", "auth", "cart"), serverDown("shop", 1))...)
@@ -62,12 +62,12 @@ func TestAMessageThatIsGoneDelaysNeitherItsRoundNorLaterWarnings(t *testing.T) {
 	withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
 		r.refuse(refusalErrors["410"], "blog")
 		r.setOpen(serverDown("blog", 1), serverDown("blog", 2), serverDown("shop", 1))
-		r.runUntil(defaultGather + time.Second)
+		r.runUntil(DefaultGather + time.Second)
 		r.mustHaveAccepted(1)
 
 		r.runUntil(atLength)
 		r.setOpen(serverDown("blog", 1), serverDown("blog", 2))
-		r.runUntil(atLength + 2*defaultGather)
+		r.runUntil(atLength + 2*DefaultGather)
 
 		wantContains(t, r.mustHaveAccepted(2)[1].Kind, kindResolved)
 	})
@@ -76,7 +76,7 @@ func TestAMessageThatIsGoneDelaysNeitherItsRoundNorLaterWarnings(t *testing.T) {
 // The ticket was closed by hand, so the next outage needs a new one, although the last resolution is still refused.
 func TestARefusedResolutionDoesNotHideTheNextOutage(t *testing.T) {
 	withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
-		r.respond = func(_ context.Context, m notification) error {
+		r.respond = func(_ context.Context, m Notification) error {
 			if m.Kind == kindResolved {
 				return refusalErrors["404"]
 			}
@@ -88,7 +88,7 @@ func TestARefusedResolutionDoesNotHideTheNextOutage(t *testing.T) {
 		r.runUntil(atLength)
 
 		r.setOpen(serviceDown("shop"))
-		r.runUntil(atLength + defaultGather)
+		r.runUntil(atLength + DefaultGather)
 
 		r.mustHaveAccepted(2)
 	})
@@ -110,7 +110,7 @@ func TestAReceiverThatIsDownGetsOneAttemptInEachRound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
 				var attempts []time.Duration
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					attempts = append(attempts, time.Since(r.start))
 					return tt.err
 				}
@@ -183,7 +183,7 @@ func TestTurnsKeepTheOrderOfAProblemAndOfNotes(t *testing.T) {
 			r.runUntil(atLength)
 
 			attempts := 0
-			r.respond = func(context.Context, notification) error {
+			r.respond = func(context.Context, Notification) error {
 				attempts++
 				if attempts%period != 0 {
 					return overloadErrors["502"]
@@ -257,7 +257,7 @@ func TestARefusedNoteBlocksNoAlert(t *testing.T) {
 
 func TestANoteThatTheBodyFunctionFailsAtBlocksNoLaterNote(t *testing.T) {
 	withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
-		r.respond = func(_ context.Context, m notification) error {
+		r.respond = func(_ context.Context, m Notification) error {
 			if strings.Contains(m.Text, "malformed") {
 				return refusalErrors["body function"]
 			}
@@ -276,7 +276,7 @@ func TestANoteThatFailsOnceIsNotOvertaken(t *testing.T) {
 	for name, refusal := range refusalErrors {
 		t.Run(name, func(t *testing.T) {
 			withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					r.acceptAll()
 					return refusal
 				}

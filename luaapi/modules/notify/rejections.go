@@ -20,7 +20,7 @@ const (
 // A changeID identifies a change from one report to the next.
 type changeID struct{ kind, key string }
 
-func (a alert) id() changeID { return changeID{kind: a.Kind, key: a.Key} }
+func (a Alert) id() changeID { return changeID{kind: a.Kind, key: a.Key} }
 
 // rejections counts the attempts for the changes whose content the receiver has rejected. The counts are not saved, so
 // a reload, which may have corrected the notifier, sends the open problems again.

@@ -84,7 +84,7 @@ func TestOutagesThatTheReceiverKeepsRejecting(t *testing.T) {
 			r.addOpen(serviceDown("shop"))
 			r.runUntil(r.notifier.urgentAge())
 			r.transcript = nil
-			r.runUntil(r.notifier.gatherPeriod)
+			r.runUntil(r.notifier.settings.GatherPeriod)
 			r.mustHaveAccepted(1)
 			if strings.HasSuffix(r.transcript[0], "FAILED") {
 				t.Errorf("got the attempts %q, want the page first", r.transcript)
@@ -162,7 +162,7 @@ func TestASlowRetryMakesWayForANewPage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withDroppedOutages(t, "", legacyOutages(1), func(t *testing.T, r *rig) {
 				var began, paged time.Time
-				r.respond = func(ctx context.Context, m notification) error {
+				r.respond = func(ctx context.Context, m Notification) error {
 					if !strings.Contains(m.Text, "legacy") {
 						paged = time.Now()
 						return nil
@@ -182,8 +182,8 @@ func TestASlowRetryMakesWayForANewPage(t *testing.T) {
 				r.runUntil(5 * time.Minute)
 
 				r.wantAlerts(kindProblem, tt.want)
-				if delay := paged.Sub(began); delay > defaultGather {
-					t.Errorf("got the page after %v, want at most %v", delay, defaultGather)
+				if delay := paged.Sub(began); delay > DefaultGather {
+					t.Errorf("got the page after %v, want at most %v", delay, DefaultGather)
 				}
 			})
 		})

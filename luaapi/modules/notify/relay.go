@@ -100,7 +100,7 @@ func (p pendingRelay) change() change {
 	a.Summary = p.summary()
 	text := a.sentence(strings.TrimPrefix(a.Summary, resolvedPrefix))
 	return change{
-		alert: a, statement: text, isOpen: p.opensProblem(), isRepeat: p.IsRepeat,
+		Alert: a, statement: text, isOpen: p.opensProblem(), isRepeat: p.IsRepeat,
 		relayed: &p.sharedChange, withhold: func() {},
 	}
 }

@@ -34,7 +34,7 @@ func (n *Notifier) withRemoteProblems(list *model.ProblemList) *model.ProblemLis
 	if n.peers == nil {
 		return list
 	}
-	left := slices.DeleteFunc(n.coverage.covered(list.Open, n.host.Name), n.responsibility.staysLocal)
+	left := slices.DeleteFunc(n.coverage.covered(list.Open, n.env.Policy), n.responsibility.staysLocal)
 	n.remoteProblems.publish(n.peers, left, list)
 
 	adopted := slices.DeleteFunc(n.peers.unreportedProblems(), func(p problem.Problem) bool {
@@ -43,7 +43,7 @@ func (n *Notifier) withRemoteProblems(list *model.ProblemList) *model.ProblemLis
 	})
 	for i, p := range adopted {
 		// The other director may keep its files in another directory.
-		adopted[i].Policy = n.host.Name
+		adopted[i].Policy = n.env.Policy
 		n.remoteProblems.adopted[idOf(p.Key())] = true
 	}
 	extended := *list

@@ -28,11 +28,11 @@ const (
 	// maxLines limits the notes in one message.
 	maxLines = 20
 
-	// maxAlerts limits the alerts in one message.
-	maxAlerts = 100
+	// MaxAlerts limits the alerts in one message.
+	MaxAlerts = 100
 
-	// maxSummary limits the summary of an alert, in bytes. maxShortSummary applies once a receiver has rejected it.
-	maxSummary      = 500
+	// MaxSummary limits the summary of an alert, in bytes. maxShortSummary applies once a receiver has rejected it.
+	MaxSummary      = 500
 	maxShortSummary = 100
 
 	// maxMailSubject limits the subject of a mail, in bytes. maxHeadline leaves room in it for the host name.
@@ -93,7 +93,7 @@ func (r *report) opening(p problem.Problem) summary.Statement {
 
 // summaryOf returns a problem in one line, for its alert.
 func (r *report) summaryOf(p problem.Problem) string {
-	return summary.OpeningLine(r.withPeerNames(p), r.rows[p.Service], r.addresses, maxSummary)
+	return summary.OpeningLine(r.withPeerNames(p), r.rows[p.Service], r.addresses, MaxSummary)
 }
 
 // withPeerNames returns a problem whose evidence names the other directors of its VIP.
@@ -113,7 +113,7 @@ type urgentKey struct {
 
 // A change is one alert that a report has to deliver.
 type change struct {
-	alert
+	Alert
 
 	// statement is the form of the alert for a summary.
 	statement summary.Statement
@@ -150,7 +150,7 @@ func (c change) shortened() change {
 	c.Summary = checks.Printable(text, maxShortSummary)
 	c.statement = c.sentence(c.Summary)
 	if c.Kind == kindResolved {
-		c.alert = c.resolvedAs(c.Summary)
+		c.Alert = c.resolvedAs(c.Summary)
 	}
 	return c
 }
@@ -163,7 +163,7 @@ func (r *report) addNotes(notes []string) {
 			r.notes = slices.DeleteFunc(r.notes, func(other string) bool { return other == note })
 		}
 		a := r.own.origin.oneOffAlert(kindNote, note)
-		r.changes = append(r.changes, change{alert: a, statement: a.sentence(note), withhold: withhold})
+		r.changes = append(r.changes, change{Alert: a, statement: a.sentence(note), withhold: withhold})
 	}
 }
 
@@ -180,17 +180,17 @@ func sortedChanges(changes []change) []change {
 	})
 }
 
-// alertsOf returns the alerts of the first maxAlerts changes.
-func alertsOf(changes []change) []alert {
-	var alerts []alert
-	for _, c := range changes[:min(len(changes), maxAlerts)] {
-		alerts = append(alerts, c.alert)
+// alertsOf returns the alerts of the first MaxAlerts changes.
+func alertsOf(changes []change) []Alert {
+	var alerts []Alert
+	for _, c := range changes[:min(len(changes), MaxAlerts)] {
+		alerts = append(alerts, c.Alert)
 	}
 	return alerts
 }
 
 // summaryNotification returns a notification whose text summarizes sorted changes.
-func (r *report) summaryNotification(changes []change) notification {
+func (r *report) summaryNotification(changes []change) Notification {
 	byKind := map[string][]summary.Statement{}
 	for i, c := range changes {
 		// An outage and its escalation end with the same words.

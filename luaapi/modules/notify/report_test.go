@@ -73,7 +73,7 @@ func TestTheAlertOfAnOutageIsTheSameInEveryRelease(t *testing.T) {
 		r.runUntil(time.Minute)
 
 		got := r.mustHaveAccepted(1)[0].Alerts
-		want := []alert{{
+		want := []Alert{{
 			Kind:     "problem",
 			Name:     "server-down",
 			Key:      "luavs-425850c6-2e2a5487",

@@ -84,8 +84,8 @@ func outageOf(subject history.Subject) problem.Problem {
 
 // savedAlert returns the alert with which a problem was reported. If only its ID was saved and the ID is that of an
 // outage, the alert is rebuilt from the server that still exists.
-func (r *resolver) savedAlert(t *tracker, id problemID) alert {
-	saved := t.before[id].alert
+func (r *resolver) savedAlert(t *tracker, id problemID) Alert {
+	saved := t.before[id].Alert
 	outage, exists := r.outages[id]
 	if !exists || !saved.isUnnamed() {
 		return saved
@@ -96,7 +96,7 @@ func (r *resolver) savedAlert(t *tracker, id problemID) alert {
 }
 
 // isRemoved reports whether a problem is the outage of a real server or a virtual server that no longer exists.
-func (r *resolver) isRemoved(id problemID, a alert) bool {
+func (r *resolver) isRemoved(id problemID, a Alert) bool {
 	name := a.problemName()
 	needsSubject := name == problem.ServerDown || name == problem.ServiceAffected
 	_, exists := r.outages[id]
@@ -104,7 +104,7 @@ func (r *resolver) isRemoved(id problemID, a alert) bool {
 }
 
 // isUndecided reports whether it is too early to say that an absent problem is over.
-func (r *resolver) isUndecided(id problemID, a alert) bool {
+func (r *resolver) isUndecided(id problemID, a Alert) bool {
 	if r.undecided[id] || r.list.Starting[a.Service] {
 		return true
 	}
@@ -113,7 +113,7 @@ func (r *resolver) isUndecided(id problemID, a alert) bool {
 
 // isKnownDuringStartup reports whether the absence of a problem can be trusted although the daemon is still starting.
 // That holds for a problem of a server once its policy is active, and for a finding once the diagnosis has run.
-func (r *resolver) isKnownDuringStartup(id problemID, a alert) bool {
+func (r *resolver) isKnownDuringStartup(id problemID, a Alert) bool {
 	if a.problemName() == problem.AlertFiring {
 		// Another director may have opened it, and this one may not have its state yet.
 		return false
@@ -133,7 +133,7 @@ const unnamedEnding = "problems from before the last reload or restart are resol
 	"see luavs events"
 
 // ending says how a problem has ended.
-func (r *resolver) ending(id problemID, a alert) summary.Statement {
+func (r *resolver) ending(id problemID, a Alert) summary.Statement {
 	p := problem.Problem{Name: a.problemName(), ServiceName: a.Service, Server: a.Server}
 	s := summary.Recovery(p, a.Summary)
 	primary := r.list.Rows[r.outages[id].Service].Primary

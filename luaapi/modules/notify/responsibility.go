@@ -179,9 +179,9 @@ func (resp *responsibility) updateReporters(ps *peers) (hasChanged bool) {
 // updateResponsibility finds out which director is in charge now, and schedules a report if that has changed.
 func (n *Notifier) updateResponsibility(ctx context.Context, list *model.ProblemList) {
 	resp := &n.responsibility
-	resp.elections = n.host.Elections().Query(ctx, n.election())
+	resp.elections = n.env.Query(ctx, n.election())
 	resp.sharesCommands = n.isShared()
-	if n.host.Elections().IsCluster() {
+	if n.env.IsCluster() {
 		// Another leader may have changed the shared record, so the next report must load it again.
 		n.reportedShared = nil
 	}
@@ -194,8 +194,8 @@ func (n *Notifier) updateResponsibility(ctx context.Context, list *model.Problem
 
 	if n.peers == nil {
 		// The master runs the same notifier, so this is the longest that it waits before it sends a resolution.
-		masterDelay := maxGatherPeriods*n.gatherPeriod + n.minInterval
-		covered := n.coverage.covered(list.Open, n.host.Name)
+		masterDelay := maxGatherPeriods*n.settings.GatherPeriod + n.settings.MinInterval
+		covered := n.coverage.covered(list.Open, n.env.Policy)
 		covered = append(covered, likelyEscalations(covered, n.urgentAge())...)
 		resp.updatePresumed(covered, list, masterDelay)
 	} else {
@@ -207,8 +207,8 @@ func (n *Notifier) updateResponsibility(ctx context.Context, list *model.Problem
 // joinPeers begins to exchange state with the other directors. It also detects that the policy file was renamed: the
 // store follows the file, and still has its former name, even if this director has reported nothing.
 func (n *Notifier) joinPeers() {
-	file := n.host.PolicyName()
-	n.peers = newPeers(n.host.Candidate.Group, file, n.Key())
+	file := n.policyName()
+	n.peers = newPeers(n.env.Candidate.Group, file, n.Key())
 	n.remoteProblems = remoteProblems{adopted: map[problemID]bool{}}
 
 	var formerFile string
@@ -229,7 +229,7 @@ func (n *Notifier) syncPeers() {
 		n.peers, n.relay = nil, relay{}
 		return
 	}
-	hasJoined := n.peers != nil && n.peers.logs.prefix.Topic == n.Key() && n.peers.file == n.host.PolicyName()
+	hasJoined := n.peers != nil && n.peers.logs.prefix.Topic == n.Key() && n.peers.file == n.policyName()
 	if !hasJoined {
 		n.joinPeers()
 	}

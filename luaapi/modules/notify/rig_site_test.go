@@ -64,7 +64,7 @@ func withPeers(t *testing.T, count int, fields string, test func(*site)) {
 		}
 		s.running = s.lb
 		s.elect(0)
-		s.expect(2 * defaultGather)
+		s.expect(2 * DefaultGather)
 		test(s)
 	})
 }
@@ -83,7 +83,7 @@ func (s *site) setOpen(problems ...problem.Problem) {
 }
 
 // run runs the notifiers for a period. It returns the alerts that have arrived, also as "lb1 problem server-down".
-func (s *site) run(period time.Duration) (alerts []alert, texts []string) {
+func (s *site) run(period time.Duration) (alerts []Alert, texts []string) {
 	var notifiers sync.WaitGroup
 	for _, r := range s.running {
 		notifiers.Go(func() { r.runUntil(time.Since(r.start) + period) })
@@ -101,7 +101,7 @@ func (s *site) run(period time.Duration) (alerts []alert, texts []string) {
 	return alerts, texts
 }
 
-func (s *site) expect(period time.Duration, want ...string) []alert {
+func (s *site) expect(period time.Duration, want ...string) []Alert {
 	s.t.Helper()
 	alerts, got := s.run(period)
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -112,7 +112,7 @@ func (s *site) expect(period time.Duration, want ...string) []alert {
 
 const (
 	// promptly is the gather period, and the 30 seconds within which another director steps in.
-	promptly = defaultGather + 30*time.Second
+	promptly = DefaultGather + 30*time.Second
 
 	// atLength outlasts every pause and backoff.
 	atLength = maxRetryDelay + time.Minute

@@ -24,11 +24,16 @@ import (
 	"luavs/internal/testkit/luatest"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/host"
 	"luavs/luaapi/modules/joblib"
 )
 
 // The tests of package notify run a notifier without an engine, so they are quick. Those in the files policy_*_test.go
 // load whole policies, to test what depends on the engine or on the loader.
+
+// LuaModule returns the Lua module notify, with which the tests declare their notifiers. That module imports this
+// package, so rig_lua_test.go supplies it.
+var LuaModule func(h *host.Host, L *lua.LState, declare func(*Notifier, *args.Fields)) *lua.LTable
 
 // serviceKeys has the virtual servers of the policy in a rig, by name.
 var serviceKeys = map[string]ipvs.ServiceKey{
@@ -75,13 +80,13 @@ type rig struct {
 	subjectsErr error
 
 	// respond returns the receiver's response to a message. If it is nil, every message is accepted.
-	respond func(context.Context, notification) error
+	respond func(context.Context, Notification) error
 
 	// transcript has one line for each attempt to send a message: its time, its subject, and FAILED unless it arrived.
 	transcript []string
 
 	// accepted has the messages that have arrived.
-	accepted []notification
+	accepted []Notification
 
 	// runErr is the result of the last call of Run.
 	runErr error
@@ -124,17 +129,20 @@ func (r *rig) Subjects(context.Context, map[string]bool) ([]history.Subject, err
 	return r.subjects, r.subjectsErr
 }
 
-// declare evaluates a Lua expression that declares a notifier, as a new version of the policy would. The store stays
-// the same. The Lua global "note" gets the result, which is the function that adds a note.
-func (r *rig) declare(expression string) {
+// mustDeclare evaluates a Lua expression that declares a notifier, as a new version of the policy would. The store
+// stays the same. The Lua global "note" gets the result, which is the function that adds a note.
+func (r *rig) mustDeclare(expression string) {
 	r.t.Helper()
 	L := r.bench.VM.State()
-	L.SetGlobal("notify", Module(r.bench.Host, L, r.register))
+	L.SetGlobal("notify", LuaModule(r.bench.Host, L, r.register))
 	r.bench.Must(r.t, "note = "+expression)
+	if len(r.configErrors) > 0 {
+		r.t.Fatalf("got the configuration errors %q, want none", r.configErrors)
+	}
 }
 
 // register completes the declaration of a notifier, as the loader of policies does.
-func (r *rig) register(_ *lua.LState, n *Notifier, f *args.Fields) {
+func (r *rig) register(n *Notifier, f *args.Fields) {
 	r.notifier = n
 	n.Pause = joblib.PauseSwitch{Values: n.storedValues(), Kind: model.PauseNotifier, Name: "pager"}
 	for _, mistake := range f.Done() {
@@ -147,15 +155,6 @@ func (r *rig) register(_ *lua.LState, n *Notifier, f *args.Fields) {
 	}
 	if err := n.Watch(services); err != nil {
 		r.configErrors = append(r.configErrors, err.Error())
-	}
-}
-
-// mustDeclare is like declare, but ends the test if there is a configuration error.
-func (r *rig) mustDeclare(expression string) {
-	r.t.Helper()
-	r.declare(expression)
-	if len(r.configErrors) > 0 {
-		r.t.Fatalf("got the configuration errors %q, want none", r.configErrors)
 	}
 }
 
@@ -174,7 +173,7 @@ func (r *rig) reload() {
 }
 
 // receive records an attempt to send a message, and returns the receiver's response.
-func (r *rig) receive(ctx context.Context, m notification) error {
+func (r *rig) receive(ctx context.Context, m Notification) error {
 	subject := m.headline
 	if subject == "" {
 		// A batch has no headline. Its text has one line for each alert.
@@ -197,7 +196,7 @@ func (r *rig) receive(ctx context.Context, m notification) error {
 
 // failWith makes the receiver return an error for every message.
 func (r *rig) failWith(err error) {
-	r.respond = func(context.Context, notification) error { return err }
+	r.respond = func(context.Context, Notification) error { return err }
 }
 
 // acceptAll makes the receiver accept every message again.
@@ -221,7 +220,15 @@ func (r *rig) endProblems() { r.setOpen() }
 
 // become gives the director a role in a VRRP pair.
 func (r *rig) become(role vrrp.Status) {
-	r.bench.Host.VIPs = func() []vrrp.Status { return []vrrp.Status{role} }
+	r.useVIPs(func() []vrrp.Status { return []vrrp.Status{role} })
+}
+
+// useVIPs replaces the state of the VIPs, for the notifier and its later versions.
+func (r *rig) useVIPs(vips func() []vrrp.Status) {
+	r.bench.Host.VIPs = vips
+	if r.notifier != nil {
+		r.notifier.env.VIPs = vips
+	}
 }
 
 // removeServers makes the real servers disappear from the policy.
@@ -246,7 +253,7 @@ func (r *rig) wantTranscript(want ...string) {
 }
 
 // mustHaveAccepted returns the messages that have arrived, and ends the test if their number is not the wanted one.
-func (r *rig) mustHaveAccepted(want int) []notification {
+func (r *rig) mustHaveAccepted(want int) []Notification {
 	r.t.Helper()
 	if len(r.accepted) != want {
 		r.t.Fatalf("got %d accepted messages, want %d; the attempts were %q", len(r.accepted), want, r.transcript)

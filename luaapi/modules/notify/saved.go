@@ -35,7 +35,7 @@ const (
 	refreshName = "refresh"
 )
 
-func (n *Notifier) storedValues() *store.Values { return n.host.Store.Values(n.host.Name) }
+func (n *Notifier) storedValues() *store.Values { return n.env.Store.Values(n.env.Policy) }
 
 // save puts a value into the store of the policy, as JSON.
 func (n *Notifier) save(key string, value any) error {
@@ -101,7 +101,7 @@ func (n *Notifier) load(key string, target any) {
 // ownKey returns the key of a value that belongs to this director alone, even if other directors share the store.
 func (n *Notifier) ownKey(name string) string {
 	if n.isShared() {
-		name += " of " + n.host.Candidate.Group.Name
+		name += " of " + n.env.Candidate.Group.Name
 	}
 	return n.Key() + " " + name
 }
@@ -184,7 +184,7 @@ func (n *Notifier) savedOwnProblems(director string) problemSet {
 	}
 	for name, reach := range reachByFinding {
 		p := problem.Problem{Name: name, Severity: problem.Critical}
-		reported[idOf(p.Key())] = reportedProblem{alert: n.ownOrigin().alertFor(p), Reach: reach}
+		reported[idOf(p.Key())] = reportedProblem{Alert: n.ownOrigin().alertFor(p), Reach: reach}
 	}
 	// If saving fails, the old value stays, and the next version of the policy migrates it again.
 	if err := n.saveProblems(key, reported); err == nil {

@@ -29,7 +29,7 @@ var errPreempted = errors.New("the receiver had not responded when a critical pr
 
 // Interval returns how often [Notifier.Run] should be called.
 func (n *Notifier) Interval() time.Duration {
-	return min(n.gatherPeriod/runsPerGather, n.longestDelay()/2, firstRetryDelay)
+	return min(n.settings.GatherPeriod/runsPerGather, n.longestDelay()/2, firstRetryDelay)
 }
 
 // Hears reports whether [Notifier.Observe] reacts to a kind of event.
@@ -80,7 +80,7 @@ func (n *Notifier) gatherListChanges(list *model.ProblemList) {
 	// The checksums are added up, so that the order of the problems does not matter.
 	var covered uint64
 	lostPeers := 0
-	for _, p := range n.coverage.covered(list.Open, n.host.Name) {
+	for _, p := range n.coverage.covered(list.Open, n.env.Policy) {
 		covered += uint64(checksum(fmt.Sprint(p.Key(), p.Services, p.BelowQuorum, p.FailingOpen)))
 		if p.Name == problem.PeerGone {
 			lostPeers++
@@ -144,8 +144,8 @@ func (n *Notifier) hasGathered() bool {
 	if n.firstChange.IsZero() {
 		return false
 	}
-	isQuiet := time.Since(n.lastChange) >= n.gatherPeriod
-	isOverdue := time.Since(n.firstChange) >= maxGatherPeriods*n.gatherPeriod
+	isQuiet := time.Since(n.lastChange) >= n.settings.GatherPeriod
+	isOverdue := time.Since(n.firstChange) >= maxGatherPeriods*n.settings.GatherPeriod
 	return isQuiet || isOverdue
 }
 
@@ -159,7 +159,7 @@ func (n *Notifier) resetGathering() {
 // urgentAge returns how long a critical problem must have been open to be urgent. A short outage, as when a database
 // switches over, should not page anyone, so the problem must last for about one gather period. One interval between
 // runs is subtracted, so that the message leaves no later than the end of that period.
-func (n *Notifier) urgentAge() time.Duration { return n.gatherPeriod - n.Interval() }
+func (n *Notifier) urgentAge() time.Duration { return n.settings.GatherPeriod - n.Interval() }
 
 // isUrgent reports whether a problem is critical and has lasted long enough to be sent without further delay.
 func isUrgent(p problem.Problem, urgentAge time.Duration) bool {
@@ -211,7 +211,7 @@ func (n *Notifier) isPreempted(r *report) bool {
 	}
 	list = n.coverage.withoutIgnoredQuorums(list)
 	isNew := func(p problem.Problem) bool { return isUrgent(p, r.urgentAge) && !r.critical[idOf(p.Key())] }
-	for _, p := range n.coverage.covered(n.urgentProblems(list), n.host.Name) {
+	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy) {
 		hasEscalated := isOutage(p) && isNew(escalationOf(p))
 		if isNew(p) || hasEscalated {
 			return true
@@ -237,7 +237,7 @@ func (n *Notifier) reschedule(d *delivery) {
 		n.attemptedUrgent[urgent] = true
 	}
 	if d.delivered {
-		n.pausedUntil = time.Now().Add(n.minInterval)
+		n.pausedUntil = time.Now().Add(n.settings.MinInterval)
 	}
 
 	hasFailed := d.failure != nil
@@ -265,8 +265,8 @@ func (n *Notifier) reschedule(d *delivery) {
 // longestDelay returns the limit of the backoff. It is at most the refresh interval, so that a receiver that has
 // restarted gets the open problems as soon as a refresh would have brought them.
 func (n *Notifier) longestDelay() time.Duration {
-	if n.refreshInterval > 0 {
-		return min(n.refreshInterval, maxRetryDelay)
+	if n.settings.RefreshInterval > 0 {
+		return min(n.settings.RefreshInterval, maxRetryDelay)
 	}
 	return maxRetryDelay
 }

@@ -116,7 +116,7 @@ func TestANotifierRunsOftenEnoughForItsShortestDelay(t *testing.T) {
 }
 
 // hang is a receiver that does not respond until the sender gives up.
-func hang(ctx context.Context, _ notification) error {
+func hang(ctx context.Context, _ Notification) error {
 	<-ctx.Done()
 	return ctx.Err()
 }
@@ -175,7 +175,7 @@ func TestNothingHoldsBackACriticalProblem(t *testing.T) {
 			rule:   "it overtakes the warnings that wait for a slow receiver",
 			fields: "batch = 1",
 			script: func(r *rig) {
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					time.Sleep(5 * time.Second)
 					return nil
 				}
@@ -194,7 +194,7 @@ func TestNothingHoldsBackACriticalProblem(t *testing.T) {
 		{
 			rule: "it interrupts the splitting of a message that a slow receiver has rejected",
 			script: func(r *rig) {
-				r.respond = func(context.Context, notification) error {
+				r.respond = func(context.Context, Notification) error {
 					r.acceptAll()
 					r.setOpen(append(serversDown(2), serviceDown("shop"))...)
 					time.Sleep(8 * time.Second)
@@ -207,7 +207,7 @@ func TestNothingHoldsBackACriticalProblem(t *testing.T) {
 		{
 			rule: "it interrupts a warning that gets no response",
 			script: func(r *rig) {
-				r.respond = func(ctx context.Context, m notification) error {
+				r.respond = func(ctx context.Context, m Notification) error {
 					r.acceptAll()
 					r.setOpen(serverDown("shop", 1), serviceDown("shop"))
 					return hang(ctx, m)
@@ -236,7 +236,7 @@ func TestWhatEvenACriticalProblemWaitsFor(t *testing.T) {
 			rule: "the response to another critical message, for thirty seconds",
 			script: func(r *rig) {
 				first := serviceDown("shop")
-				r.respond = func(ctx context.Context, m notification) error {
+				r.respond = func(ctx context.Context, m Notification) error {
 					r.acceptAll()
 					r.setOpen(first, serviceDown("blog"))
 					return hang(ctx, m)

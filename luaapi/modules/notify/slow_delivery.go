@@ -5,8 +5,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"luavs/luaapi/lua/vm"
 )
 
 // slowMessage is the time after which a delivery saves its progress. Most messages are faster, and cause no such write.
@@ -16,7 +14,7 @@ const slowMessage = time.Second
 func (d *delivery) sendWatched(ctx context.Context, changes []change) error {
 	if ctx.Err() != nil {
 		// The policy was replaced, and its next version delivers the message.
-		return unsentError{vm.ErrCanceled}
+		return unsentError{ErrCanceled}
 	}
 	if hasOfflinePage(changes) && !d.notifier.isOffline() {
 		return unsentError{errLinkIsBack}
@@ -56,7 +54,7 @@ func (d *delivery) watch(ctx context.Context, changes []change) error {
 		case <-nextLook:
 			nextLook = time.After(d.notifier.Interval())
 			if d.notifier.wasEdited() {
-				return vm.ErrCanceled
+				return ErrCanceled
 			}
 			if !d.notifier.isPreempted(d.report) {
 				continue
@@ -84,14 +82,14 @@ func (d *delivery) keepUrgentProblems(ctx context.Context) {
 	list = n.withoutInhibited(list)
 	list = n.withoutRelieved(n.coverage.withoutIgnoredQuorums(list))
 	r.rows = list.Rows
-	for _, p := range n.coverage.covered(n.urgentProblems(list), n.host.Name) {
+	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy) {
 		t, id := n.responsibility.trackerFor(r, p), idOf(p.Key())
 		if t == nil || r.critical[id] || t.wasReported(id) || t.staysReported(id) {
 			continue
 		}
 		a := t.origin.alertFor(p)
 		a.Summary = r.summaryOf(p)
-		t.after[id] = reportedProblem{alert: a, Undelivered: true}
+		t.after[id] = reportedProblem{Alert: a, Undelivered: true}
 	}
 	d.saveProgress()
 }

@@ -38,7 +38,7 @@ func idOf(key problem.Key) problemID {
 // key-value store, whose size is limited. If the alerts do not fit there, only the IDs are saved, and the alert is
 // empty after a reload.
 type reportedProblem struct {
-	alert
+	Alert
 
 	// Reach is the largest number of virtual servers that a finding (a problem that luavs doctor detects) has affected.
 	// A finding is reported again when it spreads to more.

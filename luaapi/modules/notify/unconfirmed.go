@@ -9,7 +9,7 @@ import (
 // Such a problem is recorded as unconfirmed, and the next report sends its current state, whichever that is.
 
 // markUnconfirmed records in a set that the receiver may or may not have got an alert.
-func (t *tracker) markUnconfirmed(set problemSet, a alert, ref problemRef) {
+func (t *tracker) markUnconfirmed(set problemSet, a Alert, ref problemRef) {
 	if ref.Scope != t.scope {
 		return
 	}
@@ -18,7 +18,7 @@ func (t *tracker) markUnconfirmed(set problemSet, a alert, ref problemRef) {
 		p = t.before[ref.ID]
 	}
 	if p.isUnnamed() {
-		p.alert = a
+		p.Alert = a
 		p.Kind = kindProblem
 	}
 	p.Unconfirmed = true
@@ -34,7 +34,7 @@ func (r *report) markUnconfirmed(changes []change) {
 	for _, t := range r.trackers() {
 		for _, c := range changes {
 			if !c.isRepeat {
-				t.markUnconfirmed(t.after, c.alert, c.problem)
+				t.markUnconfirmed(t.after, c.Alert, c.problem)
 			}
 		}
 	}

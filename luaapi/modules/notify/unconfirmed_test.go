@@ -46,7 +46,7 @@ func TestAnOutageDuringASlowPageIsReportedLate(t *testing.T) {
 	withNotifier(t, "batch = 1", func(t *testing.T, r *rig) {
 		shop := serviceDown("shop")
 		r.setOpen(shop)
-		r.respond = func(context.Context, notification) error {
+		r.respond = func(context.Context, Notification) error {
 			r.acceptAll()
 			r.setOpen(shop, serviceDown("blog"))
 			time.Sleep(20 * time.Second)
@@ -81,7 +81,7 @@ func TestOnlyAMessageThatHasLeftMayHaveArrived(t *testing.T) {
 		fmt.Sprintf(`notify.webhook { url = "http://%v" }`, closed):                                      false,
 		fmt.Sprintf(`notify.webhook { url = %q, body = function() end }`, untrusted.URL):                 false,
 		fmt.Sprintf(`notify.mail { to = "a@example.org", server = "%v" }`, closed):                       false,
-		fmt.Sprintf(`notify.mail { to = "a@example.org", server = %q, tls = "starttls" }`, relay.server): false,
+		fmt.Sprintf(`notify.mail { to = "a@example.org", server = %q, tls = "starttls" }`, relay.Server): false,
 	} {
 		r := newRig(t)
 		r.mustDeclare(declaration)
@@ -116,7 +116,7 @@ func TestTheEndOfADeliveredWarningIsNeverGivenUp(t *testing.T) {
 		for round := range time.Duration(2) {
 			r.setOpen(serverDown("shop", 1))
 			r.runUntil((2*round + 1) * atLength)
-			r.failWith(functionError{errors.New("no ticket system")})
+			r.failWith(FunctionError{errors.New("no ticket system")})
 			r.endProblems()
 			r.runUntil((2*round + 2) * atLength)
 		}

@@ -139,9 +139,9 @@ func TestWhatAWebhookPosts(t *testing.T) {
 }
 
 func TestAQuotedResponseCannotMentionASlackChannel(t *testing.T) {
-	m := notification{Message: Message{Host: "lb1", Text: "<!channel>"}}
+	m := Notification{Message: Message{Host: "lb1", Text: "<!channel>"}}
 
-	body, err := slackBody(t.Context(), m)
+	body, err := SlackBody(t.Context(), m)
 
 	wantError(t, err, "")
 	// JSON writes the ampersand of "&lt;" as \u0026.

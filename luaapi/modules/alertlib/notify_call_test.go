@@ -1,6 +1,27 @@
-package notify
+package alertlib
 
-import "testing"
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"luavs/internal/testkit/luatest"
+)
+
+// startReceiver returns the URL of an HTTP server whose response depends on the path.
+func startReceiver(t *testing.T) string {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/ok", func(http.ResponseWriter, *http.Request) {})
+	mux.Handle("/302", http.RedirectHandler("/ok", http.StatusFound))
+	mux.Handle("/307", http.RedirectHandler("/ok", http.StatusTemporaryRedirect))
+	mux.HandleFunc("/502", func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "bad gateway", http.StatusBadGateway)
+	})
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL
+}
 
 func TestWhenTheFunctionOfNotifyCallHasFailed(t *testing.T) {
 	tests := []struct{ code, wantError string }{
@@ -28,9 +49,20 @@ func TestWhenTheFunctionOfNotifyCallHasFailed(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.code, func(t *testing.T) {
-			err := testWithLoopbackServer(t, "notify.call { function(m) "+tt.code+" end }")
+			b := luatest.New(t)
+			b.Set("url", startReceiver(t))
+			n := mustDeclare(t, b, "notify.call { function(m) "+tt.code+" end }")
 
-			wantError(t, err, tt.wantError)
+			err := n.Test(t.Context())
+
+			switch {
+			case err == nil && tt.wantError != "":
+				t.Errorf("got no error, want one with %q", tt.wantError)
+			case err != nil && tt.wantError == "":
+				t.Errorf("got the error %q, want none", err)
+			case err != nil && !strings.Contains(err.Error(), tt.wantError):
+				t.Errorf("got the error %q, want %q in it", err, tt.wantError)
+			}
 		})
 	}
 }

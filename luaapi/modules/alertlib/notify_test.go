@@ -1,11 +1,44 @@
-package notify
+package alertlib
 
 import (
 	"strings"
 	"testing"
 
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/internal/testkit/luatest"
+	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 )
+
+// declare evaluates a Lua expression in a policy without virtual servers. It returns the last notifier that the
+// expression declares, and the configuration errors of all.
+func declare(t *testing.T, b *luatest.Bench, expression string) (last *Notifier, configErrors []string) {
+	t.Helper()
+	register := func(_ *lua.LState, n *Notifier, f *args.Fields) {
+		last = n
+		for _, mistake := range f.Done() {
+			configErrors = append(configErrors, mistake.Text)
+		}
+		if err := n.Watch(nil); err != nil {
+			configErrors = append(configErrors, err.Error())
+		}
+	}
+	L := b.VM.State()
+	L.SetGlobal("notify", NotifyModule(b.Host, L, register))
+	b.Must(t, "note = "+expression)
+	return last, configErrors
+}
+
+// mustDeclare is like declare, but ends the test if there is a configuration error.
+func mustDeclare(t *testing.T, b *luatest.Bench, expression string) *Notifier {
+	t.Helper()
+	n, configErrors := declare(t, b, expression)
+	if len(configErrors) > 0 {
+		t.Fatalf("got the configuration errors %q, want none", configErrors)
+	}
+	return n
+}
 
 func TestConfigurationErrorsSayWhatIsWanted(t *testing.T) {
 	tests := []struct{ declaration, want string }{
@@ -22,11 +55,11 @@ func TestConfigurationErrorsSayWhatIsWanted(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.declaration, func(t *testing.T) {
-			r := newRig(t)
+			_, configErrors := declare(t, luatest.New(t), tt.declaration)
 
-			r.declare(tt.declaration)
-
-			wantContains(t, strings.Join(r.configErrors, "\n"), tt.want)
+			if got := strings.Join(configErrors, "\n"); !strings.Contains(got, tt.want) {
+				t.Errorf("got %q, want %q in it", got, tt.want)
+			}
 		})
 	}
 }
@@ -64,16 +97,16 @@ func TestANotifierHasAUniqueNameAndID(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.rule, func(t *testing.T) {
-			r := newRig(t)
-			endCall := host.BeginLibraryCall(r.bench.VM.State(), tt.constructor)
+			b := luatest.New(t)
+			endCall := host.BeginLibraryCall(b.VM.State(), tt.constructor)
 			defer endCall()
 
-			r.mustDeclare(tt.declaration)
+			n := mustDeclare(t, b, tt.declaration)
 
-			if got := r.notifier.String(); got != tt.wantName {
+			if got := n.String(); got != tt.wantName {
 				t.Errorf("got the name %q, want %q", got, tt.wantName)
 			}
-			if got := r.notifier.ID(); got != tt.wantID {
+			if got := n.ID(); got != tt.wantID {
 				t.Errorf("got the ID %q, want %q", got, tt.wantID)
 			}
 		})

@@ -1,4 +1,4 @@
-package notify
+package alertlib
 
 import (
 	"cmp"
@@ -11,36 +11,39 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/misuse"
+	"luavs/luaapi/bind/object"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
+	"luavs/luaapi/modules/notify"
 	"luavs/luaapi/modules/stdlib"
 )
 
-// readFunction reads notify.call { function(message) ... end }. It is a [receiverReader]. A function has no identity
-// that would survive a reload, so the result is always empty.
-func readFunction(f *args.Fields, n *Notifier) (identity string) {
-	readBatching(f, n)
+// readCall reads notify.call { function(message) ... end }. It is a [receiverReader]. A function has no address that
+// would survive a reload, so that result is always empty.
+func readCall(f *args.Fields, n *Notifier, s *notify.Settings) (to notify.Receiver, address string) {
+	readBatching(f, s)
+	var call luaCaller
 	items := f.List()
-	if len(items) != 1 || items[0].Type() != lua.LTFunction {
+	if len(items) == 1 && items[0].Type() == lua.LTFunction {
+		call = n.holdFunction(f, items[0].(*lua.LFunction))
+	} else {
 		f.Mistake("", "want one function, as in notify.call { function(message) print(message.subject) end }")
-		return ""
 	}
-	call := n.holdFunction(f, items[0].(*lua.LFunction))
-	n.sendToReceiver = func(ctx context.Context, m notification) error {
+	send := func(ctx context.Context, m notify.Notification) error {
 		return call(ctx, m, func(_ *lua.LState, results []lua.LValue) error { return failureIn(results) })
 	}
-	return ""
+	return notify.Function(send), ""
 }
 
 // A luaCaller passes a message to a function of the policy, and the results of that function to read.
-type luaCaller func(ctx context.Context, m notification, read func(*lua.LState, []lua.LValue) error) error
+type luaCaller func(ctx context.Context, m notify.Notification, read func(*lua.LState, []lua.LValue) error) error
 
 // holdFunction returns a caller whose calls count as running work, so that reload_grace lets them finish. They are not
 // listed, because an interrupted delivery is repeated and needs no warning.
 func (n *Notifier) holdFunction(f *args.Fields, function *lua.LFunction) luaCaller {
 	policy := vm.Of(f.State())
 	policy.Hold(n, function)
-	return func(delivery context.Context, m notification, read func(*lua.LState, []lua.LValue) error) error {
+	return func(delivery context.Context, m notify.Notification, read func(*lua.LState, []lua.LValue) error) error {
 		ctx, item := n.host.Work.Begin(delivery, work.Run{Origin: model.WorkOrigin{ID: n.String()}}, work.Unlisted())
 		defer item.End()
 		// A run stops following its parent at a reload, but the timeout of the delivery still applies.
@@ -48,17 +51,57 @@ func (n *Notifier) holdFunction(f *args.Fields, function *lua.LFunction) luaCall
 		defer stopFollowing()
 
 		err := policy.Do(misuse.StopAtDropped(ctx, misuse.ResultsRead), func(L *lua.LState) error {
-			results, err := vm.Call(L, function, m.table(L))
+			results, err := vm.Call(L, function, notificationTable(L, m))
 			if err != nil {
 				return err
 			}
 			return read(L, results)
 		})
+		if errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed) {
+			err = stoppedError{err}
+		}
 		if err != nil {
-			return functionError{err}
+			return notify.FunctionError{Err: err}
 		}
 		return nil
 	}
+}
+
+// A stoppedError says that the VM has ended a function through no fault of its own. It matches [notify.ErrCanceled].
+type stoppedError struct{ error }
+
+func (e stoppedError) Unwrap() []error { return []error{e.error, notify.ErrCanceled} }
+
+// notificationTable returns a notification as a Lua table, with the same keys as its JSON form.
+func notificationTable(L *lua.LState, m notify.Notification) *lua.LTable {
+	table := object.StringTable(L, map[string]string{
+		"kind":     m.Kind,
+		"subject":  m.Subject,
+		"text":     m.Text,
+		"host":     m.Host,
+		"policy":   m.Policy,
+		"key":      m.Key,
+		"severity": string(m.Severity),
+		"service":  m.Service,
+		"server":   m.Server,
+	})
+	alerts := object.List(L, m.Alerts, func(a notify.Alert) lua.LValue { return alertTable(L, a) })
+	table.RawSetString("alerts", alerts)
+	return table
+}
+
+// alertTable returns an alert as a Lua table, with the same keys as its JSON form.
+func alertTable(L *lua.LState, a notify.Alert) *lua.LTable {
+	return object.StringTable(L, map[string]string{
+		"kind":     a.Kind,
+		"name":     string(a.Name),
+		"key":      a.Key,
+		"severity": string(a.Severity),
+		"service":  a.Service,
+		"server":   a.Server,
+		"director": a.Director,
+		"summary":  a.Summary,
+	})
 }
 
 // firstTwo returns the first two results of a Lua function. As in Lua, a missing result is nil.
@@ -114,7 +157,7 @@ func execFailure(r stdlib.ExecResult) error {
 	if r.OK {
 		return nil
 	}
-	output := excerpt(cmp.Or(r.Stderr, r.Stdout))
+	output := notify.Excerpt(cmp.Or(r.Stderr, r.Stdout))
 	if r.Signal != lua.LNil {
 		return fmt.Errorf("the program was killed by %v%s", r.Signal, output)
 	}
@@ -123,11 +166,7 @@ func execFailure(r stdlib.ExecResult) error {
 
 func httpFailure(r stdlib.HTTPResult) error {
 	if !r.OK {
-		return &statusError{
-			status:     r.Status,
-			excerpt:    excerpt(r.Body, urlSecrets(r.URL)...),
-			retryAfter: retryAfterOf(r.URL, stdlib.HeaderOf(r).Get),
-		}
+		return notify.ResponseError(r.URL, r.Status, r.Body, stdlib.HeaderOf(r).Get)
 	}
 	if stdlib.BecameGet(r) {
 		return errors.New("a redirect turned the request into a GET without the message; use the final URL")

@@ -1,0 +1,18 @@
+package notify_test
+
+import (
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/host"
+	"luavs/luaapi/modules/alertlib"
+	"luavs/luaapi/modules/notify"
+)
+
+func init() {
+	notify.LuaModule = func(h *host.Host, L *lua.LState, declare func(*notify.Notifier, *args.Fields)) *lua.LTable {
+		return alertlib.NotifyModule(h, L, func(_ *lua.LState, n *alertlib.Notifier, f *args.Fields) {
+			declare(n.Notifier, f)
+		})
+	}
+}
