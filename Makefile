@@ -310,7 +310,7 @@ editor: ## what editors show and mark in policies (needs lua-language-server in 
 # These packages decide where clients go, who is notified and what may run.
 MUTATE := engine/rotation ipvs/plan engine/health/server engine/model engine/model engine/model \
 	engine/alert/tracker engine/pool/override engine/jobs/rollout engine/ha/cluster engine/ha/vrrp checks/check \
-	luaapi/modules/notify luaapi/reload internal/files/ownership
+	engine/alert/notify luaapi/reload internal/files/ownership
 
 mutate: go-found ## the share of planted bugs that the central packages' own quick tests catch (MUTATE=ipvs/plan: of one)
 	@.ci/mutate $(GREMLINS) $(MUTATE)

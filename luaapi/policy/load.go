@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/engine/alert/notify"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
@@ -30,7 +31,6 @@ import (
 	"luavs/luaapi/lua/vm"
 	"luavs/luaapi/modules/alertlib"
 	"luavs/luaapi/modules/joblib"
-	"luavs/luaapi/modules/notify"
 	"luavs/luaapi/modules/sourcelib"
 	"luavs/luaapi/modules/stdlib"
 )

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"luavs/engine/alert/notify"
 	"luavs/engine/model"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/modules/notify"
 	"luavs/luaapi/simulate/faults"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
+	"luavs/engine/alert/notify"
 	"luavs/internal/secret"
-	"luavs/luaapi/modules/notify"
 )
 
 // minSecretLength keeps the value of a variable such as PORT=80 from being hidden wherever it occurs.

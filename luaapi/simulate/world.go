@@ -10,9 +10,9 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/engine/alert/notify"
 	"luavs/engine/pool/discovery"
 	"luavs/internal/feed"
-	"luavs/luaapi/modules/notify"
 )
 
 // A world simulates everything outside the daemon: the servers, the responses to the policy's calls, the lists of

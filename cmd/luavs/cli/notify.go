@@ -8,9 +8,9 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/daemon"
+	"luavs/engine/alert/notify"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
-	"luavs/luaapi/modules/notify"
 )
 
 type notifyOptions struct {

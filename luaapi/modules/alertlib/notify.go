@@ -11,6 +11,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/alert/notify"
 	"luavs/engine/model/problem"
 	"luavs/engine/store/identity"
 	"luavs/internal/undo"
@@ -19,7 +20,6 @@ import (
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/modules/notify"
 )
 
 const (

@@ -8,13 +8,13 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/alert/notify"
 	"luavs/engine/model"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/modules/notify"
 	"luavs/luaapi/modules/stdlib"
 )
 

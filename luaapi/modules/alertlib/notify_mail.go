@@ -12,9 +12,9 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/tlsclient"
+	"luavs/engine/alert/notify"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/settings"
-	"luavs/luaapi/modules/notify"
 )
 
 const (

@@ -3,7 +3,7 @@ package alertlib
 import (
 	"testing"
 
-	"luavs/luaapi/modules/notify"
+	"luavs/engine/alert/notify"
 )
 
 func TestOnlyALocalRelayGetsMailWithoutTLS(t *testing.T) {

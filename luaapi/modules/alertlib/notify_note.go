@@ -9,12 +9,12 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/engine/alert/notify"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/modules/notify"
 )
 
 // duplicateNoteWindow is the time within which equal notes of several directors count as one.

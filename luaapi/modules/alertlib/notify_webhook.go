@@ -9,11 +9,11 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/tlsclient"
+	"luavs/engine/alert/notify"
 	"luavs/internal/dns"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/settings"
-	"luavs/luaapi/modules/notify"
 	"luavs/luaapi/modules/stdlib"
 )
 

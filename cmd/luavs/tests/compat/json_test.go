@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/api"
+	"luavs/engine/alert/notify"
 	"luavs/engine/control"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
 	"luavs/engine/status/summary"
-	"luavs/luaapi/modules/notify"
 )
 
 // A program reads the same keys from the status, and sends the same to the admin

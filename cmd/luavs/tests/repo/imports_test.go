@@ -28,6 +28,7 @@ func topFolder(pkg string) (folder string, ours bool) {
 
 // fences returns, for modules of third parties, which packages may import them.
 func fences() map[string][]string {
+	restyUsers := []string{"luavs/checks", "luavs/engine/pool/discovery", "luavs/engine/alert/notify", "luavs/luaapi"}
 	return map[string][]string{
 		"github.com/urfave/cli":           {"luavs/cmd/luavs/cli"},
 		"github.com/yuin/gopher-lua":      {"luavs/luaapi", "luavs/internal/testkit"},
@@ -40,7 +41,7 @@ func fences() map[string][]string {
 		"github.com/fsnotify/fsnotify":    {"luavs/internal/files/filewatch"},
 		"github.com/go-sql-driver/mysql":  {"luavs/checks/database"},
 		"github.com/jackc/pgx":            {"luavs/checks/database"},
-		"github.com/go-resty/resty":       {"luavs/checks", "luavs/engine/pool/discovery", "luavs/luaapi"},
+		"github.com/go-resty/resty":       restyUsers,
 		"go.yaml.in/yaml":                 {"luavs/internal/files/textfile"},
 		"github.com/robfig/cron":          {"luavs/luaapi"},
 		"mvdan.cc/sh":                     {"luavs/luaapi/importer/ipvsadm"},
@@ -49,7 +50,7 @@ func fences() map[string][]string {
 		"go.uber.org/zap":                 {"luavs/engine/ha/etcd"},
 		"google.golang.org/grpc":          {"luavs/engine/ha/etcd"},
 		"google.golang.org/protobuf":      {"luavs/engine/ha/etcd", "luavs/checks"},
-		"github.com/wneessen/go-mail":     {"luavs/luaapi/modules/notify"},
+		"github.com/wneessen/go-mail":     {"luavs/engine/alert/notify"},
 		"github.com/getkin/kin-openapi":   nil, // only in tests
 		"github.com/jsimonetti/rtnetlink": {"luavs/engine/ha/vrrp", "luavs/cmd/luavs/doctor"},
 	}

@@ -71,7 +71,7 @@ func (resp *responsibility) electionIn(t *tracker, p problem.Problem) string {
 	return resp.whoReports(p).Election
 }
 
-// isJoint reports whether the directors report a problem by the rules in joint.go.
+// isJoint reports whether the directors report a problem by the rules in assign_joint.go.
 func (resp *responsibility) isJoint(p problem.Problem) bool {
 	if !resp.sharesCommands || !p.Name.Kind().Joint {
 		return false

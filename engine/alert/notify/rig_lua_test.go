@@ -3,10 +3,10 @@ package notify_test
 import (
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/alert/notify"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/modules/alertlib"
-	"luavs/luaapi/modules/notify"
 )
 
 func init() {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/engine/alert/notify"
 	"luavs/engine/control"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/status"
@@ -20,7 +21,6 @@ import (
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
-	"luavs/luaapi/modules/notify"
 	"luavs/luaapi/policy"
 )
 
