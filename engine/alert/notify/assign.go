@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"net/netip"
-	"slices"
 	"time"
 
 	"luavs/engine/ha/leadership"
@@ -13,6 +12,46 @@ import (
 	"luavs/engine/model/problem"
 	"luavs/ipvs"
 )
+
+// assign is the stage that finds out which problems this director reports, and which it leaves to another. It catches
+// up with the [peers] for that. The result lacks the problems that only seem open from here, and has those that only
+// the others see.
+func (n *Notifier) assign(ctx context.Context, list *model.ProblemList) *model.ProblemList {
+	n.updateResponsibility(ctx, list)
+	n.followLink()
+	list = n.withoutOutdated(list)
+	list = n.withoutRelieved(list)
+	n.followJointProblems(list)
+	return n.withRemoteProblems(list)
+}
+
+// updateResponsibility finds out which director is in charge now, and schedules a report if that has changed.
+func (n *Notifier) updateResponsibility(ctx context.Context, list *model.ProblemList) {
+	resp := &n.responsibility
+	resp.elections = n.env.Query(ctx, n.election())
+	resp.sharesCommands = n.isShared()
+	if n.env.IsCluster() {
+		// Another leader may have changed the shared record, so the next report must load it again.
+		n.reportedShared = nil
+	}
+
+	n.syncPeers()
+	hasChanged := resp.updateReporters(n.peers)
+	if hasChanged {
+		n.gathering.start()
+	}
+
+	if n.peers == nil {
+		// The master runs the same notifier, so this is the longest that it waits before it sends a resolution.
+		masterDelay := maxGatherPeriods*n.settings.GatherPeriod + n.settings.MinInterval
+		covered := n.coverage.covered(list.Open, n.env.Policy)
+		covered = append(covered, likelyEscalations(covered, n.urgentAge())...)
+		resp.updatePresumed(covered, list, masterDelay)
+	} else {
+		// The notification log replaces the presumptions from before the sharing began, which nothing would end.
+		resp.presumed = nil
+	}
+}
 
 // A responsibility decides which problems this director reports, and which it leaves to the leader of its cluster or to
 // the master of its VRRP pair.
@@ -174,78 +213,4 @@ func (resp *responsibility) updateReporters(ps *peers) (hasChanged bool) {
 	hasChanged = !maps.Equal(left, resp.leftToOthers)
 	resp.leftToOthers, resp.unopposedSince = left, unopposedSince
 	return hasChanged
-}
-
-// updateResponsibility finds out which director is in charge now, and schedules a report if that has changed.
-func (n *Notifier) updateResponsibility(ctx context.Context, list *model.ProblemList) {
-	resp := &n.responsibility
-	resp.elections = n.env.Query(ctx, n.election())
-	resp.sharesCommands = n.isShared()
-	if n.env.IsCluster() {
-		// Another leader may have changed the shared record, so the next report must load it again.
-		n.reportedShared = nil
-	}
-
-	n.syncPeers()
-	hasChanged := resp.updateReporters(n.peers)
-	if hasChanged {
-		n.startGathering()
-	}
-
-	if n.peers == nil {
-		// The master runs the same notifier, so this is the longest that it waits before it sends a resolution.
-		masterDelay := maxGatherPeriods*n.settings.GatherPeriod + n.settings.MinInterval
-		covered := n.coverage.covered(list.Open, n.env.Policy)
-		covered = append(covered, likelyEscalations(covered, n.urgentAge())...)
-		resp.updatePresumed(covered, list, masterDelay)
-	} else {
-		// The notification log replaces the presumptions from before the sharing began, which nothing would end.
-		resp.presumed = nil
-	}
-}
-
-// joinPeers begins to exchange state with the other directors. It also detects that the policy file was renamed: the
-// store follows the file, and still has its former name, even if this director has reported nothing.
-func (n *Notifier) joinPeers() {
-	file := n.policyName()
-	n.peers = newPeers(n.env.Candidate.Group, file, n.Key())
-	n.remoteProblems = remoteProblems{adopted: map[problemID]bool{}}
-
-	var formerFile string
-	n.load(n.ownKey(fileName), &formerFile)
-	if formerFile == file {
-		return
-	}
-	n.peers.inherit(formerFile)
-	// inherit has already read the notification log, so the first sync will find no new entry that starts a report.
-	n.startGathering()
-	// If the store is full, the next version of the policy tries again.
-	_ = n.save(n.ownKey(fileName), file)
-}
-
-// syncPeers catches up with the other directors. Another policy file may begin or end the sharing at any time.
-func (n *Notifier) syncPeers() {
-	if !n.isShared() {
-		n.peers, n.relay = nil, relay{}
-		return
-	}
-	hasJoined := n.peers != nil && n.peers.logs.prefix.Topic == n.Key() && n.peers.file == n.policyName()
-	if !hasJoined {
-		n.joinPeers()
-	}
-	hasNewEntries := n.peers.syncLog()
-	n.peers.syncStates(n.responsibility.priorities())
-	n.syncNotes()
-	if hasNewEntries {
-		n.startGathering()
-	}
-	// If the receiver itself was failing, a relayed message proves that it works again, as a test would. Any other
-	// failure may be due to the route or the credentials of this director.
-	wasRelayed := slices.ContainsFunc(n.peers.states.own().RelayRequests, n.peers.log.hasArrived)
-	if isTransient(n.retries.err) && wasRelayed {
-		n.NoteTest()
-	}
-	// A receiver that wants refreshes lets an alert expire if they come much too late.
-	delay := min(relayDelay, n.longestDelay())
-	n.relay.update(n.peers, delay, max(relayStagger, n.Interval()))
 }

@@ -1,8 +1,6 @@
 package notify
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"luavs/engine/ha/leadership"
@@ -10,28 +8,6 @@ import (
 	"luavs/engine/model/problem"
 	"luavs/ipvs"
 )
-
-// withoutNoise returns a list in which the outage of a server is undecided while the server flaps. The notifier
-// neither reports nor resolves an undecided problem. The given list is not modified.
-func (c *Coverage) withoutNoise(list *model.ProblemList) *model.ProblemList {
-	// Flapping is only a warning, so it cannot stand for the failure of a critical monitor.
-	isCritical := map[problem.Key]bool{}
-	for _, p := range list.Open {
-		if p.Severity == problem.Critical {
-			isCritical[p.Key()] = true
-		}
-	}
-	undecided := map[problem.Key]bool{}
-	for _, p := range list.Open {
-		outage := p.Key()
-		outage.Name = problem.ServerDown
-		isReportedAsFlapping := p.Name == problem.ServerFlapping && c.wants(p) && !isCritical[outage]
-		if isReportedAsFlapping {
-			undecided[outage] = true
-		}
-	}
-	return withUndecided(list, undecided)
-}
 
 // withoutOutdated returns a list in which the problems that any director has resolved since they began are undecided
 // while the daemon starts. It starts with the saved states of its servers, and needs time to notice a missed recovery.
@@ -81,22 +57,4 @@ func (n *Notifier) withoutRelieved(list *model.ProblemList) *model.ProblemList {
 	}
 	n.relievedAt = relievedAt
 	return withUndecided(list, undecided)
-}
-
-// withUndecided returns a list in which some problems are undecided instead of open. It takes over the map.
-func withUndecided(list *model.ProblemList, undecided map[problem.Key]bool) *model.ProblemList {
-	if len(undecided) == 0 {
-		return list
-	}
-
-	quiet := *list
-	quiet.Open = slices.DeleteFunc(slices.Clone(list.Open), func(p problem.Problem) bool { return undecided[p.Key()] })
-	maps.Copy(undecided, list.Undecided)
-	quiet.Undecided = undecided
-	return &quiet
-}
-
-// mayPersist reports whether it is too early to say that a problem is over, although a list does not have it as open.
-func mayPersist(p problem.Problem, list *model.ProblemList) bool {
-	return list.Undecided[p.Key()] || list.Starting[p.Service]
 }

@@ -105,7 +105,7 @@ func (n *Notifier) followJointProblems(list *model.ProblemList) {
 	joint.updateWaiting(view, n.settings.GatherPeriod)
 	joint.updateHeld(view, state.Joint)
 	if !maps.Equal(before.overdue, joint.overdue) || !maps.Equal(before.held, joint.held) {
-		n.startGathering()
+		n.gathering.start()
 	}
 }
 

@@ -8,6 +8,35 @@ import (
 	"time"
 )
 
+// deliver is the stage that sends the changes of a report, the most urgent first. During a backoff it sends none.
+func (n *Notifier) deliver(ctx context.Context, r *report) *delivery {
+	n.recoveries = n.recoveries.after(r)
+	d := n.newDelivery(r)
+	changes := d.unsettled()
+	n.rejections.keepOnly(changes)
+	n.refusals = n.refusals.only(changes)
+	n.overloads = n.overloads.only(changes)
+
+	batchSize := cmp.Or(n.settings.BatchSize, max(1, len(changes)))
+	// Probes will probably be rejected again, so they go last, and in messages of their own.
+	probes, others := n.rejections.splitProbes(changes)
+	if n.settings.BatchSize == 1 {
+		d.sendSingly(ctx, others)
+	} else {
+		for batch := range slices.Chunk(others, batchSize) {
+			d.sendOrSplit(ctx, sortedChanges(batch))
+		}
+	}
+	d.isProbing = true
+	for batch := range slices.Chunk(probes, batchSize) {
+		d.sendOrSplit(ctx, batch)
+	}
+	d.failure = cmp.Or(d.failure, d.refusal)
+	n.rejections.scheduleProbe(d.unsettled())
+	r.markUnconfirmed(d.unconfirmed)
+	return d
+}
+
 // A delivery sends the changes of one [report]. It withholds each change that does not arrive, which means that the
 // change is not recorded as reported and the next report has it again. If the receiver rejects the content of a
 // message, the delivery splits the message immediately, so that only the offending change is left over.
@@ -58,8 +87,8 @@ type delivery struct {
 	isProbing bool
 }
 
-// deliverReport sends the changes of a report, the most urgent first. During a backoff it withholds all of them.
-func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
+// newDelivery returns a delivery that has sent nothing yet.
+func (n *Notifier) newDelivery(r *report) *delivery {
 	d := &delivery{notifier: n, report: r, stoppedEarly: n.retries.isWaiting(), withheldKeys: map[string]bool{}}
 	n.refreshed = n.refreshed.only(r.changes)
 	d.changes = d.inSendingOrder(n.refreshed.remaining(r.changes, n.settings.RefreshInterval))
@@ -68,28 +97,6 @@ func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
 	for _, c := range d.changes {
 		d.settled[c.id()] = c.Kind == kindResolved && !n.settings.SendsResolved
 	}
-	changes := d.unsettled()
-	n.rejections.keepOnly(changes)
-	n.refusals = n.refusals.only(changes)
-	n.overloads = n.overloads.only(changes)
-
-	batchSize := cmp.Or(n.settings.BatchSize, max(1, len(changes)))
-	// Probes will probably be rejected again, so they go last, and in messages of their own.
-	probes, others := n.rejections.splitProbes(changes)
-	if n.settings.BatchSize == 1 {
-		d.sendSingly(ctx, others)
-	} else {
-		for batch := range slices.Chunk(others, batchSize) {
-			d.sendOrSplit(ctx, sortedChanges(batch))
-		}
-	}
-	d.isProbing = true
-	for batch := range slices.Chunk(probes, batchSize) {
-		d.sendOrSplit(ctx, batch)
-	}
-	d.failure = cmp.Or(d.failure, d.refusal)
-	n.rejections.scheduleProbe(d.unsettled())
-	r.markUnconfirmed(d.unconfirmed)
 	return d
 }
 
@@ -123,19 +130,6 @@ func criticalFirst(changes []change) []change {
 		}
 	}
 	return slices.Concat(pages, ends, rest)
-}
-
-// publishOutcome logs the delivered changes, and asks the peers to relay the others. It must follow
-// [Notifier.reschedule], which notes a Retry-After.
-func (d *delivery) publishOutcome() {
-	n := d.notifier
-	if n.peers == nil {
-		return
-	}
-	n.offline.forgetSent(d)
-	n.peers.logDelivered(d.settledChanges(), d.skipped)
-	n.peers.requestRelay(d.unsettled(), max(0, time.Until(n.retries.notBefore)))
-	n.remoteProblems.forgetResolved(d.report)
 }
 
 func (d *delivery) settledChanges() []change {
@@ -208,7 +202,7 @@ func (d *delivery) withholdBlocked(changes []change) (admitted []change) {
 		d.stoppedEarly = yieldsToRecovery || d.notifier.isPreempted(d.report)
 		if d.stoppedEarly {
 			// The remaining changes need another report, even if nothing is urgent any more at the next run.
-			d.notifier.startGathering()
+			d.notifier.gathering.start()
 		}
 	}
 	for _, c := range changes {

@@ -2,13 +2,24 @@ package notify
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
-// slowMessage is the time after which a delivery saves its progress. Most messages are faster, and cause no such write.
-const slowMessage = time.Second
+const (
+	// slowMessage is the time after which a delivery saves its progress. Most messages are faster, and cause no write.
+	slowMessage = time.Second
+
+	// minResponseWait is how long a receiver may take before a message is abandoned for an urgent problem.
+	minResponseWait = 5 * time.Second
+)
+
+var errPreempted = errors.New("the receiver had not responded when a critical problem became due")
 
 // sendWatched sends one message of a report, and keeps following the problems while the receiver is slow.
 func (d *delivery) sendWatched(ctx context.Context, changes []change) error {
@@ -78,9 +89,8 @@ func (d *delivery) keepUrgentProblems(ctx context.Context) {
 	if list == nil {
 		return
 	}
-	list = n.withoutStarting(ctx, n.coverage.withoutNoise(list))
-	list = n.withoutInhibited(list)
-	list = n.withoutRelieved(n.coverage.withoutIgnoredQuorums(list))
+	list = n.inhibit(ctx, list)
+	list = n.withoutRelieved(list)
 	r.rows = list.Rows
 	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy) {
 		t, id := n.responsibility.trackerFor(r, p), idOf(p.Key())
@@ -92,4 +102,45 @@ func (d *delivery) keepUrgentProblems(ctx context.Context) {
 		t.after[id] = reportedProblem{Alert: a, Undelivered: true}
 	}
 	d.saveProgress()
+}
+
+// criticalIDs returns the IDs of the critical problems in a list.
+func criticalIDs(list *model.ProblemList) map[problemID]bool {
+	ids := map[problemID]bool{}
+	for _, p := range list.Open {
+		if p.Severity == problem.Critical {
+			for _, id := range idsOf(p) {
+				ids[id] = true
+			}
+		}
+	}
+	return ids
+}
+
+// isPreempted reports whether a critical problem that began after a report was built has become urgent. It is safe to
+// call from any goroutine.
+func (n *Notifier) isPreempted(r *report) bool {
+	list := n.problemList()
+	if list == nil || r.holdsNews {
+		return false
+	}
+	list = n.coverage.withoutIgnoredQuorums(list)
+	isNew := func(p problem.Problem) bool { return isUrgent(p, r.urgentAge) && !r.critical[idOf(p.Key())] }
+	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy) {
+		hasEscalated := isOutage(p) && isNew(escalationOf(p))
+		if isNew(p) || hasEscalated {
+			return true
+		}
+	}
+	return false
+}
+
+// pollRecoveries updates the [recoveryWatch] during a delivery, and reports whether the end of a problem has settled.
+func (n *Notifier) pollRecoveries() bool {
+	list := n.problemList()
+	if list == nil {
+		return false
+	}
+	n.recoveries.observe(list)
+	return n.recoveries.hasSettled(list)
 }

@@ -8,69 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"luavs/internal/feed"
-	"luavs/internal/textfmt"
 )
 
-const (
-	// The delay after a failed delivery starts at firstRetryDelay, and doubles up to maxRetryDelay.
-	firstRetryDelay = 10 * time.Second
-	maxRetryDelay   = 5 * time.Minute
-
-	// maxCriticalRetryDelay replaces maxRetryDelay while a critical problem is undelivered.
-	maxCriticalRetryDelay = 30 * time.Second
-
-	// maxRetryAfter limits how long a receiver can postpone messages with a Retry-After header.
-	maxRetryAfter = time.Hour
-)
-
-// A backoff spaces out the attempts to deliver something. Its zero value means that nothing has failed.
-type backoff struct {
-	failures    int
-	nextAttempt time.Time
-
-	// notBefore is the earliest time that the receiver allows with Retry-After. Even urgent messages respect it.
-	notBefore time.Time
-
-	// admitsNews is true if the failure was a refusal of single messages, which delays only their own retries.
-	admitsNews bool
-
-	// err describes the last failure for the status.
-	err error
-}
-
-// fail records a failed attempt. The next one is at most maxDelay away, unless the receiver asks for a longer delay.
-func (b *backoff) fail(err error, maxDelay time.Duration) {
-	b.failures++
-	b.err = fmt.Errorf("%w; will retry", err)
-	delay := feed.Backoff{First: firstRetryDelay, Max: maxDelay}.Delay(b.failures)
-
-	if response, ok := errors.AsType[*statusError](err); ok {
-		b.notBefore = time.Now().Add(response.retryAfter)
-		if response.retryAfter > delay {
-			delay = response.retryAfter
-			shown := textfmt.ShortDuration(delay.Round(time.Second))
-			b.err = fmt.Errorf("%w after %s, as the receiver asks", b.err, shown)
-		}
-	}
-	b.nextAttempt = time.Now().Add(delay)
-}
-
-// expedite allows the next attempt as soon as the receiver does, and starts over with the shortest delay.
-func (b *backoff) expedite() {
-	b.failures = 0
-	b.nextAttempt = b.notBefore
-}
-
-// admitNews allows an attempt for new messages if the failure does not concern them. The delays keep growing.
-func (b *backoff) admitNews() {
-	if b.admitsNews {
-		b.nextAttempt = b.notBefore
-	}
-}
-
-func (b *backoff) isWaiting() bool { return time.Now().Before(b.nextAttempt) }
+// This file tells from the error of a message what has become of it, and whether others may get through.
 
 // A statusError is an HTTP response other than 2xx.
 type statusError struct {

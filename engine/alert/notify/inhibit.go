@@ -1,80 +1,58 @@
 package notify
 
 import (
+	"context"
 	"maps"
-	"net/netip"
 	"slices"
-	"time"
 
-	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 )
 
-// inhibitGrace is how long a problem stays inhibited after its cause has ended. The directors of a pair do not notice a
-// recovery at the same moment.
-const inhibitGrace = 30 * time.Second
+// inhibit is the stage that leaves out the problems which would only be noise. Most of them become undecided, which
+// means that the notifier neither reports nor resolves them. The given list is not modified.
+func (n *Notifier) inhibit(ctx context.Context, list *model.ProblemList) *model.ProblemList {
+	list = n.coverage.withoutFlapping(list)
+	list = n.withoutStarting(ctx, list)
+	list = n.withoutConsequences(list)
+	return n.coverage.withoutIgnoredQuorums(list)
+}
 
-// inhibited has the problems that are suppressed because the notifier reports their cause, each with the last time at
-// which that cause was present.
-type inhibited map[problem.Key]time.Time
-
-// withoutInhibited returns a list in which two kinds of problem are undecided: that this director is ineligible in an
-// outage that leaves no director eligible, and that commands do not reach a director that is gone.
-func (n *Notifier) withoutInhibited(list *model.ProblemList) *model.ProblemList {
-	if n.env.VIPs == nil {
-		return list
-	}
-	if n.inhibited == nil {
-		n.inhibited = inhibited{}
-	}
-	for _, vip := range n.env.VIPs() {
-		if isUnfitEverywhere(vip) && n.coversOutage(list, vip) {
-			n.inhibited[problem.Key{Name: problem.VIPUnfit, Owner: vip.String()}] = time.Now()
-			n.retractUnfitNote(vip.String())
-		}
-		if n.coverage.wants(problem.New(problem.PeerGone, "")) {
-			n.inhibited.addMissingPeers(vip, list)
+// withoutFlapping returns a list in which the outage of a server is undecided while the server flaps.
+func (c *Coverage) withoutFlapping(list *model.ProblemList) *model.ProblemList {
+	// Flapping is only a warning, so it cannot stand for the failure of a critical monitor.
+	isCritical := map[problem.Key]bool{}
+	for _, p := range list.Open {
+		if p.Severity == problem.Critical {
+			isCritical[p.Key()] = true
 		}
 	}
-	maps.DeleteFunc(n.inhibited, func(_ problem.Key, last time.Time) bool { return time.Since(last) > inhibitGrace })
-
 	undecided := map[problem.Key]bool{}
 	for _, p := range list.Open {
-		if _, isInhibited := n.inhibited[p.Key()]; isInhibited {
-			undecided[p.Key()] = true
+		outage := p.Key()
+		outage.Name = problem.ServerDown
+		isReportedAsFlapping := p.Name == problem.ServerFlapping && c.wants(p) && !isCritical[outage]
+		if isReportedAsFlapping {
+			undecided[outage] = true
 		}
 	}
 	return withUndecided(list, undecided)
 }
 
-// isUnfitEverywhere reports whether a vrrp has several directors, and none is eligible. If one were, it would relieve
-// an ineligible master.
-func isUnfitEverywhere(vip vrrp.Status) bool {
-	masterIsUnfit := vip.State == vrrp.Master || vip.MasterIsUnfit
-	return vip.Unfit != "" && masterIsUnfit && vip.Peer.IsValid()
+// withUndecided returns a list in which some problems are undecided instead of open. It takes over the map.
+func withUndecided(list *model.ProblemList, undecided map[problem.Key]bool) *model.ProblemList {
+	if len(undecided) == 0 {
+		return list
+	}
+
+	quiet := *list
+	quiet.Open = slices.DeleteFunc(slices.Clone(list.Open), func(p problem.Problem) bool { return undecided[p.Key()] })
+	maps.Copy(undecided, list.Undecided)
+	quiet.Undecided = undecided
+	return &quiet
 }
 
-func (n *Notifier) coversOutage(list *model.ProblemList, vip vrrp.Status) bool {
-	isAffected := func(p problem.Problem) bool {
-		isUnserved := p.Name == problem.VIPUnserved && p.VIP == vip.String()
-		return p.Name == problem.ServiceAffected || isUnserved
-	}
-	return slices.ContainsFunc(n.coverage.covered(list.Open, n.env.Policy), isAffected)
-}
-
-// addMissingPeers inhibits the problem of an unreachable peer if VRRP has lost that director too. Peers may have other
-// addresses for share than for VRRP, so all such problems are inhibited once VRRP hears no other director.
-func (in inhibited) addMissingPeers(vip vrrp.Status, list *model.ProblemList) {
-	for _, p := range list.Open {
-		if p.Name != problem.PeerUnreachable {
-			continue
-		}
-		// Without the address of a peer, the problem is that this director cannot listen.
-		peer, err := netip.ParseAddrPort(p.Part)
-		isGone := vip.LostPeer.IsValid() || slices.Contains(vip.Missing, peer.Addr())
-		if err == nil && isGone {
-			in[p.Key()] = time.Now()
-		}
-	}
+// mayPersist reports whether it is too early to say that a problem is over, although a list does not have it as open.
+func mayPersist(p problem.Problem, list *model.ProblemList) bool {
+	return list.Undecided[p.Key()] || list.Starting[p.Service]
 }

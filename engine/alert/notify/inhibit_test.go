@@ -1,64 +1,63 @@
 package notify
 
 import (
-	"net/netip"
 	"testing"
 	"time"
 
-	"luavs/engine/ha/vrrp"
-	"luavs/engine/model/history"
+	"luavs/engine/model"
 	"luavs/engine/model/problem"
 )
 
-// alone returns a site of which only one director is simulated.
-func alone(r *rig) *site { return &site{t: r.t, lb: []*rig{r}, running: []*rig{r}} }
-
-func TestIneligibilityIsReportedUnlessAnOutageCausesItEverywhere(t *testing.T) {
-	ofUnfitMaster := asBackup
-	ofUnfitMaster.MasterIsUnfit = true
-	reported := []string{"lb1 problem vip-unfit", "lb1 note note"}
-	for name, tt := range map[string]struct {
-		role   vrrp.Status
-		fields string
-		want   []string
-	}{
-		"the master":            {role: asMaster, want: []string{"lb1 problem service-affected"}},
-		"the backup":            {role: ofUnfitMaster},
-		"only the backup":       {role: asBackup, want: reported},
-		"the outage is ignored": {role: asMaster, fields: `ignore = "service-affected"`, want: reported},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withNotifier(t, tt.fields, func(_ *testing.T, r *rig) {
-				tt.role.Unfit, tt.role.Peer = "no server is up", peerIP(1)
-				unfit := problem.New(problem.VIPUnfit, tt.role.Unfit)
-				unfit.VIP = tt.role.String()
-
-				r.become(tt.role)
-				r.notifier.NoteFailover(vrrp.Change{Policy: "test.lua", Of: unfit.VIP, Kind: history.Unfit})
-				r.setOpen(serviceDown("shop"), unfit)
-
-				alone(r).expect(atLength, tt.want...)
-			})
-		})
+func TestFlappingReplacesTheOutagesOfAServer(t *testing.T) {
+	flap := func(r *rig) {
+		flapping := serverProblem(problem.ServerFlapping, "shop", 1)
+		r.setOpen(flapping, serverDown("shop", 1))
+		r.runUntil(time.Minute)
+		r.setOpen(flapping)
 	}
+	runScenarios(t, []scenario{
+		{
+			rule:   "only the flapping is reported",
+			script: flap,
+			want:   []string{"10s web1 in shop flapping: refused"},
+		},
+		{
+			rule:   "a notifier that ignores flapping reports each outage",
+			fields: `ignore = "server-flapping"`,
+			script: flap,
+			want:   []string{"10s web1 in shop down: refused", "1m10s Resolved: web1 in shop up again"},
+		},
+	})
 }
 
-func TestALostMasterIsOneWarningThatDoesNotWaitForThePause(t *testing.T) {
-	withNotifier(t, "", func(_ *testing.T, r *rig) {
-		survivor := asMaster
-		survivor.Missing = []netip.Addr{peerIP(1)}
-		unreachable := problem.New(problem.PeerUnreachable, "timeout").About("10.0.0.3:8849")
-		r.become(survivor)
-		r.notifier.NoteFailover(vrrp.Change{Policy: "test.lua", Kind: history.Master})
-		alone(r).expect(15*time.Second, "lb1 note note")
-
-		r.setOpen(unreachable, problem.New(problem.PeerGone, "silent"))
-		alone(r).expect(15*time.Second, "lb1 problem vrrp-peer-gone")
-		alone(r).expect(atLength)
-
-		// The director returns, but share still does not reach it.
-		r.become(asMaster)
-		r.setOpen(unreachable)
-		alone(r).expect(atLength, "lb1 resolved vrrp-peer-gone", "lb1 problem peer-unreachable")
+func TestAServerThatIsStartingIsReportedAfterItsGracePeriod(t *testing.T) {
+	// start adds a server that is down. A rolling restart may be waiting for it for some time.
+	start := func(rollWaits time.Duration) func(*rig) {
+		return func(r *rig) {
+			down := serverDown("shop", 1)
+			startup := model.Startup{Since: time.Now(), Awaited: time.Now().Add(rollWaits)}
+			r.editList(func(list *model.ProblemList) {
+				list.Open = []problem.Problem{down}
+				list.Startups = map[problem.Key]model.Startup{down.Key(): startup}
+			})
+		}
+	}
+	runScenarios(t, []scenario{
+		{
+			rule:   "the period is one minute by default",
+			script: start(0),
+			want:   []string{"1m10s web1 in shop down: refused"},
+		},
+		{
+			rule:   "the field grace sets the period",
+			fields: `grace = "2m"`,
+			script: start(0),
+			want:   []string{"2m10s web1 in shop down: refused"},
+		},
+		{
+			rule:   "a rolling restart can extend the period",
+			script: start(3 * time.Minute),
+			want:   []string{"3m10s web1 in shop down: refused"},
+		},
 	})
 }

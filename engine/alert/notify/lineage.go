@@ -25,7 +25,7 @@ type lineage struct {
 	// pausedUntil is when [Settings.MinInterval] has passed since the last delivered message.
 	pausedUntil time.Time
 
-	// lastSeenPaused is the last run during an operator's pause, and holdsNews the result of [Notifier.followPause].
+	// lastSeenPaused is the last run during an operator's pause, and holdsNews the result of [Notifier.pause].
 	lastSeenPaused time.Time
 	holdsNews      bool
 
@@ -72,20 +72,17 @@ func newLineage(first *Notifier) *lineage {
 // even frequent ones delay no message. TakeOver must precede the first [Notifier.Run], and does not block.
 func (n *Notifier) TakeOver(previous *Notifier) {
 	previous.mu.Lock()
-	first, last, covered := previous.firstChange, previous.lastChange, previous.coveredChecksum
 	notes, moved := slices.Clone(previous.notes), maps.Clone(previous.movedNotes)
 	previous.mu.Unlock()
+	// [Notifier.Add] starts a gather period before it adds a note, so in this order no note is taken over without one.
+	n.gathering.takeOver(&previous.gathering)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lineage = previous.lineage
 	n.newest.Store(n)
-	n.coveredChecksum = covered
 	if n.notes == nil {
 		n.notes, n.movedNotes = notes, moved
-	}
-	if !first.IsZero() {
-		n.firstChange, n.lastChange = first, last
 	}
 }
 

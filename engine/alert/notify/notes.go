@@ -20,7 +20,7 @@ func (n *Notifier) Add(line string) {
 		return
 	}
 
-	n.extendGathering()
+	n.gathering.extend()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.loadNotesLocked()

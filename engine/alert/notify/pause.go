@@ -14,9 +14,10 @@ import (
 // isPaused reports whether an operator's pause is in effect.
 func (n *Notifier) isPaused() bool { return n.Pause != nil && n.Pause.Get() != nil }
 
-// followPause decides whether the reports of this run hold back news. They continue to do so for about one gather period
-// after a pause, because one command may end both the pause and the outage, and the list of problems follows later.
-func (n *Notifier) followPause() {
+// pause is the stage that decides whether the reports of this round hold back news. They continue to do so for about
+// one gather period after a pause, because one command may end both the pause and the outage, and the list of problems
+// follows later.
+func (n *Notifier) pause() {
 	isPaused := n.isPaused()
 	if isPaused {
 		n.lastSeenPaused = time.Now()
@@ -24,7 +25,7 @@ func (n *Notifier) followPause() {
 	holdsNews := isPaused || time.Since(n.lastSeenPaused) < n.settings.GatherPeriod
 	if holdsNews != n.holdsNews {
 		// At the start, a report withdraws the requests to relay news. At the end, it sends what is still open.
-		n.startGathering()
+		n.gathering.start()
 	}
 	n.holdsNews = holdsNews
 }

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"maps"
+	"slices"
 
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model/problem"
@@ -127,4 +128,50 @@ func (ps *peers) connectedPeers() (names []string) {
 		}
 	}
 	return names
+}
+
+// syncPeers catches up with the other directors. Another policy file may begin or end the sharing at any time.
+func (n *Notifier) syncPeers() {
+	if !n.isShared() {
+		n.peers, n.relay = nil, relay{}
+		return
+	}
+	hasJoined := n.peers != nil && n.peers.logs.prefix.Topic == n.Key() && n.peers.file == n.policyName()
+	if !hasJoined {
+		n.joinPeers()
+	}
+	hasNewEntries := n.peers.syncLog()
+	n.peers.syncStates(n.responsibility.priorities())
+	n.syncNotes()
+	if hasNewEntries {
+		n.gathering.start()
+	}
+	// If the receiver itself was failing, a relayed message proves that it works again, as a test would. Any other
+	// failure may be due to the route or the credentials of this director.
+	wasRelayed := slices.ContainsFunc(n.peers.states.own().RelayRequests, n.peers.log.hasArrived)
+	if isTransient(n.retries.err) && wasRelayed {
+		n.NoteTest()
+	}
+	// A receiver that wants refreshes lets an alert expire if they come much too late.
+	delay := min(relayDelay, n.longestDelay())
+	n.relay.update(n.peers, delay, max(relayStagger, n.Interval()))
+}
+
+// joinPeers begins to exchange state with the other directors. It also detects that the policy file was renamed: the
+// store follows the file, and still has its former name, even if this director has reported nothing.
+func (n *Notifier) joinPeers() {
+	file := n.policyName()
+	n.peers = newPeers(n.env.Candidate.Group, file, n.Key())
+	n.remoteProblems = remoteProblems{adopted: map[problemID]bool{}}
+
+	var formerFile string
+	n.load(n.ownKey(fileName), &formerFile)
+	if formerFile == file {
+		return
+	}
+	n.peers.inherit(formerFile)
+	// inherit has already read the notification log, so the first sync will find no new entry that starts a report.
+	n.gathering.start()
+	// If the store is full, the next version of the policy tries again.
+	_ = n.save(n.ownKey(fileName), file)
 }

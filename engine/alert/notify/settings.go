@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"context"
 	"log/slog"
 	"time"
 
@@ -57,14 +56,3 @@ type Settings struct {
 	// SendsResolved is false if the receiver wants no message when a problem ends.
 	SendsResolved bool
 }
-
-// A Receiver is where the messages of a notifier go: a [Mail], a [Webhook] or a [Function].
-type Receiver interface {
-	// attach gives a notifier its way to send.
-	attach(*Notifier)
-}
-
-// A Function is a [Receiver] that is called with each message. It returns its own failure as a [FunctionError].
-type Function func(context.Context, Notification) error
-
-func (f Function) attach(n *Notifier) { n.sendToReceiver = f }
