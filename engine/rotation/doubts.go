@@ -3,6 +3,7 @@ package rotation
 import (
 	"slices"
 
+	"luavs/engine/health/evidence"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/ipvs"
@@ -40,22 +41,25 @@ func (d *Doubts) Resolve(s Service) (changed server.List) {
 		}
 	}
 	for _, srv := range s.Servers {
-		switch {
-		case !isDoubted(srv):
+		if !isDoubted(srv) {
 			if CanTakeClients(srv) {
 				usable++
 			}
-		case s.hasSuccessor(srv, promoted):
-			// It may not know that it has been replaced, or be too full to say so.
+			continue
+		}
+		ruling, _ := evidence.Judge(evidence.Need, evidence.Server{
+			HasSuccessor:    s.hasSuccessor(srv, promoted),
+			CouldGetClients: isCandidate(srv),
+			IsActivePrimary: s.isActivePrimary(srv),
+		})
+		switch ruling {
+		case evidence.Distrusted:
 			srv.Distrust()
 			changed = append(changed, srv)
-		case !isCandidate(srv):
-			setNeeded(srv, false)
-		case s.isActivePrimary(srv):
-			// Another server that claims the role may have stale data.
-			setNeeded(srv, true)
-		default:
+		case evidence.SparedIfNeeded:
 			candidates = append(candidates, srv)
+		default:
+			setNeeded(srv, ruling == evidence.Spared)
 		}
 	}
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/health/evidence"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
@@ -21,7 +22,8 @@ import (
 //   - If there is no sorry server either, every server that still responds is a last resort.
 //   - A server that is up only because it is forced is not healthy, and so replaces none of them.
 //
-// The service's [model.FailOpenScope] narrows the servers to which this applies.
+// Package evidence has these conditions in order. The service's [model.FailOpenScope] narrows the servers to which they
+// apply.
 //
 // The policy decides again, and then sees the servers that may stay as up. It so chooses among them by its own
 // groups and weights. Unlike the servers of [Doubts], they stay down for everything else.
@@ -169,14 +171,17 @@ func (f FailOpen) Decide(v *model.ServiceView, policy policyFunc) (model.Decisio
 	if len(healthy) == 0 {
 		f = f.withoutHealthy(v.Members)
 	}
-	// If no server connects any more, they may all be dead, and a sorry server need not wait to find out.
 	hasSorry := Serves(strict.Members) || f.decl.SorryPage != nil
 	restsOnForce := len(healthy) == 0 && hasForcedMember(v, strict)
-	if len(healthy) == 0 && !f.someConnect && hasSorry && !restsOnForce {
-		decline(strict, f.responding, reason.FailOpenSorry)
-		return strict, nil
+	facts := evidence.Server{
+		SomeAreHealthy:     len(healthy) > 0,
+		HealthyHaveRoom:    slices.ContainsFunc(healthy, func(addr netip.AddrPort) bool { return !f.busy[addr] }),
+		SomeFailedTogether: len(f.failedTogether) > 0,
+		SomeConnect:        f.someConnect,
+		HasSorryServer:     hasSorry,
+		RestsOnForce:       restsOnForce,
 	}
-	d, err := f.offer(v, policy, strict, f.mayStay(v, healthy, strict.NotKept))
+	d, err := f.offer(v, policy, strict, f.mayStay(v, facts, strict.NotKept))
 	if err != nil {
 		return d, err
 	}
@@ -209,18 +214,14 @@ func (f FailOpen) offer(v *model.ServiceView, policy policyFunc, strict model.De
 	}
 	isOffered := func(d ipvs.Destination) bool { return d.Weight > 0 && offered[d.Addr] }
 	isUnsafe := func(d ipvs.Destination) bool { return open.Exclusive && isOffered(d) && !safe[d.Addr] }
-	if slices.ContainsFunc(open.Members, isUnsafe) {
-		decline(strict, offered, reason.FailOpenUnsafe)
-		return strict, nil
-	}
-	decline(strict, offered, reason.FailOpenNotChosen)
-	if !slices.ContainsFunc(open.Members, isOffered) {
-		return strict, nil
-	}
-	// Failed servers may help the healthy ones, but never replace them, as main servers would replace a backup.
 	isReplaced := func(addr netip.AddrPort) bool { return !getsClients(open.Members, addr) }
-	if slices.ContainsFunc(healthy, isReplaced) {
-		decline(strict, offered, reason.FailOpenWouldEvict)
+	ruling, why := evidence.Judge(evidence.Accept, evidence.Server{
+		SelectsUnsafeWriter: slices.ContainsFunc(open.Members, isUnsafe),
+		SelectsFailed:       slices.ContainsFunc(open.Members, isOffered),
+		DropsHealthy:        slices.ContainsFunc(healthy, isReplaced),
+	})
+	decline(strict, offered, why)
+	if ruling != evidence.Spared {
 		return strict, nil
 	}
 
@@ -241,27 +242,18 @@ func decline(d model.Decision, servers addrSet, reason reason.Reason) {
 }
 
 // mayStay returns the failed servers that the policy may use in addition to the healthy ones that it has selected. It
-// adds the others to notKept.
-func (f FailOpen) mayStay(v *model.ServiceView, healthy []netip.AddrPort, notKept reason.ByServer) addrSet {
-	someHaveRoom := slices.ContainsFunc(healthy, func(addr netip.AddrPort) bool { return !f.busy[addr] })
-	// The last resorts are offered together, or else a busy one would take the clients of the others.
-	hasOnlyLastResorts := len(healthy) == 0 && len(f.failedTogether) == 0
+// adds the others to notKept. The facts are those of the virtual server.
+func (f FailOpen) mayStay(v *model.ServiceView, facts evidence.Server, notKept reason.ByServer) addrSet {
 	staying := addrSet{}
 	for addr := range f.responding {
-		switch {
-		case someHaveRoom:
-			notKept[addr] = reason.FailOpenRoom
-		case hasOnlyLastResorts:
-			notKept[addr] = reason.FailOpenOwnFault
-		case f.busy[addr] && getsClients(v.Members, addr):
-			// A server that has left has no load, so it will pass its checks if it was only busy.
+		facts.IsBusy = f.busy[addr]
+		facts.GetsClients = getsClients(v.Members, addr)
+		facts.FailedTogether = f.failedTogether[addr]
+		ruling, why := evidence.Judge(evidence.Offer, facts)
+		if ruling == evidence.Spared {
 			staying[addr] = true
-		case len(healthy) > 0:
-			notKept[addr] = reason.FailOpenNotBusy
-		case f.failedTogether[addr]:
-			staying[addr] = true
-		default:
-			notKept[addr] = reason.FailOpenOwnFault
+		} else {
+			notKept[addr] = why
 		}
 	}
 	return staying

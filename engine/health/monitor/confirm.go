@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -36,7 +37,7 @@ func (m *Monitor) Postpones(due, now time.Time) bool {
 		return now.Before(resultBy)
 	}
 	restsAfterPass := m.isResting() && m.voting.restsAfterPass
-	hasPassed := isPassing(m.ownResult().Outcome) || restsAfterPass
+	hasPassed := evidence.IsPassing(m.ownResult().Outcome) || restsAfterPass
 	isRecovering := m.State() == model.StateDown && hasPassed
 	return isRecovering && now.Before(m.risesBy(resultBy))
 }
@@ -109,5 +110,5 @@ func (m *Monitor) LastResponseOf(server netip.AddrPort) time.Time {
 // showsNoFault is true for a pass, and if a database has responded that it is a standby or full.
 func showsNoFault(result checks.Result) bool {
 	isStandby := result.Standby && result.Cause == checks.Verdict
-	return isPassing(result.Outcome) || isStandby || result.Busy
+	return evidence.IsPassing(result.Outcome) || isStandby || result.Busy
 }

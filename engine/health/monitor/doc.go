@@ -3,7 +3,7 @@
 //	Assign ──▶ Monitor ──▶ Queue ──▶ limiter ──▶ run: poller or goroutine
 //	              ▲                                       │
 //	              │   next time                           ▼
-//	              └───────────────── counted ◀── does it count? (stall, isolation)
+//	              └───────────────── counted ◀── does it count? (package evidence)
 //	                                    │
 //	                                    ▼
 //	                       Owner: Checked, IsolationChanged
@@ -18,8 +18,9 @@
 //
 // A check runs ahead of its schedule if an action needs a current result (confirm.go), or waits for its state (retry.go).
 //
-// A director is a machine that runs LuaVS. Two faults of the director make healthy servers look dead, so neither takes
-// a server down: a stall of the process (stall.go), and the loss of its own network, called isolation (isolation.go).
+// Package evidence decides whether a result counts, from the facts that weigh.go gives it. They include two faults of
+// the director, which is the machine that runs LuaVS: a stall of the process (stall.go), and the loss of its own
+// network, called isolation (isolation.go).
 //
 // In a cluster, the directors divide the checks among themselves and vote on the results. A monitor then reports the
 // verdict of the cluster instead of its own state (votes.go).

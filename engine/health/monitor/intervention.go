@@ -3,6 +3,7 @@ package monitor
 import (
 	"time"
 
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
 
@@ -106,7 +107,7 @@ func (i *interventions) relapseDelay(m *Monitor, now time.Time) time.Duration {
 // isWell reports whether the last result has confirmed that the check is up, or has found a healthy standby.
 func (m *Monitor) isWell() bool {
 	result := m.ownResult()
-	isUp := isPassing(result.Outcome) && m.health.State == model.StateUp
-	isStandby := severityOf(result) == severityStandby && !m.isContradicted()
+	isUp := evidence.IsPassing(result.Outcome) && m.health.State == model.StateUp
+	isStandby := evidence.SeverityOf(result) == evidence.SeverityStandby && !m.isContradicted()
 	return isUp || isStandby
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -16,56 +17,17 @@ import (
 // all failed. The director is then called isolated. It ignores failures, so that its servers are still in rotation when
 // the network returns.
 
-// evidence is what a result says about the network between the director and a server.
-type evidence uint8
-
-const (
-	// inconclusive covers errors on the director, and checks that do not reveal whether the server replied, such as
-	// external programs.
-	inconclusive evidence = iota
-
-	// noReply means that the check needed a reply, and failed for lack of one.
-	noReply
-
-	// replied covers any reply. Even a refused connection proves that the network works.
-	replied
-
-	// silentAfterReply means that the server has responded, and that the evaluator of the check has then waited in vain.
-	// That is no sign of a lost network, but may be the effect of one.
-	silentAfterReply
-)
-
-// evidenceOf classifies a result. A cause that it does not know is inconclusive, and so cannot end isolation.
-func evidenceOf(result checks.Result) evidence {
-	// Result.NoReply marks a pass that needed no reply, as of a UDP check. Silence is normal for such a check.
-	passedWithoutReply := result.NoReply
-	if passedWithoutReply || result.Killed || result.Outcome == checks.Unknown {
-		return inconclusive
-	}
-	if isPassing(result.Outcome) {
-		return replied
-	}
-
-	switch result.Cause {
-	case checks.Timeout, checks.Unreachable:
-		return noReply
-	case checks.Refused, checks.TLS, checks.Protocol, checks.Status, checks.Header, checks.Body:
-		return replied
-	}
-	return inconclusive
-}
-
-// evidenceOf classifies a result of the monitor. With fail_open = true, a slow server is no sign of a lost network. Nor
+// replyOf classifies a result of the monitor. With fail_open = true, a slow server is no sign of a lost network. Nor
 // does it prove the opposite, because its connection may be older than the loss. Otherwise it counts as silent, since
 // isolation may be all that keeps a slow site in service.
-func (m *Monitor) evidenceOf(result checks.Result) evidence {
-	found := evidenceOf(result)
+func (m *Monitor) replyOf(result checks.Result) evidence.Reply {
+	found := evidence.ReplyOf(result)
 	failsOpen := func(srv Server) bool { return srv.Service().FailOpen == model.FailOpenAll }
-	if found == noReply && result.IsLateOrWrong() && slices.ContainsFunc(m.servers, failsOpen) {
-		return inconclusive
+	if found == evidence.NoReply && result.IsLateOrWrong() && slices.ContainsFunc(m.servers, failsOpen) {
+		return evidence.Inconclusive
 	}
-	if found == noReply && m.hasResponse {
-		return silentAfterReply
+	if found == evidence.NoReply && m.hasResponse {
+		return evidence.SilentAfterReply
 	}
 	return found
 }
@@ -119,6 +81,14 @@ const (
 func (i *isolation) isHolding() bool { return i.hold == holdActive }
 
 func (i *isolation) isEnabled() bool { return i.rule != model.Isolation{} }
+
+// factsFor returns what the rules of evidence need to know of isolation for a check.
+func (i *isolation) factsFor(m *Monitor) evidence.Isolation {
+	if m.local || !i.isEnabled() {
+		return evidence.Isolation{}
+	}
+	return evidence.Isolation{IsHolding: i.isHolding(), RestoredAt: i.restoredAt}
+}
 
 // problem describes the current isolation for the status. It returns "" if there is none.
 func (i *isolation) problem(now time.Time) string {
@@ -195,46 +165,43 @@ func (m *Monitor) repeatIgnoredRun(now time.Time) {
 	}
 }
 
-// updateIsolation begins or ends isolation after a result, and reports whether to ignore that result. A failure is
-// ignored during the hold, and also if its run began before the reply that ended the hold.
-func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (ignore bool) {
+// updateIsolation begins or ends isolation after a result.
+func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) {
 	if m.local {
-		return false
+		return
 	}
 
 	// Replies are recorded even while the detection is disabled, because a reload can switch it on or off at any time.
-	found := m.evidenceOf(result)
-	if found == replied {
+	found := m.replyOf(result)
+	if found == evidence.Replied {
 		// A response for the evaluator was recorded when it arrived.
 		if !m.hasResponse {
 			s.recordReplyTo(m, now)
 		}
-		return false
+		return
 	}
 	if !s.isolation.isEnabled() {
-		return false
+		return
 	}
 
-	isFailure := result.Outcome == checks.Fail
 	startedAt := timesOf(result, now).startedAt()
 
-	// The run began while the network was still lost, so a failure says nothing about the server.
+	// The run began while the network was still lost, so a failure says nothing about a new loss.
 	if startedAt.Before(s.isolation.restoredAt) {
-		if found == noReply {
+		if found == evidence.NoReply {
 			// An outage with this date is no evidence of isolation, but records when the silence began.
 			m.beginOutage(startedAt, startedAt, time.Time{})
 		}
-		return isFailure
+		return
 	}
-	if found == noReply || found == silentAfterReply {
+	if found == evidence.NoReply || found == evidence.SilentAfterReply {
 		// The outage lets the failure be reverted if the network turns out to be lost.
 		m.beginOutage(startedAt, now, s.isolation.restoredAt)
 	}
-	if found == noReply && m.wouldGoDown(result) && s.looksIsolated(m.outage) {
+	if found == evidence.NoReply && m.wouldGoDown(result) && s.looksIsolated(m.outage) {
 		s.isolation.mayBeSlow = result.IsLate()
 		s.enterIsolation(now)
 	}
-	return isFailure && s.isolation.isHolding()
 }
 
 // beginOutage records a missing reply. An existing outage continues, unless it dates from before the network was last
@@ -325,7 +292,7 @@ func (s *Set) expireHold(time.Time) {
 // recordReplyTo notes that a server has replied to a check, which ends isolation. The monitor must still describe its
 // previous run.
 func (s *Set) recordReplyTo(m *Monitor, now time.Time) {
-	resultWasReply := m.outage == nil && evidenceOf(m.ownResult()) == replied
+	resultWasReply := m.outage == nil && evidence.ReplyOf(m.ownResult()) == evidence.Replied
 	if resultWasReply || m.hasResponse {
 		s.isolation.steadySince = schedule.Latest(s.isolation.steadySince, m.At())
 	}

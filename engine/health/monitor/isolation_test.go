@@ -14,36 +14,6 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-func TestWhatAResultSaysAboutTheNetwork(t *testing.T) {
-	failure := func(cause checks.Cause) checks.Result { return checks.Result{Outcome: checks.Fail, Cause: cause} }
-	tests := []struct {
-		name   string
-		result checks.Result
-		want   evidence
-	}{
-		{"a pass", passed, replied},
-		{"a degraded result", checks.Result{Outcome: checks.Degraded, Cause: checks.Status}, replied},
-		{"a refused connection", failure(checks.Refused), replied},
-		{"a wrong status", failure(checks.Status), replied},
-		{"a bad certificate", failure(checks.TLS), replied},
-		{"a timeout", failure(checks.Timeout), noReply},
-		{"no route", failure(checks.Unreachable), noReply},
-		{"a pass without a reply", checks.Result{Outcome: checks.Pass, NoReply: true}, inconclusive},
-		{"a program's exit code", failure(checks.Exit), inconclusive},
-		{"a program that was killed", failure(checks.Signal), inconclusive},
-		{"the timeout of exec.run", checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Killed: true}, inconclusive},
-		{"a function's verdict", failure(checks.Verdict), inconclusive},
-		{"an error on the director", checks.Result{Cause: checks.Local}, inconclusive},
-		{"a failure on the director", failure(checks.Local), inconclusive},
-		{"a failure of a script", failure(checks.Script), inconclusive},
-	}
-	for _, tt := range tests {
-		if got := evidenceOf(tt.result); got != tt.want {
-			t.Errorf("%s: got evidence %d, want %d", tt.name, got, tt.want)
-		}
-	}
-}
-
 // newLoopOfServers returns a loop with servers that have passed at noon.
 func newLoopOfServers(count int) *fakeLoop {
 	var servers []*fakeServer

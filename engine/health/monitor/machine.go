@@ -4,17 +4,16 @@ import (
 	"maps"
 	"net/netip"
 
-	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/ipvs"
 )
 
 // Machine describes the network configuration of the director. [checks.Machine] implements it.
 type Machine interface {
+	evidence.Machine
+
 	// Addrs returns the director's addresses. The returned map never changes.
 	Addrs() map[netip.Addr]bool
-
-	// Unheard returns why the director's kernel drops incoming packets from an address, or "" if it accepts them.
-	Unheard(from netip.Addr) (reason string)
 }
 
 // refreshLocalAddrs reads the director's addresses. If they have changed, it recomputes which checks are local. Only
@@ -66,36 +65,4 @@ func (m *Monitor) testsDirector(localAddrs map[netip.Addr]bool) bool {
 func (m *Monitor) isLocalByKind() bool {
 	_, readsFiles := m.check.Probe.(fileProbe)
 	return m.check.Tracked || readsFiles || m.isPassive()
-}
-
-// ignoreBlockedReply turns a timeout into an unknown outcome if the director itself would have dropped the reply.
-//
-// This concerns checks that go through IPVS with direct routing or a tunnel. The server then replies from the virtual
-// IP, and by default Linux drops packets whose source is one of its own addresses.
-func (s *Set) ignoreBlockedReply(m *Monitor, result checks.Result) checks.Result {
-	timedOutThroughIPVS := m.check.ViaService && result.Cause == checks.Timeout
-	if !timedOutThroughIPVS || s.Machine == nil {
-		return result
-	}
-
-	// A check through IPVS is never shared, so the first server is the only one.
-	server := m.servers[0]
-	forward := server.Declared().Destination.Forward
-	repliesFromVIP := forward == ipvs.Direct || forward == ipvs.Tunnel
-	if !repliesFromVIP {
-		return result
-	}
-
-	service := server.Service().Spec
-	vip := service.Addr.Addr()
-	if service.FWMark != 0 {
-		// A firewall mark has no address, so the check names the virtual IP that it connects to.
-		vip = m.check.Target(m.addr()).Addr()
-	}
-	if reason := s.Machine.Unheard(vip); reason != "" {
-		result.Outcome = checks.Unknown
-		result.Cause = checks.Local
-		result.Reason = reason
-	}
-	return result
 }

@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -142,7 +143,7 @@ func TestATimeoutIsIgnoredOnlyIfTheDirectorDropsTheReply(t *testing.T) {
 	for _, tt := range tests {
 		set := &Set{Env: Env{Machine: tt.director}}
 		m := monitorOf("192.168.0.1", tt.forward, tt.check)
-		if got := set.ignoreBlockedReply(m, tt.result); got != tt.want {
+		if got := set.weigh(evidence.Correct, m, tt.result, noon).Result; got != tt.want {
 			t.Errorf("%s: got %+v, want %+v", tt.name, got, tt.want)
 		}
 	}
@@ -155,7 +156,7 @@ func TestTheReplyForAFirewallMarkComesFromTheAddressOfTheCheck(t *testing.T) {
 	m.servers[0].Service().Spec.ServiceKey = ipvs.MarkKey(5, ipvs.INET)
 	set := &Set{Env: Env{Machine: fakeMachine{vip}}}
 
-	got := set.ignoreBlockedReply(m, timedOut)
+	got := set.weigh(evidence.Correct, m, timedOut, noon).Result
 
 	want := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: droppedReason}
 	if got != want {

@@ -8,7 +8,9 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/ha/cluster"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
+	"luavs/engine/model/reason"
 	"luavs/internal/clock/schedule"
 )
 
@@ -59,7 +61,7 @@ type Monitor struct {
 	health model.Health
 
 	// worsening measures how close a database replica, whose check is down only because of its role, is to counting as
-	// failed. See [Monitor.applyExcuse].
+	// failed. See [evidence.Memory].
 	worsening int32
 
 	// phase is the position of the runs within their interval. See [schedule.Runs].
@@ -83,7 +85,7 @@ type Monitor struct {
 	// hasResponse is true if the latest probe that has ended got a response for the check's evaluator.
 	hasResponse bool
 
-	// triedTwice is true if the first run got no reply and was discarded. See [Monitor.needsSecondTry].
+	// triedTwice is true if the first run got no reply and was discarded. See [evidence.AsSecondTry].
 	triedTwice bool
 
 	// rerunRequested is true if [Monitor.RunNow] was called during the current run.
@@ -160,11 +162,9 @@ func (m *Monitor) Recent() model.Outcomes { return m.recent }
 // while a cluster's verdict takes the place of that result.
 func (m *Monitor) ResultIgnored() bool { return m.resultIgnored && m.verdict() == nil }
 
-// CauseIgnored reports whether the last result is a failure that does not count, because fall is 0 for its cause.
-func (m *Monitor) CauseIgnored() bool {
-	result := m.Result()
-	fall, isNamed := m.check.Limits.Causes[result.Cause]
-	return result.Outcome == checks.Fail && isNamed && fall == 0
+// WhyNotDown returns the rule that has kept the last result, which must be a failure, from taking the check down.
+func (m *Monitor) WhyNotDown() reason.Reason {
+	return evidence.Explain(evidence.Run{Check: m.check, Result: m.Result(), IsIgnored: m.ResultIgnored()})
 }
 
 // AgreesSince reports whether a run that began at t or later has confirmed the state of the check. A passive check
@@ -285,28 +285,7 @@ func (m *Monitor) verdict() *cluster.Vote {
 
 // healthAfter returns the health that the monitor would have after a result, without changing it.
 func (m *Monitor) healthAfter(result checks.Result) model.Health {
-	return m.count(m.health, result)
-}
-
-// count returns a health after one more result. The first timeout always counts once, so that one stuck request does
-// not weigh as much as two.
-func (m *Monitor) count(h model.Health, result checks.Result) model.Health {
-	if h.Deciding() && m.countsSkippedRun(result) {
-		h = h.Observe(result.Outcome, result.Cause, m.check.Limits)
-	}
-	return h.Observe(result.Outcome, result.Cause, m.check.Limits)
-}
-
-// countsSkippedRun reports whether a timeout also stands for the run that it has displaced, so that a frozen server leaves
-// almost as soon as one that refuses. With an interval of a second or less, a short stall would then take a server down.
-func (m *Monitor) countsSkippedRun(result checks.Result) bool {
-	if !m.check.IsPatient || result.Cause != checks.Timeout {
-		return false
-	}
-	every, _ := m.check.Schedule.(schedule.Every)
-	interval := time.Duration(every)
-	_, hasOwnLimit := m.check.Limits.Causes[checks.Timeout]
-	return interval > time.Second && result.Took >= interval && !hasOwnLimit
+	return evidence.HealthAfter(m.check, m.health, result)
 }
 
 // isPassive reports whether the check never runs, but waits for results that others report to it.

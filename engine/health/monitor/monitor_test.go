@@ -6,6 +6,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
 
@@ -120,6 +121,8 @@ func TestOnlyAFirstTimeoutThatWouldTakeACheckDownIsTriedAgain(t *testing.T) {
 	for _, tt := range tests {
 		check := patientCheck()
 		check.Initial = tt.initial
-		expect(t, tt.name, monitorAfter(check, tt.history...).needsSecondTry(tt.result), tt.want)
+		m := monitorAfter(check, tt.history...)
+		screened := m.owningSet().weigh(evidence.Screen, m, tt.result, noon)
+		expect(t, tt.name, screened.Repeat == evidence.AsSecondTry, tt.want)
 	}
 }

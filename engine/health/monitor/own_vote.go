@@ -6,6 +6,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/ha/cluster"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
 
@@ -29,7 +30,7 @@ func (m *Monitor) vote(result checks.Result) {
 
 	// A check that went down for lack of replies counts as silent until it is up again, or fails with a reply.
 	isStillRecovering := v.isSilent && isDown && !isFailure
-	v.isSilent = m.evidenceOf(result) == noReply || isStillRecovering
+	v.isSilent = m.replyOf(result) == evidence.NoReply || isStillRecovering
 
 	// The director abstains if it knows nothing about the server: the check could not run, the failure is blamed on the
 	// director's own network, or the check has no state yet.
@@ -168,7 +169,7 @@ func (m *Monitor) settleVerdictRequest(result checks.Result) {
 	}
 
 	// The verdict may be nil, in which case its state is unknown.
-	if !isPassing(result.Outcome) && v.verdict.State() == model.StateUp {
+	if !evidence.IsPassing(result.Outcome) && v.verdict.State() == model.StateUp {
 		v.verdictRequest.failures++
 
 		// The others need Fall runs to vote down, and run at other moments than this director, so one more is allowed.

@@ -5,6 +5,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
 
@@ -17,11 +18,11 @@ import (
 // Clients leave a server that may still be the primary only for one of which this is true.
 func (m *Monitor) WasPromoted() bool {
 	latest := m.ownResult()
-	if !isPassing(latest.Outcome) {
+	if !evidence.IsPassing(latest.Outcome) {
 		// The other directors of a cluster may be the first to see the new role.
 		latest = m.Result()
 	}
-	if !isPassing(latest.Outcome) || m.check.Role == model.RoleReplica {
+	if !evidence.IsPassing(latest.Outcome) || m.check.Role == model.RoleReplica {
 		return false
 	}
 	run := standbyRunAfter(m.standbyRun(), latest)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
 
@@ -18,18 +19,16 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 	resultBefore := m.last
 	wasAskedForRole := m.answerRoleRequest()
 
-	result = m.withReasonOfFirstTry(result)
-	result = s.ignoreBlockedReply(m, result)
-	if m.check.Tracked {
-		result = AsTracked(result)
-	}
-	m.resultIgnored = s.updateIsolation(m, result, now)
+	result = s.weigh(evidence.Correct, m, result, now).Result
+	s.updateIsolation(m, result, now)
 	m.trackStandbyRun(result)
-	result = m.applyExcuse(result)
-	result = m.excuseLostHandshake(result)
-	result = m.upholdVerdict(result)
+
+	// A change of isolation may have reverted the monitor's failures, so this stage gets new facts.
+	counted := s.weigh(evidence.Count, m, result, now)
+	result = counted.Result
+	m.resultIgnored = counted.IsIgnored
 	m.storeResult(result, now, s.results)
-	m.countResult(result)
+	m.countResult(result, counted.Health)
 
 	m.countRetry(result.Outcome, isFirst, now)
 	due := m.advanceSchedule(now)
@@ -47,7 +46,7 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 }
 
 // countResult updates the counters, the health, the advice and the vote of a monitor.
-func (m *Monitor) countResult(result checks.Result) {
+func (m *Monitor) countResult(result checks.Result, health model.Health) {
 	m.runs++
 	m.awaitsNewCode = false
 	if result.Outcome == checks.Unknown {
@@ -61,9 +60,7 @@ func (m *Monitor) countResult(result checks.Result) {
 	}
 	m.recent = m.recent.With(result.Outcome)
 
-	if !m.resultIgnored {
-		m.health = m.healthAfter(result)
-	}
+	m.health = health
 	m.applyAdvice(result)
 	m.vote(result)
 }
@@ -138,10 +135,8 @@ type failureHistory struct {
 	// standbyRun is the evidence for [Monitor.WasPromoted].
 	standbyRun model.StandbyRun
 
-	// hasVerdict is true if a run has failed with an explicit verdict since the last pass.
-	hasVerdict bool
-
-	// lostHandshakes is the progress towards fall that [Monitor.excuseLostHandshake] has counted.
+	// These fields are documented at [evidence.Memory].
+	hasVerdict     bool
 	lostHandshakes int32
 
 	// lastWell is [Monitor.lastWell] while the last result shows a fault.
@@ -182,7 +177,7 @@ func (m *Monitor) applyAdvice(result checks.Result) {
 		m.setAdvice(checks.Advice{})
 	case needsDefault:
 		m.setAdvice(m.check.Degraded)
-	case isPassing(result.Outcome):
+	case evidence.IsPassing(result.Outcome):
 		m.setAdvice(result.Advice)
 	}
 }
@@ -196,11 +191,6 @@ func (m *Monitor) setAdvice(advice checks.Advice) {
 	if advice != m.ownAdvice() {
 		m.advice = new(advice)
 	}
-}
-
-// isPassing reports whether an outcome supports the state up.
-func isPassing(outcome checks.Outcome) bool {
-	return outcome == checks.Pass || outcome == checks.Degraded
 }
 
 // maxCachedResults bounds a resultCache, because reasons that quote a server can all be different.

@@ -105,7 +105,7 @@ func TestASuccessorCountsOnFromTheFailuresOfItsPredecessor(t *testing.T) {
 	successor := Monitor{check: &model.Check{}}
 
 	successor.copyHistory(&old)
-	successor.countResult(checks.Result{Outcome: checks.Fail})
+	successor.countResult(checks.Result{Outcome: checks.Fail}, successor.health)
 
 	if got, left := successor.failures.total(), old.failures.total(); got != 3 || left != 2 {
 		t.Errorf("got %d failures, and %d for the predecessor; want 3 and 2", got, left)

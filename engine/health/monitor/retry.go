@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/feed"
@@ -52,7 +53,7 @@ func (m *Monitor) countRetry(outcome checks.Outcome, isFirst bool, now time.Time
 		return
 	}
 	wasScheduled := !m.scheduledAt.IsZero() && !m.scheduledAt.After(now)
-	isHealthy := isPassing(outcome) && m.health.State == model.StateUp
+	isHealthy := evidence.IsPassing(outcome) && m.health.State == model.StateUp
 	if isHealthy {
 		m.retries = 0
 		if wasScheduled && m.failures != nil {
@@ -78,7 +79,7 @@ func (m *Monitor) cronRetryDelay() time.Duration {
 	if m.retries == 0 || followsFastInterval {
 		return 0
 	}
-	if isPassing(m.last.Outcome) {
+	if evidence.IsPassing(m.last.Outcome) {
 		// The server has recovered, and only needs enough further passes to come up.
 		return firstRetryDelay
 	}

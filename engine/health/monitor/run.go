@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/model"
+	"luavs/engine/health/evidence"
 	"luavs/internal/clock/schedule"
 )
 
@@ -79,20 +79,17 @@ func (s *Set) runEnded(m *Monitor, result checks.Result, now time.Time) {
 		return
 	}
 
-	isIgnored := s.ignoreAfterStall(m, result, now)
-	if isIgnored || model.IsSpoiled(result.Cause, result.Waited) {
+	screened := s.weigh(evidence.Screen, m, result, now)
+	switch screened.Repeat {
+	case evidence.NoRepeat:
+		s.handleResult(m, result, now)
+	case evidence.AsAtStartup:
 		s.Queue.Schedule(m, m.schedule().First(now))
-		return
-	}
-	awaitsWriter := s.awaitWriter(m, result, now)
-	if awaitsWriter {
-		return
-	}
-	if m.needsSecondTry(result) {
+	case evidence.AfterWriter:
+		s.Queue.Schedule(m, screened.RepeatAt)
+	case evidence.AsSecondTry:
 		s.scheduleSecondTry(m, result, now)
-		return
 	}
-	s.handleResult(m, result, now)
 }
 
 // startNext returns the slot of a finished run to the limiter, and starts the run that gets it.

@@ -11,6 +11,7 @@ import (
 	"luavs/engine/config"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/datapath"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/clock/stall"
@@ -114,8 +115,11 @@ type Set struct {
 	isolation isolation
 	lastStall stall.Stall
 
+	// weighed is the run that [Set.weigh] returns. A local variable would be allocated for each result.
+	weighed evidence.Run
+
 	// writerWaits has an entry for each monitor whose check reads files.
-	writerWaits map[*Monitor]*writerWait
+	writerWaits map[*Monitor]*evidence.WriterWait
 
 	// localAddrs are the addresses that the director had at the last refresh.
 	localAddrs map[netip.Addr]bool
@@ -135,7 +139,7 @@ func New(owner Owner, env Env) *Set {
 		owner:       owner,
 		results:     resultCache{},
 		limiter:     newLimiter(defaultConcurrency),
-		writerWaits: map[*Monitor]*writerWait{},
+		writerWaits: map[*Monitor]*evidence.WriterWait{},
 	}
 }
 
@@ -150,7 +154,10 @@ func (s *Set) Cancel(ctx context.Context) {
 
 // Reload is like [Set.Cancel], which must have been called before, but keeps the runs of the built-in checks that the
 // new version declares again.
-func (s *Set) Reload() { s.generation = &generation{set: s} }
+func (s *Set) Reload() {
+	s.generation = &generation{set: s}
+	s.weighed = evidence.Run{} // It would keep the replaced policy in memory.
+}
 
 // Configure applies the settings of a policy that concern all of its checks.
 func (s *Set) Configure(config config.Config) {

@@ -3,20 +3,7 @@ package monitor
 import (
 	"time"
 
-	"luavs/checks"
 	"luavs/internal/clock/stall"
-)
-
-// A stall is a time in which the process did not run, for example because its virtual machine was paused. Checks that
-// were in progress then time out through no fault of their servers.
-const (
-	// stallGrace is how long after a stall failures still do not count, because the network may take longer to come
-	// back than the process.
-	stallGrace = time.Second
-
-	// maxIgnoredFailures is how many consecutive failures of a check are ignored. Without a limit, no server could go
-	// down on a machine that stalls repeatedly.
-	maxIgnoredFailures = 5
 )
 
 // Stalled reschedules all checks after a stall or a change of the system clock. Checks that became due meanwhile are
@@ -52,18 +39,4 @@ func (s *Set) rescheduleAfterStall(m *Monitor, now time.Time) {
 	if isOverdue {
 		s.Queue.Schedule(m, m.schedule().First(now))
 	}
-}
-
-// ignoreAfterStall reports whether to ignore a result, and increments ignoredFailures if so. A failure is ignored if
-// its run began before the last stall ended, or soon afterwards.
-func (s *Set) ignoreAfterStall(m *Monitor, result checks.Result, now time.Time) bool {
-	startedAt := timesOf(result, now).startedAt()
-	overlapsStall := s.lastStall.Number > 0 && startedAt.Before(s.lastStall.Ended.Add(stallGrace))
-	isUnreliable := result.Outcome == checks.Fail && overlapsStall
-	if !isUnreliable || m.ignoredFailures == maxIgnoredFailures {
-		m.ignoredFailures = 0
-		return false
-	}
-	m.ignoredFailures++
-	return true
 }

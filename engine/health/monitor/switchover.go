@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
 
@@ -47,9 +48,9 @@ func (s *Set) followSwitchover(m *Monitor, before *checks.Result, wasAsked bool,
 
 func isRoleChange(before, after checks.Result) bool {
 	if before.Standby {
-		return isPassing(after.Outcome)
+		return evidence.IsPassing(after.Outcome)
 	}
-	return isPassing(before.Outcome) && after.Standby
+	return evidence.IsPassing(before.Outcome) && after.Standby
 }
 
 // risesWithNewRole reports whether the check has begun to pass with a change of role, but is not up yet.
@@ -116,7 +117,7 @@ func solePrimary(rivals []*Monitor) *Monitor {
 		if !m.mayBePrimary() {
 			continue
 		}
-		if found != nil || !isPassing(m.ownResult().Outcome) {
+		if found != nil || !evidence.IsPassing(m.ownResult().Outcome) {
 			return nil
 		}
 		found = m

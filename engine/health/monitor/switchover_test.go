@@ -6,6 +6,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
 
@@ -82,7 +83,7 @@ func TestAReplacedPrimaryDoesNotCountAsFailedYet(t *testing.T) {
 	report(primary, refused)
 	report(replica, passed)
 
-	expect(t, "the excuse", severityOf(primary.Result()), severityStandby)
+	expect(t, "the excuse", evidence.SeverityOf(primary.Result()), evidence.SeverityStandby)
 }
 
 func TestOnlyANewRoleMakesTheOtherServersBeAsked(t *testing.T) {

@@ -18,15 +18,6 @@ import (
 // checks/program, the two seconds between SIGTERM and SIGKILL, or a program that is being killed would count as stuck.
 const stuckGrace = 3 * time.Second
 
-// AsTracked returns a result as it counts for a tracked check. A check that could not run says nothing about a real
-// server, but it does show that something is wrong with the director, so an unknown outcome becomes a failure.
-func AsTracked(result checks.Result) checks.Result {
-	if result.Outcome == checks.Unknown {
-		result.Outcome = checks.Fail
-	}
-	return result
-}
-
 // stuckRuns holds the monitors whose last run was abandoned and has not returned yet. That can happen because a read
 // from a hanging file system cannot be interrupted. It is safe for concurrent use.
 type stuckRuns struct{ monitors sync.Map }

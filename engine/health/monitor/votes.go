@@ -7,6 +7,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/ha/cluster"
+	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -175,7 +176,7 @@ func (s *Set) applyVerdict(m *Monitor, now time.Time) {
 	isFirst := !m.hasResult
 	m.hasResult = true
 	hasFallen := v.verdict.State() == model.StateUp && latest.Vote.Down
-	if hasFallen && !v.isResting && isPassing(m.ownResult().Outcome) {
+	if hasFallen && !v.isResting && evidence.IsPassing(m.ownResult().Outcome) {
 		v.votedDownAt = now
 	}
 	if hasFallen && v.isResting {
@@ -249,7 +250,7 @@ func (s *Set) leaveToOtherDirectors(m *Monitor, now time.Time) bool {
 	}
 
 	// A resting monitor takes over the verdict and withdraws its own vote, which no further run would keep current.
-	v.restsAfterPass = isPassing(m.ownResult().Outcome)
+	v.restsAfterPass = evidence.IsPassing(m.ownResult().Outcome)
 	s.adoptVerdict(m, v.verdict)
 	v.ownVote = nil
 	v.isSilent = false

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
@@ -50,14 +51,22 @@ func (srv *Server) updateDoubt(own rawHealth, now time.Time) {
 }
 
 func (srv *Server) findDoubt(now time.Time) model.Doubt {
-	hasFreshFailure := srv.FailsInRegistry() && srv.RegistryDoubt() == ""
-	switch {
-	case !srv.hasWorked, hasFreshFailure, srv.recovery.isHeldDown(now):
-		return ""
-	case srv.isFull:
-		return model.DoubtBusy
+	kind := srv.RegistryDoubt()
+	if srv.isFull {
+		kind = model.DoubtBusy
 	}
-	return srv.RegistryDoubt()
+	if kind == "" {
+		return ""
+	}
+	ruling, _ := evidence.Judge(evidence.Doubt, evidence.Server{
+		HasWorked:               srv.hasWorked,
+		HasFreshRegistryFailure: srv.FailsInRegistry() && srv.RegistryDoubt() == "",
+		IsHeldDown:              srv.recovery.isHeldDown(now),
+	})
+	if ruling == evidence.Stands {
+		return ""
+	}
+	return kind
 }
 
 // failsOnlyAsBusy reports whether the server would be up if the checks passed that have found too many connections.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/health/evidence"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
@@ -90,19 +91,14 @@ func (srv *Server) mayDoubt(index int, r checks.Result) bool {
 // obstacleToFailOpen says what rules out that a server that is down keeps clients, whatever the other servers do.
 func (srv *Server) obstacleToFailOpen(now time.Time) reason.Reason {
 	isTolerable := func(r checks.Result) bool { return r.IsLateOrWrong() || srv.overload().explains(r, now) }
-	switch {
-	case srv.FailsInRegistry():
-		return reason.FailOpenRegistry
-	case srv.WasStandby(), srv.isDistrusted:
-		return reason.FailOpenUnsafe
-	case srv.port == model.PortClosed:
-		return reason.FailOpenPort
-	case srv.failsOnlyBy(isTolerable):
-		return reason.None
-	case srv.isUnreached():
-		return reason.FailOpenUnreached
-	}
-	return reason.FailOpenVerdict
+	_, obstacle := evidence.Judge(evidence.Respond, evidence.Server{
+		FailsInRegistry:   srv.FailsInRegistry(),
+		MayNotBePrimary:   srv.WasStandby() || srv.isDistrusted,
+		IsPortClosed:      srv.port == model.PortClosed,
+		IsOnlyLateOrWrong: srv.failsOnlyBy(isTolerable),
+		IsUnreached:       srv.isUnreached(),
+	})
+	return obstacle
 }
 
 // isUnreached reports whether a check that is down has had no response that could have been a verdict.

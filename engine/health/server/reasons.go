@@ -120,10 +120,6 @@ func ruleWhileUp(m *monitor.Monitor) reason.Reason {
 		return reason.CheckBroken
 	case m.State() == model.StateDown:
 		return reason.Outweighed
-	case m.ResultIgnored():
-		return reason.Isolated
-	case m.CauseIgnored():
-		return reason.CauseIgnored
 	}
-	return reason.Falling
+	return m.WhyNotDown()
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"luavs/engine/config"
+	"luavs/engine/health/evidence"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -112,7 +113,7 @@ func (s *Set) combine(t *Track) {
 	}
 	view := t.server.View(nil)
 	s.Background(func(ctx context.Context) func() {
-		r := monitor.AsTracked(server.Combine(ctx, t.decl.Server.Combiner, view))
+		r := evidence.AsTracked(server.Combine(ctx, t.decl.Server.Combiner, view))
 		return func() {
 			if s.byServer[t.server] != t { // another config is active
 				return

@@ -1,4 +1,4 @@
-package monitor
+package evidence
 
 import (
 	"testing"
@@ -25,24 +25,25 @@ func TestOnlyFailuresThatOverlapAStallAreIgnored(t *testing.T) {
 		{"a pass that began during the stall", stallUntilNoon, passed, noon.Add(-time.Minute), false},
 	}
 	for _, tt := range tests {
-		set := &Set{lastStall: tt.stall}
-		result := tt.result
-		result.Took = 2 * time.Minute
+		run := Run{LastStall: tt.stall, Result: tt.result, StartedAt: tt.startedAt}
 
-		got := set.ignoreAfterStall(&Monitor{}, result, tt.startedAt.Add(result.Took))
+		discardAfterStall(&run)
 
-		if got != tt.want {
+		if got := run.Repeat == AsAtStartup; got != tt.want {
 			t.Errorf("%s: ignored = %v, want %v", tt.name, got, tt.want)
 		}
 	}
 }
 
 func TestStallsCannotHideFailuresForever(t *testing.T) {
-	set := &Set{lastStall: stallUntilNoon}
-	m := &Monitor{}
+	var memory Memory
 
 	for failure := 1; failure <= maxIgnoredFailures+1; failure++ {
-		got := set.ignoreAfterStall(m, timedOut, noon)
+		run := Run{LastStall: stallUntilNoon, Result: timedOut, StartedAt: noon, Memory: memory}
+		discardAfterStall(&run)
+		memory = run.Memory
+
+		got := run.Repeat == AsAtStartup
 		if want := failure <= maxIgnoredFailures; got != want {
 			t.Errorf("failure %d: ignored = %v, want %v", failure, got, want)
 		}

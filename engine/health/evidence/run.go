@@ -1,0 +1,132 @@
+package evidence
+
+import (
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/engine/model/reason"
+	"luavs/internal/clock/stall"
+)
+
+// A RunStage is a group of rules that run at the same point between the end of a run and the new state of its check.
+type RunStage uint8
+
+// The stages run in this order.
+const (
+	// Screen may discard the result, so that the run is repeated. A reported result skips it, because it has no run.
+	Screen RunStage = iota
+
+	// Correct finds out what the result says. The detection of isolation then learns from the corrected result.
+	Correct
+
+	// Count decides how much the result weighs against the earlier ones, and computes the new health.
+	Count
+)
+
+// A Run has the facts about one result of a check. The rules change Result, Health, Memory, Writer and the conclusions.
+type Run struct {
+	Result             checks.Result
+	StartedAt, EndedAt time.Time
+
+	// Service and Server are those of the first server that shares the check.
+	Check   *model.Check
+	Service *model.Service
+	Server  *model.Server
+
+	// Health is what the results of this director support.
+	Health model.Health
+	Memory Memory
+
+	// HasResult is false until the check has had a result or a verdict of the cluster. TriedTwice is true if its first
+	// run has been discarded.
+	HasResult, TriedTwice bool
+
+	// HasHistory is false until the monitor has recorded a fault. Last may still be one that other directors have seen.
+	HasHistory bool
+
+	// Last is the previous result, LastFailure the latest that has failed, and FirstTry the one that was discarded for
+	// a second try. Each may be nil.
+	Last, LastFailure, FirstTry *checks.Result
+
+	// Writer is nil unless the check reads files.
+	Writer *WriterWait
+
+	// Machine is nil if the director's network configuration is unknown.
+	Machine   Machine
+	LastStall stall.Stall
+	Isolation Isolation
+
+	// These are the conclusions. RepeatAt belongs to [AfterWriter]. An ignored result is shown, but not counted.
+	Repeat    Repeat
+	RepeatAt  time.Time
+	IsIgnored bool
+}
+
+func (r *Run) last() checks.Result {
+	if r.Last == nil {
+		return checks.Result{}
+	}
+	return *r.Last
+}
+
+// Memory is what the rules need to know again at the next run of the same check.
+type Memory struct {
+	// IgnoredFailures counts the consecutive failures that were discarded because the process had stalled.
+	IgnoredFailures uint8
+
+	// HasVerdict is true if a run has failed with an explicit verdict since the last pass.
+	HasVerdict bool
+
+	// Worsening is the progress towards fall of the failures that have kept an excuse, and LostHandshakes that of the
+	// timeouts that have kept a contact.
+	Worsening, LostHandshakes int32
+}
+
+// Repeat says whether a result is discarded, and when its run is then repeated.
+type Repeat uint8
+
+const (
+	// NoRepeat means that the result goes on to the next stage.
+	NoRepeat Repeat = iota
+
+	// AsAtStartup repeats the run soon, but not at the same moment as the other checks that the fault has hit.
+	AsAtStartup
+
+	// AfterWriter repeats the run at [Run.RepeatAt].
+	AfterWriter
+
+	// AsSecondTry repeats a first run, with a short timeout.
+	AsSecondTry
+)
+
+// A runRule is a row of runRules.
+type runRule struct {
+	name  string
+	apply func(*Run)
+
+	// explain returns why the rule has kept a failure from taking its check down, or [reason.None] if it has not. It is
+	// nil for a rule after which no such failure is left to show.
+	explain func(Run) reason.Reason
+}
+
+// Weigh applies the rules of one stage to a run.
+func Weigh(stage RunStage, r *Run) {
+	for _, rule := range runRules[stage] {
+		rule.apply(r)
+		if r.Repeat != NoRepeat {
+			return
+		}
+	}
+}
+
+// Explain returns the first rule that has kept a failure from taking its check down. It needs only the Check, the
+// Result and IsIgnored of the run.
+func Explain(r Run) reason.Reason {
+	for _, rule := range runRules[Count] {
+		if rule.explain != nil && rule.explain(r) != reason.None {
+			return rule.explain(r)
+		}
+	}
+	return reason.None
+}
