@@ -15,6 +15,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/config"
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -169,12 +170,12 @@ func (d director) expectAgreementAfterCommands() {
 			continue
 		}
 		first, last := s.Servers[0].Destination.Addr, s.Servers[len(s.Servers)-1].Destination.Addr
-		for _, o := range []control.Order{
-			{Do: control.DoWeight, Server: last.String(), Weight: new(7)},
-			{Do: control.DoMaintenance, Server: first.String(), Keep: "0"},
+		for _, o := range []request.Command{
+			{Do: request.DoWeight, Server: last.String(), Weight: new(7)},
+			{Do: request.DoMaintenance, Server: first.String(), Keep: "0"},
 		} {
 			o.Service = s.Spec.ServiceKey.String()
-			if _, err := d.engine.Order(d.Context(), o); err != nil {
+			if _, err := d.engine.Command(d.Context(), o); err != nil {
 				d.Fatal(err)
 			}
 			d.expectAgreement("after " + o.Do)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
 	"luavs/internal/testkit/ipvstest"
@@ -72,23 +73,23 @@ func keepListedNames(s *model.Service) {
 func TestOnlyAnOperatorsWeightWaitsForAnAbsentServer(t *testing.T) {
 	for name, tt := range map[string]struct {
 		owner     model.Owner
-		meanwhile *Order
+		meanwhile *request.Command
 		returnsAs string
 		want      int
 	}{
 		"of an operator":    {model.OwnerOperator, nil, "web-0", 0},
 		"of the policy":     {model.OwnerPolicy, nil, "web-0", 1},
 		"of another server": {model.OwnerOperator, nil, "other", 1},
-		"reset meanwhile":   {model.OwnerOperator, &Order{Do: DoWeight, Reset: true}, "web-0", 1},
-		"changed meanwhile": {model.OwnerOperator, &Order{Do: DoWeight, Percent: new(300.0)}, "web-0", 3},
+		"reset meanwhile":   {model.OwnerOperator, &request.Command{Do: request.DoWeight, Reset: true}, "web-0", 1},
+		"changed meanwhile": {model.OwnerOperator, &request.Command{Do: request.DoWeight, Percent: new(300.0)}, "web-0", 3},
 	} {
 		p := newListedPool(t, poolKind{declare: keepListedNames}, 2)
 		p.loop.setWeight(p.service, poolAddr(0), 0, 0, override.Author{Owner: tt.owner})
 		p.list(p.members[1:])
 
 		if o := tt.meanwhile; o != nil {
-			run := commandRun{Order: *o, warnings: map[serverKey][]string{}}
-			for _, target := range o.visible((&policyLoop{loop: p.loop}).absentTargets(p.service, everyServer)) {
+			run := commandRun{command: command{*o}, warnings: map[serverKey][]string{}}
+			for _, target := range run.visible((&policyLoop{loop: p.loop}).absentTargets(p.service, everyServer)) {
 				if err := run.apply(&target); err != nil {
 					t.Fatal(err)
 				}
@@ -201,7 +202,7 @@ func TestAResumeOverridesTheListedMarkOfARemovedServer(t *testing.T) {
 		mustLoad(t, e, config())
 		advance(5 * time.Second)
 
-		resumed, err := e.Order(t.Context(), Order{Do: DoResume, Server: listed.Addr.String()})
+		resumed, err := e.Command(t.Context(), request.Command{Do: request.DoResume, Server: listed.Addr.String()})
 
 		if err != nil || len(resumed) != 1 || !resumed[0].Removed {
 			t.Errorf("got %+v and the error %v, want the removed server", resumed, err)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
 	"luavs/ipvs"
@@ -18,7 +19,7 @@ import (
 
 // A commandRun carries out one operator command in the loops of the servers that it names.
 type commandRun struct {
-	Order
+	command
 	// applied holds the targets that have been changed so far.
 	applied []commandTarget
 	// left is the capacity that the command leaves in each service that has clients.
@@ -27,11 +28,11 @@ type commandRun struct {
 	warnings map[serverKey][]string
 }
 
-// execute applies the order to all targets, or to none if one of their loops refuses it.
+// execute applies the command to all targets, or to none if one of their loops refuses it.
 //
 // It enters the loop of the first target, checks the limits there, and recurses for the other loops before it changes
 // anything. Each loop is therefore blocked between its check and its change, so nothing can invalidate the check. This
-// cannot deadlock, because orders run one at a time and loops wait for each other nowhere else.
+// cannot deadlock, because commands run one at a time and loops wait for each other nowhere else.
 func (r *commandRun) execute(ctx context.Context, targets []commandTarget) error {
 	if len(targets) == 0 {
 		return nil
@@ -46,7 +47,7 @@ func (r *commandRun) execute(ctx context.Context, targets []commandTarget) error
 		if err := r.execute(ctx, others); err != nil {
 			return err
 		}
-		if r.takesOut() || r.Do == DoRemove || r.Do == DoClose {
+		if r.TakesOut() || r.Do == request.DoRemove || r.Do == request.DoClose {
 			countConnections(l, own)
 		}
 		return r.applyAll(own)
@@ -104,13 +105,13 @@ func (r *commandRun) applyAll(targets []commandTarget) error {
 // checkLimits returns an error if taking the targets of one loop out of rotation would leave too few servers, or the
 // store of commands refuses it, or if they must not be forced. It must run in that loop.
 func (r *commandRun) checkLimits(l *policyLoop, targets []commandTarget) error {
-	if r.Do == DoForce {
+	if r.Do == request.DoForce {
 		return checkForce(l, targets)
 	}
-	if r.Do == DoClose {
+	if r.Do == request.DoClose {
 		return r.checkClosable(targets)
 	}
-	if !r.takesOut() {
+	if !r.TakesOut() {
 		return nil
 	}
 	leaving := map[*service]map[netip.AddrPort]bool{}
@@ -140,9 +141,9 @@ func (r *commandRun) checkLimits(l *policyLoop, targets []commandTarget) error {
 	return nil
 }
 
-// reserve returns how many servers of a service a valid order must leave in rotation.
-func (o Order) reserve(decl *model.Service) model.Reserve {
-	if keep, err := model.ParseReserve(o.Keep); err == nil {
+// reserve returns how many servers of a service a valid command must leave in rotation.
+func (c command) reserve(decl *model.Service) model.Reserve {
+	if keep, err := model.ParseReserve(c.Keep); err == nil {
 		return keep
 	}
 	return decl.Keep
@@ -150,10 +151,10 @@ func (o Order) reserve(decl *model.Service) model.Reserve {
 
 // apply carries out the command for one server, and notes a new weight in t. It must run in the server's loop.
 func (r *commandRun) apply(t *commandTarget) error {
-	v := verbOf(r.Do)
+	v := handlings[r.Do]
 	s := t.loop.services.declared[t.key.service]
 	if v.scope == wholeService {
-		return v.apply(r.Order, s, *t)
+		return v.apply(r.command, s, *t)
 	}
 	before := s.allAdminStates(t.key.addr)
 
@@ -172,7 +173,7 @@ func (r *commandRun) apply(t *commandTarget) error {
 		}
 		t.newWeight = new(r.weight(s.declaredWeight(t.key.addr)))
 	}
-	if err := v.apply(r.Order, s, *t); err != nil {
+	if err := v.apply(r.command, s, *t); err != nil {
 		return err
 	}
 	switch v.sets {
@@ -185,10 +186,10 @@ func (r *commandRun) apply(t *commandTarget) error {
 }
 
 // weightWarnings warns of a timed weight that is about to replace a lasting one, which does not return afterwards.
-func (o Order) weightWarnings(s *service, t commandTarget) []string {
+func (c command) weightWarnings(s *service, t commandTarget) []string {
 	old := s.commands.Get(override.Key{Server: t.key.addr, Setting: override.Weight})
 	isLasting := old != nil && old.For == 0
-	if o.For == "" || !isLasting {
+	if c.For == "" || !isLasting {
 		return nil
 	}
 	const format = "this replaces the weight %d (%s) of %s, which had no end; afterwards it has its declared weight of %d"
@@ -196,19 +197,19 @@ func (o Order) weightWarnings(s *service, t commandTarget) []string {
 }
 
 // roundingWarnings warns of a percentage that is lost, because weights are integers.
-func (o Order) roundingWarnings(s *service, t commandTarget) []string {
+func (c command) roundingWarnings(s *service, t commandTarget) []string {
 	declared := s.declaredWeight(t.key.addr)
-	if o.Percent == nil || *o.Percent == wholePercent || o.weight(declared) != declared {
+	if c.Percent == nil || *c.Percent == wholePercent || c.weight(declared) != declared {
 		return nil
 	}
 	const format = "%s has its full weight, because %g%% of %d rounds to %[3]d; declare larger weights, such as 100"
-	return []string{fmt.Sprintf(format, t.serverLabel(), *o.Percent, declared)}
+	return []string{fmt.Sprintf(format, t.serverLabel(), *c.Percent, declared)}
 }
 
-// adminStateWarnings returns what the operator should know if the order changes the admin states of a server.
-func (o Order) adminStateWarnings(s *service, t commandTarget, before, after model.AdminStateSet) []string {
-	warnings := o.author().Displacements(t.Subject, t.serverLabel(), before, after)
-	if o.Do == DoResume && len(after) > 0 {
+// adminStateWarnings returns what the operator should know if the command changes the admin states of a server.
+func (c command) adminStateWarnings(s *service, t commandTarget, before, after model.AdminStateSet) []string {
+	warnings := c.author().Displacements(t.Subject, t.serverLabel(), before, after)
+	if c.Do == request.DoResume && len(after) > 0 {
 		warnings = append(warnings, t.serverLabel()+" stays out of rotation because of "+override.Describe(after))
 	}
 	overridesSource := before.Of(model.OwnerSource).Kind != "" && after.Of(model.OwnerSource).Kind == ""
@@ -220,9 +221,9 @@ func (o Order) adminStateWarnings(s *service, t commandTarget, before, after mod
 	return warnings
 }
 
-// results returns the servers that the order has changed, as they are now.
-func (r *commandRun) results() (changed []Ordered) {
-	if verbOf(r.Do).scope == wholeService {
+// results returns the servers that the command has changed, as they are now.
+func (r *commandRun) results() (changed []request.Result) {
+	if handlings[r.Do].scope == wholeService {
 		return r.wholeServiceResults(r.applied)
 	}
 	for _, t := range r.applied {
@@ -234,7 +235,7 @@ func (r *commandRun) results() (changed []Ordered) {
 			warnings = slices.Insert(warnings, 0, t.nameWarning)
 		}
 		result := t.current()
-		if t.removed && r.takesOut() {
+		if t.removed && r.TakesOut() {
 			// The command may have made it leave already.
 			result.State = r.adminState(time.Now()).State(result.State)
 		}

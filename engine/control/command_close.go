@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
@@ -16,33 +17,14 @@ import (
 )
 
 // An operator or a policy closes a whole service with a maintenance of [override.AllServers]. This file issues and ends
-// that command, and marks_closure.go follows it.
+// that command, and admin_state_closure.go follows it.
 
-// validateWholeService validates the target of close and reopen. An empty variable must never select everything.
-func (o Order) validateWholeService(v verb) error {
-	isForWholeService := v.scope == wholeService
-	namesOnlyServices := !lacksAName(o.serviceNames()) && o.Server == ""
-	switch {
-	case o.Services != nil && !isForWholeService:
-		return errors.New(`only close and reopen take "services"`)
-	case o.Services != nil && o.Service != "":
-		return errors.New(`want only one of "service" and "services"`)
-	case o.Services != nil && lacksAName(*o.Services):
-		return errors.New("services: want one or more names, addresses or VIPs")
-	case isForWholeService && !namesOnlyServices:
-		return errors.New(`want the name, the address or the VIP of a virtual server in "service", and no "server"`)
-	}
-	return nil
-}
-
-func (o Order) serviceNames() []string { return override.Names(o.Service, o.Services) }
-
-// wholeServiceTargets returns a target for each virtual server that an order closes or reopens, each once. It fails if
-// the order cannot be carried out for one of its names.
-func (o Order) wholeServiceTargets(ctx context.Context, loops loopSet) (all []commandTarget, err error) {
-	needsClosure := o.Do == DoReopen && !o.Repeat
-	for _, name := range o.serviceNames() {
-		named, err := o.wholeServicesNamed(ctx, loops, name)
+// wholeServiceTargets returns a target for each virtual server that a command closes or reopens, each once. It fails if
+// the command cannot be carried out for one of its names.
+func (c command) wholeServiceTargets(ctx context.Context, loops loopSet) (all []commandTarget, err error) {
+	needsClosure := c.Do == request.DoReopen && !c.Repeat
+	for _, name := range c.ServiceNames() {
+		named, err := c.wholeServicesNamed(ctx, loops, name)
 		if err == nil && needsClosure {
 			err = checkReopenable(named)
 		}
@@ -69,7 +51,7 @@ func (o Order) wholeServiceTargets(ctx context.Context, loops loopSet) (all []co
 }
 
 // wholeServicesNamed returns a target for each virtual server that a name stands for, or an error if there is none.
-func (o Order) wholeServicesNamed(ctx context.Context, loops loopSet, name string) ([]commandTarget, error) {
+func (c command) wholeServicesNamed(ctx context.Context, loops loopSet, name string) ([]commandTarget, error) {
 	named, err := collectWith(ctx, loops, everyServer, func(l *policyLoop, _ serverFilter) (all []commandTarget) {
 		for _, found := range l.servicesNamed(name) {
 			key := serverKey{found.key, override.AllServers}
@@ -77,7 +59,7 @@ func (o Order) wholeServicesNamed(ctx context.Context, loops loopSet, name strin
 			closure := s.describeClosure(time.Now())
 			all = append(all, commandTarget{serverRef: found.serverRef, key: key, adminStates: s.commands.Closures(), closure: closure})
 		}
-		return o.visible(all)
+		return c.visible(all)
 	})
 	if err == nil && len(named) == 0 {
 		return nil, fmt.Errorf("unknown virtual server %q; give a name, an address or a VIP from luavs status", checks.OneLine(name))
@@ -102,10 +84,10 @@ func checkReopenable(named []commandTarget) error {
 
 // checkClosable returns an error that matches [model.ErrKeep] if one of the targets must keep servers in rotation. It
 // must run in their loop.
-func (o Order) checkClosable(targets []commandTarget) error {
+func (c command) checkClosable(targets []commandTarget) error {
 	for _, t := range targets {
 		s := t.loop.services.declared[t.key.service]
-		keep := o.reserve(s.decl)
+		keep := c.reserve(s.decl)
 		if keep.Amount > 0 && len(s.currentSupply().dependable) > 0 {
 			return fmt.Errorf("%w: %s would have no server in rotation, but keep is %v; "+
 				"nothing was changed; to close it anyway, add --keep 0", model.ErrKeep, t.serviceLabel(), keep)
@@ -116,26 +98,26 @@ func (o Order) checkClosable(targets []commandTarget) error {
 
 // closure returns the admin state that a valid close requests. It counts from now even if it is repeated, because that
 // shows that it was not forgotten.
-func (o Order) closure(now time.Time) model.AdminState {
-	m := o.adminState(now)
+func (c command) closure(now time.Time) model.AdminState {
+	m := c.adminState(now)
 	m.Kind, m.Owner, m.Since = model.AdminMaintenance, model.OwnerClosure, now
 	return m
 }
 
-func (o Order) applyClose(s *service, t commandTarget) error {
-	o.addToHistory(t)
-	t.loop.close(s, o.closure(time.Now()))
+func (c command) applyClose(s *service, t commandTarget) error {
+	c.addToHistory(t)
+	t.loop.close(s, c.closure(time.Now()))
 	return nil
 }
 
 // applyReopen also ends the closure of the policy, as a resume ends its drains.
-func (o Order) applyReopen(s *service, t commandTarget) error {
+func (c command) applyReopen(s *service, t commandTarget) error {
 	closures := s.commands.Closures()
 	if len(closures) > 0 {
-		o.addToHistory(t)
+		c.addToHistory(t)
 	}
 	for _, m := range closures {
-		t.loop.endCommand(s, closureKey(m.Owner), o.author())
+		t.loop.endCommand(s, closureKey(m.Owner), c.author())
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
 	"luavs/engine/status"
@@ -17,9 +18,6 @@ import (
 
 // This file tells an operator what close or reopen has done.
 
-// allServersName stands for [override.AllServers] in [Ordered.Server].
-const allServersName = "*"
-
 const (
 	// decisionPatience is how long the result of close waits for the policy functions to say what clients get instead,
 	// and decisionPoll is how often it looks.
@@ -27,14 +25,14 @@ const (
 	decisionPoll     = 10 * time.Millisecond
 )
 
-// wholeServiceResults describes the virtual servers that an order has closed or reopened.
-func (o Order) wholeServiceResults(applied []commandTarget) (changed []Ordered) {
+// wholeServiceResults describes the virtual servers that a command has closed or reopened.
+func (c command) wholeServiceResults(applied []commandTarget) (changed []request.Result) {
 	deadline := time.Now().Add(decisionPatience)
 	for _, t := range applied {
-		result, isDecided := o.wholeServiceResult(t)
-		for !isDecided && o.Do == DoClose && time.Now().Before(deadline) {
+		result, isDecided := c.wholeServiceResult(t)
+		for !isDecided && c.Do == request.DoClose && time.Now().Before(deadline) {
 			time.Sleep(decisionPoll)
-			result, isDecided = o.wholeServiceResult(t)
+			result, isDecided = c.wholeServiceResult(t)
 		}
 		changed = append(changed, result)
 	}
@@ -42,8 +40,8 @@ func (o Order) wholeServiceResults(applied []commandTarget) (changed []Ordered) 
 }
 
 // wholeServiceResult describes one virtual server, and reports whether its rotation is final.
-func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bool) {
-	result = Ordered{Service: t.Service, Name: t.Name, Server: allServersName}
+func (c command) wholeServiceResult(t commandTarget) (result request.Result, isDecided bool) {
+	result = request.Result{Service: t.Service, Name: t.Name, Server: request.AllServers}
 	var current *status.ServiceStatus
 	var guests []string
 	// The command has been carried out, so its result is read even if the caller has given up. With this context, read
@@ -54,9 +52,9 @@ func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bo
 			return
 		}
 		current = new(t.loop.reading(s).Status())
-		if o.Do == DoClose {
+		if c.Do == request.DoClose {
 			result.Hint = s.closureHint(current.View)
-			result.noteConnections(s, t.entryBefore)
+			s.noteConnections(&result, t.entryBefore)
 			guests = s.undeclaredGuests()
 		}
 	})
@@ -75,7 +73,7 @@ func (o Order) wholeServiceResult(t commandTarget) (result Ordered, isDecided bo
 	}
 	result.State = model.StateMaintenance
 	result.Reason = t.Name + " is " + assess.ClosureText(current)
-	if o.Do == DoClose {
+	if c.Do == request.DoClose {
 		result.Warning = closureWarnings(current, guests, t.adminStates.Of(model.OwnerClosure))
 	}
 	return result, !current.View.Deciding
@@ -90,20 +88,20 @@ func (s *service) closureHint(v *model.ServiceView) string {
 }
 
 // noteConnections says what becomes of the connections that the real servers had in the kernel's entry before a closure.
-func (o *Ordered) noteConnections(s *service, before *ipvs.Entry) {
+func (s *service) noteConnections(result *request.Result, before *ipvs.Entry) {
 	for _, srv := range s.roster.All() {
 		d := plan.DestinationAt(before, srv.Addr())
 		switch {
 		case d == nil:
 		case plan.DestinationAt(s.actual, d.Addr) == nil:
-			o.CutOff += d.Active
+			result.CutOff += d.Active
 		default:
-			o.Active += d.Active
+			result.Active += d.Active
 		}
 	}
 	for _, d := range s.drains.Draining() {
 		if s.roster.Find(d.Destination.Addr) != nil {
-			o.Until = schedule.Latest(o.Until, d.Until)
+			result.Until = schedule.Latest(result.Until, d.Until)
 		}
 	}
 }

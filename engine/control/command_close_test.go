@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -21,7 +22,7 @@ import (
 	"luavs/ipvs/plan"
 )
 
-var closeWeb, reopenWeb = Order{Do: DoClose, Service: "web"}, Order{Do: DoReopen, Service: "web"}
+var closeWeb, reopenWeb = request.Command{Do: request.DoClose, Service: "web"}, request.Command{Do: request.DoReopen, Service: "web"}
 
 func conditionOf(t *testing.T, e *Engine) assess.Condition {
 	t.Helper()
@@ -48,7 +49,7 @@ func TestAClosureTakesOutAllServersInSpiteOfMaxChange(t *testing.T) {
 		mustLoad(t, e, config)
 		advance(time.Second)
 
-		mustOrder(t, e, closeWeb)
+		mustCommand(t, e, closeWeb)
 
 		expectTable(t, kernel, "1 wrr:")
 	})
@@ -61,7 +62,7 @@ func TestAVirtualServerWithoutServersCanBeClosed(t *testing.T) {
 		mustLoad(t, e, config)
 		advance(time.Second)
 
-		changed, err := e.Order(t.Context(), closeWeb)
+		changed, err := e.Command(t.Context(), closeWeb)
 
 		must(t, err)
 		if len(changed) != 1 || !strings.Contains(changed[0].Warning, "will be refused") {
@@ -80,7 +81,7 @@ func TestKeepRefusesAClosureInAllPolicies(t *testing.T) {
 		advance(time.Second)
 		before := kernel.String()
 
-		_, err := e.Order(t.Context(), closeWeb)
+		_, err := e.Command(t.Context(), closeWeb)
 
 		if !errors.Is(err, model.ErrKeep) || kernel.String() != before {
 			t.Errorf("got the error %v and the table\n%v", err, kernel)
@@ -95,15 +96,15 @@ func webAndShop() (web, shop config.Config) {
 	return web, shop
 }
 
-func TestARefusedOrderForSeveralVirtualServersClosesNone(t *testing.T) {
-	for want, o := range map[string]Order{
-		`unknown virtual server "shpo"`: {Do: DoClose, Services: &[]string{"web", "shpo"}},
-		`unknown virtual server "shop"`: {Do: DoClose, Services: &[]string{"web", "shop"}, Within: &[]string{"web"}},
-		"keep is 1":                     {Do: DoClose, Services: &[]string{"web", "shop"}},
-		"services: want":                {Do: DoClose, Services: &[]string{"web", ""}},
-		"one or more names":             {Do: DoClose, Services: &[]string{}},
-		"only one of":                   {Do: DoClose, Service: "web", Services: &[]string{"web"}},
-		"only close and reopen":         {Do: DoDrain, Server: "a", Services: &[]string{"web"}},
+func TestARefusedCommandForSeveralVirtualServersClosesNone(t *testing.T) {
+	for want, o := range map[string]request.Command{
+		`unknown virtual server "shpo"`: {Do: request.DoClose, Services: &[]string{"web", "shpo"}},
+		`unknown virtual server "shop"`: {Do: request.DoClose, Services: &[]string{"web", "shop"}, Within: &[]string{"web"}},
+		"keep is 1":                     {Do: request.DoClose, Services: &[]string{"web", "shop"}},
+		"services: want":                {Do: request.DoClose, Services: &[]string{"web", ""}},
+		"one or more names":             {Do: request.DoClose, Services: &[]string{}},
+		"only one of":                   {Do: request.DoClose, Service: "web", Services: &[]string{"web"}},
+		"only close and reopen":         {Do: request.DoDrain, Server: "a", Services: &[]string{"web"}},
 	} {
 		kernel := ipvs.NewMemory()
 		withEngine(t, kernel, func(t *testing.T, e *Engine) {
@@ -113,7 +114,7 @@ func TestARefusedOrderForSeveralVirtualServersClosesNone(t *testing.T) {
 			advance(time.Second)
 			before := kernel.String()
 
-			_, err := e.Order(t.Context(), o)
+			_, err := e.Command(t.Context(), o)
 			advance(time.Minute)
 
 			if !strings.Contains(errorText(err), want) || kernel.String() != before {
@@ -129,9 +130,9 @@ func TestReopenChangesNothingIfAWindowClosesOneOfItsNames(t *testing.T) {
 		shop.Windows = []*model.Window{{Name: "night", Starts: schedule.Once(time.Now()), Duration: time.Hour, Close: true}}
 		mustLoad(t, e, web, shop)
 		advance(time.Minute)
-		mustOrder(t, e, closeWeb)
+		mustCommand(t, e, closeWeb)
 
-		_, err := e.Order(t.Context(), Order{Do: DoReopen, Services: &[]string{"web", "shop"}})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoReopen, Services: &[]string{"web", "shop"}})
 
 		if !strings.Contains(errorText(err), "closed by window night") || strings.Contains(closureEvents(e), "reopen") {
 			t.Errorf("got the error %v and the events %q", err, closureEvents(e))
@@ -148,7 +149,7 @@ func TestAClosureCountsTheConnectionsOfItsServers(t *testing.T) {
 			must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), 2, 0))
 			must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(2), 3, 0))
 
-			changed, err := e.Order(t.Context(), Order{Do: DoClose, Service: "web", Deadline: deadline})
+			changed, err := e.Command(t.Context(), request.Command{Do: request.DoClose, Service: "web", Deadline: deadline})
 
 			must(t, err)
 			if got := changed[0]; got.Active != want.active || got.CutOff != want.cutOff {
@@ -222,7 +223,7 @@ func TestAForgottenClosureIsReportedEvenWithoutServers(t *testing.T) {
 			return []ipvs.Destination{ipvstest.Dest("9=1")}, nil
 		})
 		mustLoad(t, e, config)
-		mustOrder(t, e, closeWeb)
+		mustCommand(t, e, closeWeb)
 		advance(61 * time.Minute)
 
 		found, err := e.survey(t.Context())
@@ -242,7 +243,7 @@ func TestTheClosureOfAWindowIsNeverOverdue(t *testing.T) {
 		mustLoad(t, e, config)
 
 		advance(90 * time.Minute)
-		_, err := e.Order(t.Context(), reopenWeb)
+		_, err := e.Command(t.Context(), reopenWeb)
 
 		if got := conditionOf(t, e); got != assess.Hand {
 			t.Errorf("the condition is %s", got)
@@ -268,7 +269,7 @@ func TestOnlyOpenServicesMakeADirectorIneligible(t *testing.T) {
 				config.Services = append(config.Services, shop)
 			}
 			mustLoad(t, e, config)
-			mustOrder(t, e, closeWeb)
+			mustCommand(t, e, closeWeb)
 			advance(10 * time.Second)
 
 			got, err := e.Health(t.Context(), "farm")
@@ -284,7 +285,7 @@ func TestOnlyOpenServicesMakeADirectorIneligible(t *testing.T) {
 func TestTheServersOfAClosedServiceAreNotDiagnosed(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farms(1))
-		mustOrder(t, e, closeWeb)
+		mustCommand(t, e, closeWeb)
 		advance(time.Second)
 
 		all, err := e.Forwarding(t.Context())
@@ -309,14 +310,14 @@ func TestAClusterSharesAClosure(t *testing.T) {
 			return e, kernel
 		}
 		first, firstKernel := join("lb1")
-		mustOrder(t, first, Order{Do: DoDrain, Server: "b"})
-		mustOrder(t, first, closeWeb)
+		mustCommand(t, first, request.Command{Do: request.DoDrain, Server: "b"})
+		mustCommand(t, first, closeWeb)
 		advance(30 * time.Minute)
 
 		late, lateKernel := join("lb2")
 		expectTable(t, lateKernel, "1 wrr:")
 
-		mustOrder(t, late, reopenWeb)
+		mustCommand(t, late, reopenWeb)
 		advance(5 * time.Second)
 		expectTable(t, firstKernel, "1 wrr: 1=1")
 		expectTable(t, lateKernel, "1 wrr: 1=1")
@@ -342,7 +343,7 @@ func TestAClosureWarnsOfServersThatThePolicyFunctionStillSelects(t *testing.T) {
 			mustLoad(t, e, config)
 			advance(time.Second)
 
-			changed, err := e.Order(t.Context(), closeWeb)
+			changed, err := e.Command(t.Context(), closeWeb)
 
 			must(t, err)
 			warns := strings.Contains(changed[0].Warning, "still selects "+ipvstest.RIP(9).String())

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
@@ -105,8 +106,8 @@ func BenchmarkCommands(b *testing.B) {
 		}},
 		{"DrainAndResumeHalf", func(ctx context.Context, p runningPool) error {
 			half := &map[string]string{"half": "0"}
-			_, drainErr := p.engine.Order(ctx, Order{Do: DoDrain, Tags: half})
-			_, resumeErr := p.engine.Order(ctx, Order{Do: DoResume, Tags: half})
+			_, drainErr := p.engine.Command(ctx, request.Command{Do: request.DoDrain, Tags: half})
+			_, resumeErr := p.engine.Command(ctx, request.Command{Do: request.DoResume, Tags: half})
 			return errors.Join(drainErr, resumeErr)
 		}},
 	}

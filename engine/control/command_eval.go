@@ -8,43 +8,29 @@ import (
 	"slices"
 	"strings"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 )
 
-// An EvalRequest holds code to run in an active policy. Its JSON form is what the admin socket accepts.
-type EvalRequest struct {
-	Code string `json:"code"`
-	// Policy is the path or file name of the policy. It may be empty if there is only one.
-	Policy string `json:"policy,omitempty"`
-	// By names the operator in the event history.
-	By string `json:"-"`
-}
-
-// An EvalResult holds the values that the code of an [EvalRequest] has returned, or the error that it has raised.
-type EvalResult struct {
-	Values []any  `json:"values,omitempty"`
-	Error  string `json:"error,omitempty"`
-}
-
 // Eval runs an operator's code in a policy until ctx ends, and passes each line that the code prints to printLine; see
 // [model.Console]. An error that the code raises is returned in the result, not as an error. The event history records
 // the call without the code, which may hold secrets.
-func (e *Engine) Eval(ctx context.Context, r EvalRequest, printLine func(line string)) (EvalResult, error) {
+func (e *Engine) Eval(ctx context.Context, r request.Eval, printLine func(line string)) (request.EvalResult, error) {
 	policy, console, err := e.findConsole(ctx, r.Policy)
 	if err != nil {
-		return EvalResult{}, err
+		return request.EvalResult{}, err
 	}
 	e.History().Add(policy, history.Subject{}, history.Eval, "", r.By)
 	values, err := console.Eval(ctx, r.Code, r.By, printLine)
 	if err != nil {
-		return EvalResult{Error: err.Error()}, nil
+		return request.EvalResult{Error: err.Error()}, nil
 	}
-	return EvalResult{Values: values}, nil
+	return request.EvalResult{Values: values}, nil
 }
 
 // Complete returns the names that could complete the code of a request, for tab completion; see [model.Console].
-func (e *Engine) Complete(ctx context.Context, r EvalRequest) ([]string, error) {
+func (e *Engine) Complete(ctx context.Context, r request.Eval) ([]string, error) {
 	_, console, err := e.findConsole(ctx, r.Policy)
 	if err != nil {
 		return nil, err

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -17,21 +16,8 @@ import (
 // A forced server counts as up until the command expires, whatever its checks, its registry or a hold-down say. Whatever
 // would refuse the command also ends it, so a roll still needs a real pass, and a database gets no second writer.
 
-// maxForce limits a force, so that a forgotten one cannot switch off the health checks for good.
-const maxForce = 24 * time.Hour
-
 func forceKey(addr netip.AddrPort) override.Key {
 	return override.Key{Server: addr, Setting: override.Force}
-}
-
-// validateForce validates the duration of a force.
-func (o Order) validateForce() error {
-	lasts, _ := schedule.ParseDuration(o.For)
-	isInRange := lasts > 0 && lasts <= maxForce
-	if o.Do == DoForce && !isInRange {
-		return errors.New(`for: want a duration of up to 24h, such as "1h"`)
-	}
-	return nil
 }
 
 // checkForce returns an error if one of the targets of a loop must not be forced. It must run in that loop.
@@ -92,21 +78,21 @@ func forceWarnings(srv *server.Server, t commandTarget) []string {
 	return []string{fmt.Sprintf(format, t.serverLabel(), t.serviceLabel(), t.key.addr)}
 }
 
-// force returns the command that a valid order of that verb gives a server.
-func (o Order) force(t commandTarget) model.Override {
-	// A valid order has a duration.
-	lasts, _ := schedule.ParseDuration(o.For)
+// force returns the override that a valid force gives a server.
+func (c command) force(t commandTarget) model.Override {
+	// A valid command has a duration.
+	lasts, _ := schedule.ParseDuration(c.For)
 	return model.Override{Do: override.DoForce, For: lasts, UnlessDead: t.isBystander}
 }
 
-func (o Order) applyForce(s *service, t commandTarget) error {
-	o.addToHistory(t)
-	t.loop.putCommand(s, o.author().Sign(override.Record{Server: t.key.addr, Override: o.force(t)}))
+func (c command) applyForce(s *service, t commandTarget) error {
+	c.addToHistory(t)
+	t.loop.putCommand(s, c.author().Sign(override.Record{Server: t.key.addr, Override: c.force(t)}))
 	return nil
 }
 
 // endsForce reports whether a resume ends a force of a server. A resume with an owner ends only what that has set.
-func (o Order) endsForce(t commandTarget) bool { return t.isForced && o.Owner == "" }
+func (c command) endsForce(t commandTarget) bool { return t.isForced && c.Owner == "" }
 
 // endForce ends the force of a server, whose state follows at its next update.
 func (l *loop) endForce(s *service, srv *server.Server, by override.Author) {

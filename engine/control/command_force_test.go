@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/server"
@@ -33,9 +34,9 @@ var (
 )
 
 // warningsOf gives a command, and returns all its warnings.
-func warningsOf(t *testing.T, e *Engine, o Order) string {
+func warningsOf(t *testing.T, e *Engine, o request.Command) string {
 	t.Helper()
-	results, err := e.Order(t.Context(), o)
+	results, err := e.Command(t.Context(), o)
 	must(t, err)
 	var all []string
 	for _, r := range results {
@@ -80,7 +81,7 @@ func TestAForceWaitsOnlyForAClosedPortThatWasNotMeant(t *testing.T) {
 				mustLoad(t, e, twoPorts(tt.first, tt.second))
 				advance(time.Minute)
 
-				warnings := warningsOf(t, e, Order{Do: DoForce, Server: tt.server, For: "1h"})
+				warnings := warningsOf(t, e, request.Command{Do: request.DoForce, Server: tt.server, For: "1h"})
 				advance(time.Minute)
 
 				expectTable(t, kernel, "1 wrr: "+tt.wantTable)
@@ -109,7 +110,7 @@ func TestAWaitingForceFollowsItsPort(t *testing.T) {
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		mustLoad(t, e, twoPorts(passes, port))
 		advance(time.Minute)
-		mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
+		mustCommand(t, e, request.Command{Do: request.DoForce, Server: "a", For: "1h"})
 		for _, entry := range e.History().Find(history.Query{}).Entries {
 			if entry.Kind == history.Up && strings.Contains(entry.Reason, "now down") {
 				t.Errorf("the history says that the closed port came up: %+v", entry)
@@ -126,7 +127,7 @@ func TestAWaitingForceFollowsItsPort(t *testing.T) {
 		reason := mustStatus(t, e).Policies[0].Services[0].Servers[1].StateReason()
 		must(t, wantText(reason, []string{"once it accepts connections"}))
 
-		mustOrder(t, e, Order{Do: DoResume, Server: "a"})
+		mustCommand(t, e, request.Command{Do: request.DoResume, Server: "a"})
 		isOpen.Store(true)
 		advance(time.Minute)
 		expectTable(t, kernel, "1 wrr: 1=1")
@@ -139,7 +140,7 @@ func TestAPolicyEndsAForceOnlyByResumingAll(t *testing.T) {
 		withEngine(t, kernel, func(t *testing.T, e *Engine) {
 			config := twoPorts(passes, respondsWrongly)
 			mustLoad(t, e, config)
-			mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
+			mustCommand(t, e, request.Command{Do: request.DoForce, Server: "a", For: "1h"})
 			advance(time.Minute)
 
 			_, err := config.Handle.ResumeAdminStates(t.Context(), ipvstest.VIP(1), ipvstest.RIP(2), r)
@@ -167,7 +168,7 @@ func TestAForceHidesNoTroubleFromVRRP(t *testing.T) {
 			mustLoad(t, e, tt.config)
 			advance(time.Minute)
 
-			mustOrder(t, e, Order{Do: DoForce, Server: "192.168.0.1:80", For: "1h"})
+			mustCommand(t, e, request.Command{Do: request.DoForce, Server: "192.168.0.1:80", For: "1h"})
 			advance(time.Second)
 
 			h, err := e.Health(t.Context(), tt.config.Name)
@@ -206,7 +207,7 @@ func TestAPeerObeysAForceThatFollowsThePauseOfAWindow(t *testing.T) {
 		advance(11 * time.Second)
 
 		pause.Store(&model.Pause{Until: time.Now().Add(time.Hour)})
-		mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
+		mustCommand(t, e, request.Command{Do: request.DoForce, Server: "a", For: "1h"})
 		advance(time.Minute)
 
 		expectTable(t, peerKernel, "1 wrr: 1=1")
@@ -233,7 +234,7 @@ func TestADrainWarnsIfFailedServersWillGetTheClients(t *testing.T) {
 			mustLoad(t, e, config)
 			advance(2 * time.Minute)
 
-			warnings := warningsOf(t, e, Order{Do: DoDrain, Server: "192.168.0.1:80"})
+			warnings := warningsOf(t, e, request.Command{Do: request.DoDrain, Server: "192.168.0.1:80"})
 
 			if got := strings.Contains(warnings, "fail_open"); got != tt.want {
 				t.Errorf("%s: got the warnings %q, want one of fail_open: %v", tt.name, warnings, tt.want)
@@ -249,10 +250,10 @@ func TestKeepDoesNotCountAForcedServerThatIsDead(t *testing.T) {
 		config.Services[0].Servers[0].Checks = []model.Check{farmCheck(always(refusal))}
 		mustLoad(t, e, config)
 		advance(time.Minute)
-		mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
+		mustCommand(t, e, request.Command{Do: request.DoForce, Server: "a", For: "1h"})
 		advance(time.Second)
 
-		_, err := e.Order(t.Context(), Order{Do: DoDrain, Server: "b", Keep: "1"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", Keep: "1"})
 
 		if !errors.Is(err, model.ErrKeep) {
 			t.Errorf("got the error %v, want %v", err, model.ErrKeep)

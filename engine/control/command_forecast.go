@@ -7,99 +7,77 @@ import (
 	"hash/fnv"
 	"slices"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
-	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
-// A Forecast says what an [Order] would do.
-type Forecast struct {
-	// Refusal says why the order would be refused, in which case it has no effects. BreaksKeep is true if a lower
-	// [Order.Keep] would permit it.
-	Refusal    string `json:"refusal,omitempty"`
-	BreaksKeep bool   `json:"breaks_keep,omitempty"`
-
-	// Effects say who would get new clients, what would become of open connections, and of what the order would warn.
-	Effects []Effect `json:"effects,omitempty"`
-
-	// AtRisk names a virtual server that would be closed, or lose its last healthy server or its quorum.
-	AtRisk string `json:"at_risk,omitempty"`
-
-	// Fingerprint changes with the forecast, except with the numbers of connections and the times that remain. For a
-	// resume or a reopen, only the refusal and the warnings count.
-	Fingerprint string `json:"fingerprint"`
-}
-
-// An Effect is one sentence of a [Forecast]. Its Condition is empty if that is neither good nor bad, or not known.
-type Effect struct {
-	Condition assess.Condition `json:"condition,omitempty"`
-	Text      string           `json:"text"`
-
-	// gist is the part of the effect that does not change by itself, with complete lists. It is empty if no change of
-	// the effect is a reason to refuse the order.
-	gist string
-}
-
 // Forecast says what a drain, maintenance, force, resume, close or reopen would do, and changes nothing. The targets,
-// the limits and the warnings come from the code that [Engine.Order] runs.
-func (e *Engine) Forecast(ctx context.Context, o Order) (Forecast, error) {
+// the limits and the warnings come from the code that [Engine.Command] runs.
+func (e *Engine) Forecast(ctx context.Context, asked request.Command) (request.Forecast, error) {
+	c := command{asked}
 	// The reason changes nothing, and an operator types it after reading the forecast.
-	o.Why, o.By = "", e.signature(o.By)
+	c.Why, c.By = "", e.signature(c.By)
 	var supposed []*supposition
 	var refusal error
 	err := e.do(ctx, func(loops loopSet) error {
-		supposed, refusal = o.suppose(ctx, loops)
+		supposed, refusal = c.suppose(ctx, loops)
 		return ctx.Err()
 	})
 	if err != nil {
-		return Forecast{}, err
+		return request.Forecast{}, err
 	}
 
-	var f Forecast
+	var f request.Forecast
 	if refusal != nil {
 		f.Refusal, f.BreaksKeep = refusal.Error(), errors.Is(refusal, model.ErrKeep)
 	}
+	var all []effect
 	// This is outside of do, so that a busy policy holds up no command.
 	for _, p := range supposed {
 		effects, err := p.effects(ctx)
 		if err != nil {
-			return Forecast{}, fmt.Errorf("forecast for %s: %w", p.facts.Decl.Name, err)
+			return request.Forecast{}, fmt.Errorf("forecast for %s: %w", p.facts.Decl.Name, err)
 		}
-		f.Effects = append(f.Effects, effects...)
+		all = append(all, effects...)
 		if p.isAtRisk && f.AtRisk == "" {
 			f.AtRisk = p.facts.Decl.Name
 		}
 	}
-	f.Fingerprint = f.fingerprint()
+	for _, e := range all {
+		f.Effects = append(f.Effects, e.Effect)
+	}
+	f.Fingerprint = fingerprintOf(f, all)
 	return f, nil
 }
 
-func (f Forecast) fingerprint() string {
+func fingerprintOf(f request.Forecast, effects []effect) string {
 	h := fnv.New64a()
 	fmt.Fprintln(h, f.Refusal, f.AtRisk)
-	for _, effect := range f.Effects {
-		if effect.gist != "" {
-			fmt.Fprintln(h, effect.Condition, effect.gist)
+	for _, e := range effects {
+		if e.gist != "" {
+			fmt.Fprintln(h, e.Condition, e.gist)
 		}
 	}
 	return fmt.Sprintf("%x", h.Sum64())
 }
 
-// suppose returns each virtual server as the order would leave it, or the error with which the order would be refused.
-func (o Order) suppose(ctx context.Context, loops loopSet) (all []*supposition, err error) {
-	if err := o.validate(); err != nil {
+// suppose returns each virtual server as the command would leave it, or the error with which the command would be
+// refused.
+func (c command) suppose(ctx context.Context, loops loopSet) (all []*supposition, err error) {
+	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	if sets := verbOf(o.Do).sets; sets != override.AdminStates && sets != override.Force {
-		return nil, fmt.Errorf("there is no forecast for %s", o.Do)
+	if sets := handlings[c.Do].sets; sets != override.AdminStates && sets != override.Force {
+		return nil, fmt.Errorf("there is no forecast for %s", c.Do)
 	}
-	targets, err := o.targets(ctx, loops)
+	targets, err := c.targets(ctx, loops)
 	if err != nil {
 		return nil, err
 	}
 
-	run := commandRun{Order: o, left: map[ipvs.ServiceKey]capacity{}}
+	run := commandRun{command: c, left: map[ipvs.ServiceKey]capacity{}}
 	for len(targets) > 0 {
 		first := targets[0]
 		isSameService := func(t commandTarget) bool { return t.key.service == first.key.service }
@@ -109,7 +87,7 @@ func (o Order) suppose(ctx context.Context, loops loopSet) (all []*supposition, 
 			if err := run.checkLimits(first.loop, own); err != nil {
 				return err
 			}
-			all = append(all, newSupposition(o, own, run.left[first.key.service]))
+			all = append(all, newSupposition(c, own, run.left[first.key.service]))
 			return nil
 		})
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/rotation"
 	"luavs/engine/status/assess"
@@ -19,13 +20,23 @@ import (
 
 // This file puts a supposition into the sentences of a forecast.
 
+// An effect is a sentence of a forecast, with what it contributes to the fingerprint.
+type effect struct {
+	request.Effect
+
+	// gist is the part of the effect that does not change by itself, with complete lists. It is empty if no change of
+	// the effect is a reason to refuse the command.
+	gist string
+}
+
 // warn adds one of the warnings that the command would return.
 func (p *supposition) warn(warning, gist string) {
-	p.warnings = append(p.warnings, Effect{Condition: assess.Warn, Text: "Warning: " + warning, gist: gist})
+	sentence := request.Effect{Condition: assess.Warn, Text: "Warning: " + warning}
+	p.warnings = append(p.warnings, effect{sentence, gist})
 }
 
 // effects says who would get new clients and what would become of open connections, and adds the warnings.
-func (p *supposition) effects(ctx context.Context) (all []Effect, err error) {
+func (p *supposition) effects(ctx context.Context) (all []effect, err error) {
 	if p.facts.Decl.Spec.IsMonitor() {
 		return append(p.warnings, p.effect("", "%s only checks its servers, and has no clients.")), nil
 	}
@@ -57,14 +68,14 @@ func (p *supposition) effects(ctx context.Context) (all []Effect, err error) {
 }
 
 // effect returns a sentence whose first argument is the name of the virtual server.
-func (p *supposition) effect(condition assess.Condition, format string, more ...any) Effect {
+func (p *supposition) effect(condition assess.Condition, format string, more ...any) effect {
 	text := fmt.Sprintf(format, append([]any{p.facts.Decl.Name}, more...)...)
-	return Effect{Condition: condition, Text: text, gist: text}
+	return effect{Effect: request.Effect{Condition: condition, Text: text}, gist: text}
 }
 
 // unknown returns a sentence which says that the clients cannot be forecast. The operator then judges by the states of the
 // servers, so a change of any of them counts as a change of the forecast.
-func (p *supposition) unknown(format string) Effect {
+func (p *supposition) unknown(format string) effect {
 	e := p.effect("", format)
 	var states strings.Builder
 	for _, srv := range p.view.Servers {
@@ -76,7 +87,7 @@ func (p *supposition) unknown(format string) Effect {
 
 // newClients names the destinations that have a weight in the table. It is well only if they all pass their checks,
 // and the virtual server has its quorum.
-func (p *supposition) newClients(r rotation.Rotation) Effect {
+func (p *supposition) newClients(r rotation.Rotation) effect {
 	var names []string
 	servers, healthy := 0, 0
 	for _, d := range cmp.Or(r.Entry, &ipvs.Entry{}).Destinations {
@@ -121,7 +132,7 @@ func (p *supposition) nameOf(addr netip.AddrPort) string {
 }
 
 // openConnections has a sentence for each time that destinations get to finish their connections. It must run in the loop.
-func (p *supposition) openConnections(decided []rotation.Departure) (all []Effect) {
+func (p *supposition) openConnections(decided []rotation.Departure) (all []effect) {
 	entry := p.loop.currentEntries([]ipvs.ServiceKey{p.service.key()})[p.service.key()]
 	if entry == nil {
 		return nil

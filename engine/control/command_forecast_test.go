@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
 
 // forecastText returns the refusal or the sentences of a forecast.
-func forecastText(t *testing.T, e *Engine, o Order) string {
+func forecastText(t *testing.T, e *Engine, o request.Command) string {
 	t.Helper()
 	f, err := e.Forecast(t.Context(), o)
 	must(t, err)
@@ -29,16 +30,16 @@ func TestAForecastChangesNothing(t *testing.T) {
 		advance(time.Second)
 		before := firstServiceStatus(t, e)
 
-		for want, o := range map[string]Order{
-			"may finish":              {Do: DoDrain, Server: "b"},
-			"will be cut within 5m":   {Do: DoDrain, Server: "b", Deadline: "5m"},
-			"will be cut immediately": {Do: DoMaintenance, Server: "b"},
-			"will go to":              {Do: DoForce, Server: "b", For: "1h"},
-			"will be refused":         {Do: DoClose, Service: before.Service},
-			"but keep is 9":           {Do: DoDrain, Server: "b", Keep: "9"},
-			"is neither drained":      {Do: DoResume, Server: "b"},
-			"unknown server":          {Do: DoDrain, Server: "b", Within: &[]string{"other"}},
-			"no forecast for weight":  {Do: DoWeight, Server: "b", Weight: new(1)},
+		for want, o := range map[string]request.Command{
+			"may finish":              {Do: request.DoDrain, Server: "b"},
+			"will be cut within 5m":   {Do: request.DoDrain, Server: "b", Deadline: "5m"},
+			"will be cut immediately": {Do: request.DoMaintenance, Server: "b"},
+			"will go to":              {Do: request.DoForce, Server: "b", For: "1h"},
+			"will be refused":         {Do: request.DoClose, Service: before.Service},
+			"but keep is 9":           {Do: request.DoDrain, Server: "b", Keep: "9"},
+			"is neither drained":      {Do: request.DoResume, Server: "b"},
+			"unknown server":          {Do: request.DoDrain, Server: "b", Within: &[]string{"other"}},
+			"no forecast for weight":  {Do: request.DoWeight, Server: "b", Weight: new(1)},
 		} {
 			if got := forecastText(t, e, o); !strings.Contains(got, want) {
 				t.Errorf("the forecast of %+v is %q, want %q", o, got, want)
@@ -64,7 +65,7 @@ func TestAForecastCallsOnlyAPurePolicyFunction(t *testing.T) {
 			advance(time.Second)
 			calls = 0
 
-			got := forecastText(t, e, Order{Do: DoDrain, Server: "b"})
+			got := forecastText(t, e, request.Command{Do: request.DoDrain, Server: "b"})
 
 			if wasCalled := calls > 0; wasCalled != isPure || !strings.Contains(got, want) {
 				t.Errorf("after %d calls, the forecast is %q, want %q", calls, got, want)
@@ -77,14 +78,14 @@ func TestTheFingerprintOfAForecastIgnoresTheTimeThatRemains(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		advance(time.Second)
-		drain := Order{Do: DoDrain, Server: "b", By: "maria"}
-		forecast := func() Forecast {
+		drain := request.Command{Do: request.DoDrain, Server: "b", By: "maria"}
+		forecast := func() request.Forecast {
 			f, err := e.Forecast(t.Context(), drain)
 			must(t, err)
 			return f
 		}
 		alone := forecast()
-		_, err := e.Order(t.Context(), Order{Do: DoDrain, Server: "b", By: "alice", For: "1h"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", By: "alice", For: "1h"})
 		must(t, err)
 		first := forecast()
 
@@ -107,11 +108,11 @@ func TestWithoutAForecastOfTheClientsAnyOtherServerChangesTheFingerprint(t *test
 		web.Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) { return selectUp(v).Members, nil })
 		mustLoad(t, e, config)
 		advance(time.Second)
-		drain := Order{Do: DoDrain, Server: "a"}
+		drain := request.Command{Do: request.DoDrain, Server: "a"}
 		before, err := e.Forecast(t.Context(), drain)
 		must(t, err)
 
-		_, err = e.Order(t.Context(), Order{Do: DoMaintenance, Server: "b"})
+		_, err = e.Command(t.Context(), request.Command{Do: request.DoMaintenance, Server: "b"})
 		must(t, err)
 		after, err := e.Forecast(t.Context(), drain)
 		must(t, err)
@@ -126,13 +127,13 @@ func TestOtherServersDoNotChangeTheFingerprintOfAReopen(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		advance(time.Second)
-		_, err := e.Order(t.Context(), Order{Do: DoClose, Service: "web"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoClose, Service: "web"})
 		must(t, err)
-		reopen := Order{Do: DoReopen, Service: "web"}
+		reopen := request.Command{Do: request.DoReopen, Service: "web"}
 		before, err := e.Forecast(t.Context(), reopen)
 		must(t, err)
 
-		_, err = e.Order(t.Context(), Order{Do: DoMaintenance, Server: "b"})
+		_, err = e.Command(t.Context(), request.Command{Do: request.DoMaintenance, Server: "b"})
 		must(t, err)
 		after, err := e.Forecast(t.Context(), reopen)
 		must(t, err)

@@ -33,27 +33,27 @@ func (c *policyAPI) Lease(ctx context.Context, key ipvs.ServiceKey, do override.
 	})
 }
 
-func (o Order) isLease() bool {
-	do := override.LeaseVerb(o.Do)
+func (c command) isLease() bool {
+	do := override.LeaseVerb(c.Do)
 	return do == override.DoAcquire || do == override.DoRelease
 }
 
-// lease carries out the order with which "luavs roll" changes its lease.
-func (o Order) lease(ctx context.Context, loops loopSet) error {
-	if !o.owner().IsRunningRoll() || len(o.Owner) > model.MaxOwnerName {
+// lease carries out the command with which "luavs roll" changes its lease.
+func (c command) lease(ctx context.Context, loops loopSet) error {
+	if !c.owner().IsRunningRoll() || len(c.Owner) > model.MaxOwnerName {
 		return errors.New("claim: want the owner of a running luavs roll")
 	}
 	services, err := collectWith(ctx, loops, everyServer, (*policyLoop).serviceTargets)
 	if err != nil {
 		return err
 	}
-	found := filter(o.visible(services), o.matchesService)
+	found := filter(c.visible(services), c.matchesService)
 	if len(found) != 1 {
-		return fmt.Errorf("claim: want one virtual server, but %q matches %d", checks.OneLine(o.Service), len(found))
+		return fmt.Errorf("claim: want one virtual server, but %q matches %d", checks.OneLine(c.Service), len(found))
 	}
 	t := found[0]
 	return t.loop.doBeforeCycle(ctx, func() error {
 		s := t.loop.services.declared[t.key.service]
-		return s.commands.Lease(override.LeaseVerb(o.Do), o.owner(), t.loop.groupStatus())
+		return s.commands.Lease(override.LeaseVerb(c.Do), c.owner(), t.loop.groupStatus())
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
 	"luavs/ipvs"
@@ -70,15 +71,15 @@ func explainUnknownServer(ctx context.Context, loops loopSet, name string, withi
 		override.ErrUnknownServer, checks.OneLine(name), services)
 }
 
-// monitorOnlyWarning warns of an order that seems to take clients from a virtual server, but reaches only the monitors
-// that watch its address. An order with a service has chosen the monitor on purpose.
-func (o Order) monitorOnlyWarning(ctx context.Context, loops loopSet, targets []commandTarget) string {
-	mayTakeClients := o.takesOut() || o.Do == DoWeight || o.Do == DoRemove
+// monitorOnlyWarning warns of a command that seems to take clients from a virtual server, but reaches only the monitors
+// that watch its address. A command with a service has chosen the monitor on purpose.
+func (c command) monitorOnlyWarning(ctx context.Context, loops loopSet, targets []commandTarget) string {
+	mayTakeClients := c.TakesOut() || c.Do == request.DoWeight || c.Do == request.DoRemove
 	hasRealServer := slices.ContainsFunc(targets, func(t commandTarget) bool { return !t.key.service.IsMonitor() })
-	if !mayTakeClients || hasRealServer || o.Service != "" {
+	if !mayTakeClients || hasRealServer || c.Service != "" {
 		return ""
 	}
-	services := describeServicesNamed(ctx, loops, o.Server, o.Within)
+	services := describeServicesNamed(ctx, loops, c.Server, c.Within)
 	if services == "" {
 		return ""
 	}

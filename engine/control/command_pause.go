@@ -3,55 +3,33 @@ package control
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/jobs"
 	"luavs/engine/model"
 	"luavs/engine/status"
-	"luavs/internal/clock/schedule"
 )
 
-// A PauseRequest pauses jobs, remedies, windows or notifiers, or ends their pauses. Its JSON form is what the admin
-// socket accepts.
-type PauseRequest struct {
-	// Names are those that the status lists. A name may have its kind in front, as in "window backup".
-	Names []string `json:"names"`
-	// Policy is the path or file name of the policy. If it is empty, all policies are searched.
-	Policy string `json:"policy,omitempty"`
-	// For is a duration such as "1h". Resume replaces it, and ends the pauses instead.
-	For    string `json:"for,omitempty"`
-	Resume bool   `json:"resume,omitempty"`
-	// Why and By are the reason and the operator, for the status and the event history.
-	Why string `json:"why,omitempty"`
-	By  string `json:"-"`
-
-	// Resolve replaces all other fields, and changes nothing. It asks for the pauses that the names of a resume stand
-	// for. Each result has its name as the resume gives it.
-	Resolve *Order `json:"-"`
-}
-
 // Pause carries out a request, and returns the pauses that it has set or ended. If a name is wrong, nothing changes.
-func (e *Engine) Pause(ctx context.Context, r PauseRequest) (changed []status.PauseStatus, err error) {
+func (e *Engine) Pause(ctx context.Context, r request.Pause) (changed []status.PauseStatus, err error) {
 	if r.Resolve != nil {
-		return e.resolvePauses(ctx, *r.Resolve)
+		return e.resolvePauses(ctx, command{*r.Resolve})
 	}
 
 	r.Why = checks.OneLine(r.Why)
-	if g := e.group.Load(); g != nil {
-		r.By = cmp.Or(r.By, "an operator") + " on " + g.Name
-	}
-	wanted, err := r.wanted(time.Now())
+	r.By = e.signature(r.By)
+	wanted, err := r.Wanted(time.Now())
 	if err != nil {
 		return nil, err
 	}
 
 	err = e.do(ctx, func(loops loopSet) error {
-		targets, err := r.targets(ctx, loops)
+		targets, err := namedPauseTargets(ctx, loops, r)
 		if err != nil {
 			return err
 		}
@@ -59,7 +37,7 @@ func (e *Engine) Pause(ctx context.Context, r PauseRequest) (changed []status.Pa
 			// This is the pause that is set, or else the one that is ended, unless that has just expired.
 			shown := cmp.Or(wanted, t.Switch.Get(), &model.Pause{})
 			l := loops[t.Policy]
-			err = l.doBeforeCycle(context.WithoutCancel(ctx), func() error { return r.apply(l.loop, t, wanted) })
+			err = l.doBeforeCycle(context.WithoutCancel(ctx), func() error { return applyPause(l.loop, r, t, wanted) })
 			if err != nil {
 				return err
 			}
@@ -70,24 +48,8 @@ func (e *Engine) Pause(ctx context.Context, r PauseRequest) (changed []status.Pa
 	return changed, err
 }
 
-// wanted validates the request, and returns the pause that it sets, which is nil for a resume.
-func (r PauseRequest) wanted(now time.Time) (*model.Pause, error) {
-	lasts, err := schedule.ParseDuration(r.For)
-	switch {
-	case len(r.Names) == 0:
-		return nil, errors.New("want one or more names")
-	case r.Resume && r.For != "":
-		return nil, errors.New(`want only one of "for" and "resume"`)
-	case r.Resume:
-		return nil, nil
-	case err != nil || lasts <= 0:
-		return nil, fmt.Errorf(`for %q: want a duration above zero, such as "1h"`, checks.OneLine(r.For))
-	}
-	return &model.Pause{By: r.By, Why: r.Why, Since: now, Until: now.Add(lasts)}, nil
-}
-
-// targets returns what the request names, each once.
-func (r PauseRequest) targets(ctx context.Context, loops loopSet) (targets []jobs.PauseTarget, err error) {
+// namedPauseTargets returns what a request names, each once.
+func namedPauseTargets(ctx context.Context, loops loopSet, r request.Pause) (targets []jobs.PauseTarget, err error) {
 	all, err := collectPauseTargets(ctx, loops, r.Policy)
 	if err != nil {
 		return nil, err
@@ -111,7 +73,8 @@ const anyPolicy = ""
 
 // collectPauseTargets returns everything that can be paused in the policies with a path or file name.
 func collectPauseTargets(ctx context.Context, loops loopSet, policy string) (all []jobs.PauseTarget, err error) {
-	policies := filter(slices.Sorted(maps.Keys(loops)), func(path string) bool { return selectsPolicy(policy, path) })
+	isSelected := func(path string) bool { return request.SelectsPolicy(policy, path) }
+	policies := filter(slices.Sorted(maps.Keys(loops)), isSelected)
 	if len(policies) == 0 && policy != anyPolicy {
 		return nil, fmt.Errorf("there is no policy %q; luavs status lists them", policy)
 	}
@@ -125,8 +88,8 @@ func collectPauseTargets(ctx context.Context, loops loopSet, policy string) (all
 	return all, nil
 }
 
-// apply sets or ends one pause. It must run in the loop.
-func (r PauseRequest) apply(l *loop, t jobs.PauseTarget, wanted *model.Pause) error {
+// applyPause sets or ends one pause. It must run in the loop.
+func applyPause(l *loop, r request.Pause, t jobs.PauseTarget, wanted *model.Pause) error {
 	err := t.Switch.Set(wanted)
 	if err != nil {
 		return fmt.Errorf("cannot keep the pause of %s in the store of %s: %w", t.Name, t.Policy, err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -105,14 +106,14 @@ func TestOldVotesDoNotBringUpAResumedServer(t *testing.T) {
 				}
 				first, others := members[0], members[1:]
 				time.Sleep(30 * time.Second)
-				mustOrder(t, first.engine, Order{Do: DoMaintenance, Server: "a"})
+				mustCommand(t, first.engine, request.Command{Do: request.DoMaintenance, Server: "a"})
 				time.Sleep(5 * time.Second)
 
 				first.response.Store(&tt.toFirst)
 				for _, m := range others {
 					m.response.Store(&tt.toOthers)
 				}
-				mustOrder(t, first.engine, Order{Do: DoResume, Server: "a"})
+				mustCommand(t, first.engine, request.Command{Do: request.DoResume, Server: "a"})
 				time.Sleep(tt.wait)
 
 				// The log also shows a server that was up only for a moment. Its first such line is from the start.
@@ -144,15 +145,15 @@ func TestAllDirectorsObeyAForceUntilOneResumesTheServer(t *testing.T) {
 		first.response.Store(&refuses)
 		second.response.Store(&refuses)
 		expectServing("at first", false)
-		mustOrder(t, first.engine, Order{Do: DoDrain, Server: "a"})
+		mustCommand(t, first.engine, request.Command{Do: request.DoDrain, Server: "a"})
 		expectServing("in a drain", false)
 
 		// The other director gets these two commands together.
-		mustOrder(t, first.engine, Order{Do: DoResume, Server: "a"})
-		mustOrder(t, first.engine, Order{Do: DoForce, Server: "a", For: "1h"})
+		mustCommand(t, first.engine, request.Command{Do: request.DoResume, Server: "a"})
+		mustCommand(t, first.engine, request.Command{Do: request.DoForce, Server: "a", For: "1h"})
 		expectServing("after the force", true)
 
-		mustOrder(t, second.engine, Order{Do: DoResume, Server: "a"})
+		mustCommand(t, second.engine, request.Command{Do: request.DoResume, Server: "a"})
 		expectServing("after the resume", false)
 	})
 }

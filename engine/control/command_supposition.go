@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
@@ -30,7 +31,7 @@ type supposition struct {
 
 	// takenOut has the targets that are drained or in maintenance afterwards.
 	takenOut map[netip.AddrPort]bool
-	warnings []Effect
+	warnings []effect
 	isAtRisk bool
 
 	// returnsServers is true for a resume and a reopen.
@@ -40,25 +41,25 @@ type supposition struct {
 	awaitsChecks bool
 }
 
-// newSupposition applies an order to copies of its targets, which are all in one service. It must run in their loop.
-func newSupposition(o Order, targets []commandTarget, left capacity) *supposition {
+// newSupposition applies a command to copies of its targets, which are all in one service. It must run in their loop.
+func newSupposition(c command, targets []commandTarget, left capacity) *supposition {
 	first := targets[0]
 	s := first.loop.services.declared[first.key.service]
 	p := &supposition{
 		loop: first.loop, service: s, now: time.Now(),
 		servers: map[netip.AddrPort]*server.Server{}, takenOut: map[netip.AddrPort]bool{},
-		returnsServers: o.Do == DoResume || o.Do == DoReopen,
+		returnsServers: c.Do == request.DoResume || c.Do == request.DoReopen,
 	}
 	tooFew := left.warning(first.serviceLabel())
-	p.isAtRisk = tooFew != "" || o.Do == DoClose
+	p.isAtRisk = tooFew != "" || c.Do == request.DoClose
 	if tooFew != "" {
 		p.warn(tooFew, tooFew)
 	}
 	for _, t := range targets {
 		if t.key.addr == override.AllServers {
-			p.changeAll(o)
+			p.changeAll(c)
 		} else {
-			p.change(o, t)
+			p.change(c, t)
 		}
 	}
 
@@ -96,14 +97,14 @@ func (p *supposition) find(addr netip.AddrPort) *server.Server {
 }
 
 // changeAll applies a close or a reopen.
-func (p *supposition) changeAll(o Order) {
+func (p *supposition) changeAll(c command) {
 	isClosure := func(owner model.Owner) bool { return owner.Kind() == model.OwnerClosure }
-	closure := o.closure(p.now)
+	closure := c.closure(p.now)
 	closure.Until = cmp.Or(closure.Until, p.service.commands.Closures().Of(closure.Owner).Until)
 	for _, srv := range p.service.roster.All() {
 		before := p.service.allAdminStates(srv.Addr())
 		after := before.Without(isClosure)
-		if o.Do == DoClose {
+		if c.Do == request.DoClose {
 			after = before.With(closure)
 		}
 		p.set(srv, after, p.service.commands.Force(srv.Addr()))
@@ -111,24 +112,24 @@ func (p *supposition) changeAll(o Order) {
 }
 
 // change applies a command to one server, which may be absent.
-func (p *supposition) change(o Order, t commandTarget) {
+func (p *supposition) change(c command, t commandTarget) {
 	before := p.service.allAdminStates(t.key.addr)
 	after := before
 	var force *override.Record
 	switch {
-	case o.takesOut():
-		after = before.With(continuing(before, o.adminState(p.now)))
-	case o.Do == DoResume:
-		after = o.resumed(before)
-	case o.Do == DoForce:
-		force = &override.Record{Override: o.force(t)}
+	case c.TakesOut():
+		after = before.With(continuing(before, c.adminState(p.now)))
+	case c.Do == request.DoResume:
+		after = c.resumed(before)
+	case c.Do == request.DoForce:
+		force = &override.Record{Override: c.force(t)}
 	}
 	if srv := p.service.roster.Find(t.key.addr); srv != nil {
 		p.set(srv, after, force)
 	}
 
 	// Such a warning can end with a time that remains, so the admin states stand for it.
-	for _, warning := range o.adminStateWarnings(p.service, t, before, after) {
+	for _, warning := range c.adminStateWarnings(p.service, t, before, after) {
 		p.warn(warning, t.Addr+override.Describe(before))
 	}
 	if force != nil {

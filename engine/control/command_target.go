@@ -36,13 +36,13 @@ type commandTarget struct {
 	absent bool
 	// closure is that of a target that stands for a whole virtual server, or nil.
 	closure *model.Closure
-	// settable lists what an order can change of such a server.
+	// settable lists what a command can change of such a server.
 	settable []override.Setting
-	// nameWarning says that the order's name for the server probably meant something else.
+	// nameWarning says that the command's name for the server probably meant something else.
 	nameWarning string
-	// newWeight is the weight that the order has set, if any.
+	// newWeight is the weight that the command has set, if any.
 	newWeight *int
-	// activeBefore is how many active connections the server had just before the order. It is nil unless the order
+	// activeBefore is how many active connections the server had just before the command. It is nil unless the command
 	// can cut them off.
 	activeBefore *uint32
 	// entryBefore replaces it for a whole virtual server. It is the entry in the kernel, or nil.
@@ -107,24 +107,24 @@ func (l *policyLoop) absentTargets(s *service, wanted serverFilter) (all []comma
 	return all
 }
 
-// targets returns the servers that the order applies to, each once. It fails if any of the order's names is unknown
+// targets returns the servers that the command applies to, each once. It fails if any of the command's names is unknown
 // or ambiguous.
-func (o Order) targets(ctx context.Context, loops loopSet) (all []commandTarget, err error) {
-	if verbOf(o.Do).scope == wholeService {
-		return o.wholeServiceTargets(ctx, loops)
+func (c command) targets(ctx context.Context, loops loopSet) (all []commandTarget, err error) {
+	if handlings[c.Do].scope == wholeService {
+		return c.wholeServiceTargets(ctx, loops)
 	}
-	namesNoServer := o.Server == "" && o.Servers == nil
-	if namesNoServer && o.hasTags() {
-		return o.taggedTargets(ctx, loops)
+	namesNoServer := c.Server == "" && c.Servers == nil
+	if namesNoServer && c.hasTags() {
+		return c.taggedTargets(ctx, loops)
 	}
 	seen := map[serverKey]bool{}
-	for _, name := range o.serverNames() {
-		o.Server = name
-		found, err := o.namedTargets(ctx, loops)
+	for _, name := range c.ServerNames() {
+		c.Server = name
+		found, err := c.namedTargets(ctx, loops)
 		if err != nil {
 			return nil, err
 		}
-		warning := o.monitorOnlyWarning(ctx, loops, found)
+		warning := c.monitorOnlyWarning(ctx, loops, found)
 		for _, t := range found {
 			t.nameWarning = warning
 			if !seen[t.key] {
@@ -136,164 +136,164 @@ func (o Order) targets(ctx context.Context, loops loopSet) (all []commandTarget,
 	return all, nil
 }
 
-func (o Order) serverNames() []string { return override.Names(o.Server, o.Servers) }
+func (c command) hasTags() bool { return c.Tags != nil && len(*c.Tags) > 0 }
 
-func (o Order) hasTags() bool { return o.Tags != nil && len(*o.Tags) > 0 }
+// matchesTags reports whether a target has the command's tags, if it has any.
+func (c command) matchesTags(t commandTarget) bool { return !c.hasTags() || t.tags.Match(*c.Tags) }
 
-// matchesTags reports whether a target has the order's tags, if it has any.
-func (o Order) matchesTags(t commandTarget) bool { return !o.hasTags() || t.tags.Match(*o.Tags) }
+// matchesService reports whether a target is in the command's service, if it names one.
+func (c command) matchesService(t commandTarget) bool {
+	return c.Service == "" || t.IsService(c.Service)
+}
 
-// matchesService reports whether a target is in the order's service, if it names one.
-func (o Order) matchesService(t commandTarget) bool { return o.Service == "" || t.IsService(o.Service) }
-
-// tagsText formats the order's tags for an error message. The order must have tags.
-func (o Order) tagsText() string {
+// tagsText formats the command's tags for an error message. The command must have tags.
+func (c command) tagsText() string {
 	var pairs []string
-	for name, value := range *o.Tags {
+	for name, value := range *c.Tags {
 		pairs = append(pairs, name+"="+value)
 	}
 	return listNames(pairs, checks.OneLine)
 }
 
-// visible returns the targets that the order may see: those in the services of [Order.Within], and absent servers only
-// if it can change them.
-func (o Order) visible(all []commandTarget) []commandTarget {
-	setting := verbOf(o.Do).sets
+// visible returns the targets that the command may see: those in the services of [request.Command.Within], and absent
+// servers only if it can change them.
+func (c command) visible(all []commandTarget) []commandTarget {
+	setting := handlings[c.Do].sets
 	return filter(all, func(t commandTarget) bool {
 		isEligible := !t.absent || slices.Contains(t.settable, setting)
-		return isEligible && t.isWithin(o.Within)
+		return isEligible && t.isWithin(c.Within)
 	})
 }
 
-// taggedTargets returns the servers of an order that has tags instead of names.
-func (o Order) taggedTargets(ctx context.Context, loops loopSet) ([]commandTarget, error) {
+// taggedTargets returns the servers of a command that has tags instead of names.
+func (c command) taggedTargets(ctx context.Context, loops loopSet) ([]commandTarget, error) {
 	all, err := collectWith(ctx, loops, everyServer, (*policyLoop).commandTargets)
 	if err != nil {
 		return nil, err
 	}
-	inService := filter(o.visible(all), o.matchesService)
-	tagged := filter(inService, o.matchesTags)
+	inService := filter(c.visible(all), c.matchesService)
+	tagged := filter(inService, c.matchesTags)
 	switch {
 	case len(tagged) > 0:
-		return o.narrow(tagged, "each server with "+o.tagsText())
-	case o.Service != "":
-		return nil, fmt.Errorf("no server in service %q has the tags %s", checks.OneLine(o.Service), o.tagsText())
+		return c.narrow(tagged, "each server with "+c.tagsText())
+	case c.Service != "":
+		return nil, fmt.Errorf("no server in service %q has the tags %s", checks.OneLine(c.Service), c.tagsText())
 	}
-	return nil, fmt.Errorf("no server has the tags %s", o.tagsText())
+	return nil, fmt.Errorf("no server has the tags %s", c.tagsText())
 }
 
-// namedTargets returns the servers that [Order.Server] names.
-func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget, error) {
+// namedTargets returns the servers that [request.Command.Server] names.
+func (c command) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget, error) {
 	candidates := (*policyLoop).commandTargets
-	resolve := o.resolve
-	if verbOf(o.Do).scope == newAddress {
+	resolve := c.resolve
+	if handlings[c.Do].scope == newAddress {
 		candidates = (*policyLoop).serviceTargets
-		resolve = o.resolveNew
+		resolve = c.resolveNew
 	}
-	all, err := collectCandidates(ctx, loops, o.Server, func(l *policyLoop, wanted serverFilter) []commandTarget {
-		return o.visible(candidates(l, wanted))
+	all, err := collectCandidates(ctx, loops, c.Server, func(l *policyLoop, wanted serverFilter) []commandTarget {
+		return c.visible(candidates(l, wanted))
 	})
 	if err != nil {
 		return nil, err
 	}
 	targets, err := resolve(all)
 	if errors.Is(err, override.ErrUnknownServer) {
-		return nil, explainUnknownServer(ctx, loops, o.Server, o.Within, err)
+		return nil, explainUnknownServer(ctx, loops, c.Server, c.Within, err)
 	}
 	return targets, err
 }
 
-// resolve returns the candidates that the order names. The same address in several services counts as one server.
-func (o Order) resolve(candidates []commandTarget) ([]commandTarget, error) {
-	named := filter(candidates, func(t commandTarget) bool { return t.IsServer(o.Server) })
+// resolve returns the candidates that the command names. The same address in several services counts as one server.
+func (c command) resolve(candidates []commandTarget) ([]commandTarget, error) {
+	named := filter(candidates, func(t commandTarget) bool { return t.IsServer(c.Server) })
 	if len(named) == 0 {
-		fullName, similar := history.FullName(o.Server, serverNamesOf(candidates))
+		fullName, similar := history.FullName(c.Server, serverNamesOf(candidates))
 		named = filter(candidates, func(t commandTarget) bool { return t.IsServer(fullName) })
 		if len(named) == 0 {
-			return nil, o.unknownServer(candidates, similar)
+			return nil, c.unknownServer(candidates, similar)
 		}
 	}
 
-	inService := filter(named, o.matchesService)
+	inService := filter(named, c.matchesService)
 	if len(inService) == 0 {
 		return nil, fmt.Errorf("server %s is not in service %q; it is in %s",
-			o.Server, checks.OneLine(o.Service), listNames(named, commandTarget.serviceLabel))
+			c.Server, checks.OneLine(c.Service), listNames(named, commandTarget.serviceLabel))
 	}
 
 	declared := filter(inService, func(t commandTarget) bool { return !t.undeclared })
 	if len(declared) == 0 {
 		return nil, fmt.Errorf("server %s is in %s only because the policy function returned it; "+
 			"declare it with real_server, or change the function",
-			o.Server, listNames(inService, commandTarget.serviceLabel))
+			c.Server, listNames(inService, commandTarget.serviceLabel))
 	}
 
-	narrowed, err := o.narrow(declared, "server "+o.Server)
+	narrowed, err := c.narrow(declared, "server "+c.Server)
 	if err != nil {
 		return nil, err
 	}
-	meant := o.preferListed(narrowed)
+	meant := c.preferListed(narrowed)
 	hasSeveralAddrs := slices.ContainsFunc(meant, func(t commandTarget) bool { return t.Addr != meant[0].Addr })
-	if hasSeveralAddrs && o.needsOneAddress() {
+	if hasSeveralAddrs && c.needsOneAddress() {
 		matches := listNames(meant, func(t commandTarget) string { return t.serverLabel() + " in " + t.Name })
 		return nil, fmt.Errorf("%s matches several servers: %s; "+
-			"name one by its address and port or with --service, or add --all", o.Server, matches)
+			"name one by its address and port or with --service, or add --all", c.Server, matches)
 	}
 	return meant, nil
 }
 
-func (o Order) needsOneAddress() bool { return verbOf(o.Do).scope == oneAddress && !o.All }
+func (c command) needsOneAddress() bool { return handlings[c.Do].scope == oneAddress && !c.All }
 
-// preferListed omits the former addresses of a listed server, and any unlisted server that would make the order
+// preferListed omits the former addresses of a listed server, and any unlisted server that would make the command
 // ambiguous. An IP means the whole machine, so its drain still reaches a removed port.
-func (o Order) preferListed(matches []commandTarget) []commandTarget {
-	_, err := netip.ParseAddr(o.Server)
+func (c command) preferListed(matches []commandTarget) []commandTarget {
+	_, err := netip.ParseAddr(c.Server)
 	isName := err != nil
 	listed := filter(matches, commandTarget.isListed)
 	return filter(matches, func(t commandTarget) bool {
 		return t.isListed() || !slices.ContainsFunc(listed, func(other commandTarget) bool {
 			isSuccessor := isName && other.key.service == t.key.service
-			isRival := o.needsOneAddress() && other.Addr != t.Addr
+			isRival := c.needsOneAddress() && other.Addr != t.Addr
 			return isSuccessor || isRival
 		})
 	})
 }
 
-// narrow returns the targets that have the order's tags and, for a resume, something that it can end. Errors refer to the
-// targets as subject.
-func (o Order) narrow(targets []commandTarget, subject string) ([]commandTarget, error) {
-	tagged := filter(targets, o.matchesTags)
+// narrow returns the targets that have the command's tags and, for a resume, something that it can end. Errors refer to
+// the targets as subject.
+func (c command) narrow(targets []commandTarget, subject string) ([]commandTarget, error) {
+	tagged := filter(targets, c.matchesTags)
 	if len(tagged) == 0 {
-		return nil, fmt.Errorf("%s does not have the tags %s", subject, o.tagsText())
+		return nil, fmt.Errorf("%s does not have the tags %s", subject, c.tagsText())
 	}
 	findBystanders(tagged)
-	if verbOf(o.Do).scope != markedMatches {
+	if handlings[c.Do].scope != resumableMatches {
 		return tagged, nil
 	}
-	return o.resumable(tagged, subject)
+	return c.resumable(tagged, subject)
 }
 
-// resumable returns the targets that have a force or an admin state which the order can end. Errors refer to them as
+// resumable returns the targets that have a force or an admin state which the command can end. Errors refer to them as
 // subject.
-func (o Order) resumable(targets []commandTarget, subject string) ([]commandTarget, error) {
-	forced := filter(targets, o.endsForce)
-	others := filter(targets, func(t commandTarget) bool { return !o.endsForce(t) })
-	takenOut, err := o.withResumableAdminStates(others, subject)
+func (c command) resumable(targets []commandTarget, subject string) ([]commandTarget, error) {
+	forced := filter(targets, c.endsForce)
+	others := filter(targets, func(t commandTarget) bool { return !c.endsForce(t) })
+	takenOut, err := c.withResumableAdminStates(others, subject)
 	if err != nil && len(forced) == 0 {
 		return nil, err
 	}
 	return append(takenOut, forced...), nil
 }
 
-func (o Order) withResumableAdminStates(targets []commandTarget, subject string) ([]commandTarget, error) {
+func (c command) withResumableAdminStates(targets []commandTarget, subject string) ([]commandTarget, error) {
 	takenOut := filter(targets, func(t commandTarget) bool { return t.adminState.Kind != "" })
-	owned := filter(takenOut, func(t commandTarget) bool { return t.adminStates.Of(o.owner()).Kind != "" })
-	lacksOwnAdminState := o.endsOwnOnly() && len(owned) == 0
+	owned := filter(takenOut, func(t commandTarget) bool { return t.adminStates.Of(c.owner()).Kind != "" })
+	lacksOwnAdminState := c.endsOwnOnly() && len(owned) == 0
 	isOutsideWindow := func(t commandTarget) bool { return t.adminState.Owner.Kind() != model.OwnerWindow }
-	isResumable := func(t commandTarget) bool { return len(o.resumed(t.adminStates)) < len(t.adminStates) }
+	isResumable := func(t commandTarget) bool { return len(c.resumed(t.adminStates)) < len(t.adminStates) }
 	closed := filter(takenOut, func(t commandTarget) bool { return t.adminState.Owner.Kind() == model.OwnerClosure })
 	hasNothingToEnd := len(takenOut) == 0 || lacksOwnAdminState
 	switch {
-	case o.Repeat && hasNothingToEnd:
+	case c.Repeat && hasNothingToEnd:
 		return targets, nil
 	case len(takenOut) == 0:
 		services := listNames(targets, commandTarget.serviceLabel)
@@ -302,8 +302,8 @@ func (o Order) withResumableAdminStates(targets []commandTarget, subject string)
 	case lacksOwnAdminState:
 		owners := listNames(takenOut, func(t commandTarget) string { return string(t.adminState.Owner) })
 		return nil, fmt.Errorf("%s has no drain or maintenance of the owner %q; it is kept out by %s",
-			subject, o.Owner, owners)
-	case o.endsOwnOnly():
+			subject, c.Owner, owners)
+	case c.endsOwnOnly():
 		return owned, nil
 	case len(closed) > 0 && !slices.ContainsFunc(takenOut, isResumable):
 		return nil, fmt.Errorf("%s is out of rotation because %s is closed; use luavs reopen",
@@ -327,8 +327,8 @@ const maxKnownListed = 6
 
 // unknownServer returns the error for a name that matches none of the servers. It suggests the similar names, which
 // add a domain to it.
-func (o Order) unknownServer(all []commandTarget, similar []string) error {
-	name := checks.OneLine(o.Server)
+func (c command) unknownServer(all []commandTarget, similar []string) error {
+	name := checks.OneLine(c.Server)
 	if len(all) == 0 {
 		return fmt.Errorf("%w %q: no policy declares any servers", override.ErrUnknownServer, name)
 	}
@@ -351,24 +351,24 @@ func (l *policyLoop) serviceTargets(serverFilter) []commandTarget {
 	return all
 }
 
-// resolveNew returns the target of an order that adds a server. The order must select exactly one of the services. An
-// address without a port gets the port of that service.
-func (o Order) resolveNew(services []commandTarget) ([]commandTarget, error) {
-	found := filter(services, o.matchesService)
+// resolveNew returns the target of a command that adds a server. The command must select exactly one of the services.
+// An address without a port gets the port of that service.
+func (c command) resolveNew(services []commandTarget) ([]commandTarget, error) {
+	found := filter(services, c.matchesService)
 	if len(found) != 1 {
 		known := listNames(services, commandTarget.serviceLabel)
 		return nil, fmt.Errorf("name one virtual server with --service: %s", known)
 	}
 	t := &found[0]
 
-	addr, err := parseAddrPort(o.Server, t.key.service.Addr.Port())
+	addr, err := parseAddrPort(c.Server, t.key.service.Addr.Port())
 	if err != nil {
 		return nil, fmt.Errorf(`want an address such as "192.168.0.1:80", got %q; --name gives it a name`,
-			checks.OneLine(o.Server))
+			checks.OneLine(c.Server))
 	}
 	t.key.addr = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 	t.Addr = t.key.addr.String()
-	t.Server = cmp.Or(checks.OneLine(o.Name), t.Addr)
+	t.Server = cmp.Or(checks.OneLine(c.Name), t.Addr)
 	return found, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 )
@@ -25,17 +26,17 @@ func TestANameMeansTheListedServer(t *testing.T) {
 		candidates   servers
 		want         []string
 	}{
-		"weight":                    {DoWeight, "web4", servers{listed, removed}, []string{newAddr}},
-		"weight by IP":              {DoWeight, "192.168.0.4", servers{listed, removed}, []string{newAddr}},
-		"remove":                    {DoRemove, "web4", servers{listed, elsewhere}, []string{newAddr}},
-		"drain":                     {DoDrain, "web4", servers{listed, removed}, []string{newAddr}},
-		"drain by address":          {DoDrain, oldAddr, servers{listed, removed}, []string{oldAddr}},
-		"drain of the machine":      {DoDrain, "192.168.0.4", servers{listed, removed}, []string{newAddr, oldAddr}},
-		"drain without a successor": {DoDrain, "web4", servers{listed, elsewhere}, []string{newAddr, oldAddr}},
-		"resume":                    {DoResume, "web4", servers{drained, absent}, []string{newAddr}},
-		"resume after a rebuild":    {DoResume, "web4", servers{listed, absent}, []string{oldAddr}},
+		"weight":                    {request.DoWeight, "web4", servers{listed, removed}, []string{newAddr}},
+		"weight by IP":              {request.DoWeight, "192.168.0.4", servers{listed, removed}, []string{newAddr}},
+		"remove":                    {request.DoRemove, "web4", servers{listed, elsewhere}, []string{newAddr}},
+		"drain":                     {request.DoDrain, "web4", servers{listed, removed}, []string{newAddr}},
+		"drain by address":          {request.DoDrain, oldAddr, servers{listed, removed}, []string{oldAddr}},
+		"drain of the machine":      {request.DoDrain, "192.168.0.4", servers{listed, removed}, []string{newAddr, oldAddr}},
+		"drain without a successor": {request.DoDrain, "web4", servers{listed, elsewhere}, []string{newAddr, oldAddr}},
+		"resume":                    {request.DoResume, "web4", servers{drained, absent}, []string{newAddr}},
+		"resume after a rebuild":    {request.DoResume, "web4", servers{listed, absent}, []string{oldAddr}},
 	} {
-		targets, err := Order{Do: test.verb, Server: test.server}.resolve(test.candidates)
+		targets, err := command{request.Command{Do: test.verb, Server: test.server}}.resolve(test.candidates)
 
 		var got []string
 		for _, target := range targets {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/internal/testkit/ipvstest"
@@ -67,35 +68,35 @@ func loadFarmWithDrainedServer(t *testing.T, e *Engine) string {
 	mustLoad(t, e, config)
 
 	server := ipvstest.RIP(9).String()
-	mustOrder(t, e, Order{Do: DoAdd, Server: server})
-	mustOrder(t, e, Order{Do: DoDrain, Server: server})
+	mustCommand(t, e, request.Command{Do: request.DoAdd, Server: server})
+	mustCommand(t, e, request.Command{Do: request.DoDrain, Server: server})
 	return server
 }
 
 // A verb names what an operator's command does, such as "drain".
 func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
 	const operator = "maria"
-	for _, name := range stringConstants(t, "command_verb.go") {
-		if name == DoYield {
+	for _, name := range stringConstants(t, "request/verb.go") {
+		if name == request.DoYield {
 			continue // This verb applies to a VIP, and not to a server.
 		}
 		t.Run(name, func(t *testing.T) {
 			withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 				server := loadFarmWithDrainedServer(t, e)
-				command := Order{Do: name, Server: server, By: operator}
-				if verbOf(name).fields.has(needsWeight) {
+				command := request.Command{Do: name, Server: server, By: operator}
+				if name == request.DoWeight {
 					command.Weight = new(7)
 				}
-				if name == DoForce {
-					mustOrder(t, e, Order{Do: DoResume, Server: server})
+				if name == request.DoForce {
+					mustCommand(t, e, request.Command{Do: request.DoResume, Server: server})
 					command.For = "1h"
 				}
-				if verbOf(name).scope == wholeService {
+				if handlings[name].scope == wholeService {
 					command.Server, command.Service = "", ipvstest.VIP(1).String()
-					mustOrder(t, e, Order{Do: DoClose, Service: command.Service})
+					mustCommand(t, e, request.Command{Do: request.DoClose, Service: command.Service})
 				}
 
-				mustOrder(t, e, command)
+				mustCommand(t, e, command)
 
 				var kinds []history.Kind
 				for _, entry := range e.History().Find(history.Query{}).Entries {

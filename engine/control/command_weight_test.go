@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/internal/testkit/ipvstest"
@@ -16,24 +17,24 @@ func TestAWeightMayReferToTheDeclaredOne(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		for _, step := range []struct {
-			order Order
-			want  int
+			command request.Command
+			want    int
 		}{
-			{Order{Percent: new(200.0)}, 6},
-			{Order{Percent: new(200.0)}, 6},
-			{Order{Percent: new(1.0)}, 1},
-			{Order{Percent: new(0.0)}, 0},
-			{Order{Reset: true}, 3},
-			{Order{Reset: true}, 3},
+			{request.Command{Percent: new(200.0)}, 6},
+			{request.Command{Percent: new(200.0)}, 6},
+			{request.Command{Percent: new(1.0)}, 1},
+			{request.Command{Percent: new(0.0)}, 0},
+			{request.Command{Reset: true}, 3},
+			{request.Command{Reset: true}, 3},
 		} {
-			step.order.Do, step.order.Server = DoWeight, "b"
+			step.command.Do, step.command.Server = request.DoWeight, "b"
 
-			changed, err := e.Order(t.Context(), step.order)
+			changed, err := e.Command(t.Context(), step.command)
 
 			must(t, err)
 			shown := firstServiceStatus(t, e).Servers[1]
 			isReset := shown.WeightOverride == nil
-			if *changed[0].Weight != step.want || shown.Weight != step.want || isReset != step.order.Reset {
+			if *changed[0].Weight != step.want || shown.Weight != step.want || isReset != step.command.Reset {
 				t.Errorf("the reply has the weight %d, and the status %+v; want %d", *changed[0].Weight, shown, step.want)
 			}
 		}
@@ -41,17 +42,17 @@ func TestAWeightMayReferToTheDeclaredOne(t *testing.T) {
 }
 
 func TestContradictoryOptionsAreRefused(t *testing.T) {
-	for _, o := range []Order{
-		{Do: DoWeight, Weight: new(1), Reset: true},
-		{Do: DoWeight, Percent: new(1.0), Reset: true},
-		{Do: DoWeight, Percent: new(-1.0)},
-		{Do: DoWeight, Percent: new(math.NaN())},
-		{Do: DoWeight, Reset: true, For: "1m"},
-		{Do: DoWeight, Weight: new(1), For: "0s"},
-		{Do: DoAdd, Percent: new(50.0)},
-		{Do: DoResume, Sessions: true},
+	for _, o := range []request.Command{
+		{Do: request.DoWeight, Weight: new(1), Reset: true},
+		{Do: request.DoWeight, Percent: new(1.0), Reset: true},
+		{Do: request.DoWeight, Percent: new(-1.0)},
+		{Do: request.DoWeight, Percent: new(math.NaN())},
+		{Do: request.DoWeight, Reset: true, For: "1m"},
+		{Do: request.DoWeight, Weight: new(1), For: "0s"},
+		{Do: request.DoAdd, Percent: new(50.0)},
+		{Do: request.DoResume, Sessions: true},
 	} {
-		if o.validate() == nil {
+		if o.Validate() == nil {
 			t.Errorf("%+v is accepted", o)
 		}
 	}
@@ -62,8 +63,8 @@ func TestAWeightShowsItsAuthorUntilItExpires(t *testing.T) {
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		expires := time.Now().Add(time.Minute)
-		mustOrder(t, e, Order{Do: DoWeight, Server: "a", Weight: new(7), For: "1m", By: "root", Why: "a trial"})
-		mustOrder(t, e, Order{Do: DoWeight, Server: "b", Weight: new(9)})
+		mustCommand(t, e, request.Command{Do: request.DoWeight, Server: "a", Weight: new(7), For: "1m", By: "root", Why: "a trial"})
+		mustCommand(t, e, request.Command{Do: request.DoWeight, Server: "b", Weight: new(9)})
 		mustLoad(t, e, farm(passes))
 
 		advance(59 * time.Second)
@@ -101,7 +102,7 @@ func TestTheHistorySaysOnceThatThePolicyHasReplacedAnOperatorsWeight(t *testing.
 	config := farm(passes)
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, config)
-		mustOrder(t, e, Order{Do: DoWeight, Server: "a", Weight: new(7), By: "root"})
+		mustCommand(t, e, request.Command{Do: request.DoWeight, Server: "a", Weight: new(7), By: "root"})
 
 		for _, weight := range []int{8, 9} {
 			advance(time.Minute)
@@ -124,7 +125,7 @@ func TestOnlyATimedWeightThatReplacesALastingOneWarns(t *testing.T) {
 			lasts string
 			warns bool
 		}{{"1m", false}, {"1m", false}, {"", false}, {"", false}, {"1m", true}} {
-			changed, err := e.Order(t.Context(), Order{Do: DoWeight, Server: "a", Weight: new(5), For: step.lasts})
+			changed, err := e.Command(t.Context(), request.Command{Do: request.DoWeight, Server: "a", Weight: new(5), For: step.lasts})
 
 			must(t, err)
 			if warns := changed[0].Warning != ""; warns != step.warns {
@@ -138,7 +139,7 @@ func TestAPercentageThatIsRoundedAwayWarns(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		for percent, want := range map[float64]bool{0: false, 50: true, 100: false, 120: true, 200: false} {
-			changed, err := e.Order(t.Context(), Order{Do: DoWeight, Server: "a", Percent: &percent})
+			changed, err := e.Command(t.Context(), request.Command{Do: request.DoWeight, Server: "a", Percent: &percent})
 
 			must(t, err)
 			if warns := changed[0].Warning != ""; warns != want {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/ipvs"
 )
 
@@ -33,17 +34,17 @@ func (k *stickyKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
 func TestADrainWaitsForStickyClientsOnlyOnRequest(t *testing.T) {
 	const persistence, margin = time.Minute, 10 * time.Second
 	for name, tt := range map[string]struct {
-		order        Order
+		order        request.Command
 		protocol     ipvs.Protocol
 		movesClients bool
 		waits        time.Duration
 	}{
-		"by default":               {order: Order{Do: DoDrain, Deadline: "8h"}},
-		"until they expire":        {order: Order{Do: DoDrain, Sessions: true}, waits: persistence},
-		"until the deadline":       {order: Order{Do: DoDrain, Sessions: true, Deadline: "30s"}, waits: 30 * time.Second},
-		"in a maintenance":         {order: Order{Do: DoMaintenance, Sessions: true}, waits: persistence},
-		"with UDP":                 {order: Order{Do: DoDrain, Sessions: true}, protocol: ipvs.UDP, waits: persistence},
-		"if the kernel moves them": {order: Order{Do: DoDrain, Sessions: true}, movesClients: true},
+		"by default":               {order: request.Command{Do: request.DoDrain, Deadline: "8h"}},
+		"until they expire":        {order: request.Command{Do: request.DoDrain, Sessions: true}, waits: persistence},
+		"until the deadline":       {order: request.Command{Do: request.DoDrain, Sessions: true, Deadline: "30s"}, waits: 30 * time.Second},
+		"in a maintenance":         {order: request.Command{Do: request.DoMaintenance, Sessions: true}, waits: persistence},
+		"with UDP":                 {order: request.Command{Do: request.DoDrain, Sessions: true}, protocol: ipvs.UDP, waits: persistence},
+		"if the kernel moves them": {order: request.Command{Do: request.DoDrain, Sessions: true}, movesClients: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			kernel := &stickyKernel{Memory: ipvs.NewMemory()}
@@ -59,7 +60,7 @@ func TestADrainWaitsForStickyClientsOnlyOnRequest(t *testing.T) {
 				advance(margin)
 
 				tt.order.Server = "a"
-				changed, err := e.Order(t.Context(), tt.order)
+				changed, err := e.Command(t.Context(), tt.order)
 
 				must(t, err)
 				if warns := strings.Contains(changed[0].Hint, "--sessions"); warns != (tt.waits == 0) {
@@ -86,9 +87,9 @@ func TestADrainWaitsForStickyClientsOnlyOnRequest(t *testing.T) {
 func TestTheCommandThatRestoresADrainKeepsItsSessions(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
-		mustOrder(t, e, Order{Do: DoDrain, Server: "a", Owner: "deploy", Sessions: true})
+		mustCommand(t, e, request.Command{Do: request.DoDrain, Server: "a", Owner: "deploy", Sessions: true})
 
-		changed, err := e.Order(t.Context(), Order{Do: DoResume, Server: "a"})
+		changed, err := e.Command(t.Context(), request.Command{Do: request.DoResume, Server: "a"})
 
 		must(t, err)
 		if !strings.HasSuffix(changed[0].Warning, "--owner deploy --sessions") {
@@ -105,7 +106,7 @@ func TestTheStatusOfADrainHintsOnlyAtRefusedClients(t *testing.T) {
 		mustLoad(t, e, config)
 		advance(time.Minute)
 
-		_, err := e.Order(t.Context(), Order{Do: DoDrain, Server: "a"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "a"})
 
 		must(t, err)
 		hint := firstServiceStatus(t, e).Hint

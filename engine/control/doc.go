@@ -8,7 +8,7 @@
 // To read the code, begin with these few names:
 //
 //   - [New], [Engine.Run] and [Engine.Load] run policies.
-//   - [Engine.Status] reports their state, and [Engine.Order] takes an operator's command.
+//   - [Engine.Status] reports their state, and [Engine.Command] takes an operator's command.
 //   - [Previewer.Preview] calculates what "luavs plan" prints.
 //
 // # Overview

@@ -2,7 +2,6 @@ package control
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"maps"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/datapath"
@@ -25,9 +25,6 @@ import (
 	"luavs/ipvs/plan"
 	"luavs/ipvs/sorrypage"
 )
-
-// ErrStopped is returned by the methods of an Engine whose Run has returned.
-var ErrStopped = errors.New("engine is not running")
 
 // Engine runs policies against one IPVS table. Each policy has a loop with its own goroutine, and the Engine holds what
 // the loops share.
@@ -217,7 +214,7 @@ func (e *Engine) do(ctx context.Context, f func(loopSet) error) error {
 	case e.requests <- func(loops loopSet) { result <- f(loops) }:
 		return <-result
 	case <-e.done:
-		return ErrStopped
+		return request.ErrStopped
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

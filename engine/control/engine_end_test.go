@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/testkit/ipvstest"
@@ -106,7 +107,7 @@ func TestAStoppedEngineReturnsErrStopped(t *testing.T) {
 	}
 
 	for method, err := range errs {
-		if !errors.Is(err, ErrStopped) {
+		if !errors.Is(err, request.ErrStopped) {
 			t.Errorf("%s: got %v, want ErrStopped", method, err)
 		}
 	}

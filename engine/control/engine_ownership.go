@@ -3,10 +3,8 @@ package control
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"luavs/engine/config"
-	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -23,19 +21,19 @@ type ownership struct {
 }
 
 // checkAvailable returns an error if the configs cannot be loaded together. That is the case if they conflict with each
-// other (see [Conflicts]), or if one declares a service of a running policy that is not among the configs.
+// other (see [config.Conflicts]), or if one declares a service of a running policy that is not among the configs.
 func (owners serviceOwners) checkAvailable(configs []config.Config) error {
 	replaced := map[string]bool{}
 	for _, c := range configs {
 		replaced[c.Name] = true
 	}
-	errs := []error{Conflicts(configs...)}
+	errs := []error{config.Conflicts(configs...)}
 	for _, c := range configs {
 		for _, s := range c.Services {
 			key := s.Spec.ServiceKey
 			owned, isOwned := owners[key]
 			if isOwned && !owned.removing && !replaced[owned.owner.name] {
-				errs = append(errs, Conflict(c.Name, key, owned.owner.name))
+				errs = append(errs, config.Conflict(c.Name, key, owned.owner.name))
 			}
 		}
 	}
@@ -86,57 +84,6 @@ func (owners serviceOwners) drop(keys []ipvs.ServiceKey) {
 	for _, key := range keys {
 		delete(owners, key)
 	}
-}
-
-// ErrConflict is wrapped by the errors about something that two policies declare. Its text is only the advice with
-// which those errors end, so it is never returned alone.
-var ErrConflict = errors.New("declare it in one policy only")
-
-// Conflicts returns an error for each service, VIP or share that two of the configs declare.
-func Conflicts(configs ...config.Config) error {
-	var (
-		errs []error
-		vips []vrrp.Spec
-		// lastWithShare is the zero Config, which conflicts with nothing, until a config has declared a share.
-		lastWithShare config.Config
-	)
-	owners := map[ipvs.ServiceKey]string{}
-	for _, c := range configs {
-		errs = append(errs, ShareConflict(c, lastWithShare))
-		if c.Share != nil {
-			lastWithShare = c
-		}
-
-		errs = append(errs, VIPConflict(c, vips))
-		vips = append(vips, c.VIPs...)
-
-		for _, s := range c.Services {
-			key := s.Spec.ServiceKey
-			if owner, taken := owners[key]; taken && owner != c.Name {
-				errs = append(errs, Conflict(c.Name, key, owner))
-				continue
-			}
-			owners[key] = c.Name
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// Conflict builds the error for a policy that declares a service of another policy; unlike [Conflicts], it checks
-// nothing. The error wraps [ErrConflict].
-func Conflict(policy string, key ipvs.ServiceKey, owner string) error {
-	return fmt.Errorf("%s: virtual server %v is already declared by policy %s; %w", policy, key, owner, ErrConflict)
-}
-
-// VIPConflict returns an error if the VIPs of a config cannot be active together with those of other policies.
-func VIPConflict(c config.Config, others []vrrp.Spec) error {
-	others = filter(others, func(vip vrrp.Spec) bool { return vip.Policy != c.Name })
-	for _, vip := range c.VIPs {
-		if err := vip.Conflict(others); err != nil {
-			return fmt.Errorf("%s: %w; %w", c.Name, err, ErrConflict)
-		}
-	}
-	return nil
 }
 
 // noLongerOwned returns those of the keys whose services the loop has finished removing or has handed over.

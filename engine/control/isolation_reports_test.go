@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -65,7 +66,7 @@ func TestIsolationProtectsPassiveChecks(t *testing.T) {
 				// The second round shows that a report renews the protection.
 				for range 2 {
 					time.Sleep(10 * time.Second)
-					_, err := e.Report(t.Context(), Report{Server: server, Outcome: "pass", Weight: "5"})
+					_, err := e.Report(t.Context(), request.Report{Server: server, Outcome: "pass", Weight: "5"})
 					if err != nil {
 						t.Fatal(err)
 					}

@@ -11,6 +11,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/internal/testkit/servertest"
@@ -54,7 +55,7 @@ func TestACommandWaitsForAReloadThatIsUnderWay(t *testing.T) {
 		reloaded := make(chan error, 1)
 		go func() { reloaded <- e.Load(t.Context(), next) }()
 		synctest.Wait()
-		mustOrder(t, e, Order{Do: DoWeight, Service: last.Name, Server: ipvstest.RIP(2).String(), Weight: new(7)})
+		mustCommand(t, e, request.Command{Do: request.DoWeight, Service: last.Name, Server: ipvstest.RIP(2).String(), Weight: new(7)})
 		synctest.Wait()
 
 		if len(reloaded) == 0 {

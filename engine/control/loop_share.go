@@ -2,13 +2,11 @@ package control
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
-	"luavs/engine/config"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/server"
 	"luavs/engine/pool/override"
@@ -27,8 +25,8 @@ func (e *Engine) UseGroup(ctx context.Context, g *cluster.Group) error {
 		}
 		var shared override.Records
 		if g != nil {
-			g.Orders.OnChange(e.changed.addKeys)
-			shared = g.Orders
+			g.Overrides.OnChange(e.changed.addKeys)
+			shared = g.Overrides
 		}
 		e.shared.commands.Share(shared)
 		for _, l := range loops {
@@ -114,15 +112,6 @@ func (l *loop) reportDrained(s *service) {
 		}
 	}
 	l.group.ReportDrained(s.key().String(), drained)
-}
-
-// ShareConflict returns an error if two policies both call share.
-func ShareConflict(c, other config.Config) error {
-	if c.Share == nil || other.Share == nil || c.Name == other.Name {
-		return nil
-	}
-	return fmt.Errorf("%s: share is already declared by policy %s, and applies to all; %w",
-		c.Name, other.Name, ErrConflict)
 }
 
 // showClusterDrains adds to the status of a closed service, and of each drained server, how far the directors of the

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/engine/jobs/joblog"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -38,7 +39,7 @@ func (l *loop) runInBackground(run func(context.Context)) {
 
 // CancelWork cancels a run of a job or other work, and returns the work as it was. If the name ends in "#" and a
 // number, that part can be left out as long as only one name matches.
-func (e *Engine) CancelWork(ctx context.Context, r JobRequest) (model.Work, error) {
+func (e *Engine) CancelWork(ctx context.Context, r request.Job) (model.Work, error) {
 	configs, err := e.selectConfigs(ctx, r.Policy)
 	if err != nil {
 		return model.Work{}, err
@@ -66,7 +67,7 @@ func (e *Engine) DismissWarnings(ctx context.Context, policy string) ([]string, 
 	for path := range configs {
 		dismissed = append(dismissed, e.shared.jobs.Dismiss(path)...)
 	}
-	isSelected := func(l policyLoop) bool { return selectsPolicy(policy, l.name) }
+	isSelected := func(l policyLoop) bool { return request.SelectsPolicy(policy, l.name) }
 	err = e.readLoops(ctx, isSelected, func(l policyLoop) {
 		dismissed = append(dismissed, l.config.dismissFailures(l.policyProblems(time.Now()))...)
 		for _, s := range l.services.declared {
@@ -117,7 +118,7 @@ func findWork(configs map[string]activeConfig, name string) (model.Work, error) 
 // selects all policies.
 func (e *Engine) selectConfigs(ctx context.Context, policy string) (map[string]activeConfig, error) {
 	configs := map[string]activeConfig{}
-	isSelected := func(l policyLoop) bool { return !l.unloaded && selectsPolicy(policy, l.name) }
+	isSelected := func(l policyLoop) bool { return !l.unloaded && request.SelectsPolicy(policy, l.name) }
 	err := e.readLoops(ctx, isSelected, func(l policyLoop) { configs[l.name] = l.config })
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/internal/testkit/ipvstest"
@@ -111,9 +112,9 @@ func TestAPreviewKeepsWhatOperatorsHaveSet(t *testing.T) {
 	kernel := ipvs.NewMemory()
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
-		mustOrder(t, e, Order{Do: DoAdd, Server: "192.168.0.9:80", Weight: new(4)})
-		mustOrder(t, e, Order{Do: DoWeight, Server: "192.168.0.2:80", Weight: new(7)})
-		mustOrder(t, e, Order{Do: DoDrain, Server: "192.168.0.1:80"})
+		mustCommand(t, e, request.Command{Do: request.DoAdd, Server: "192.168.0.9:80", Weight: new(4)})
+		mustCommand(t, e, request.Command{Do: request.DoWeight, Server: "192.168.0.2:80", Weight: new(7)})
+		mustCommand(t, e, request.Command{Do: request.DoDrain, Server: "192.168.0.1:80"})
 		time.Sleep(time.Minute)
 
 		expectSteps(t, previewFor(t, e, kernel, farm(passes)), "")
@@ -133,7 +134,7 @@ func TestAPreviewAddsNoServerToAClosedService(t *testing.T) {
 		smaller.Services[0].Servers = smaller.Services[0].Servers[:1]
 		mustLoad(t, e, smaller)
 		advance(time.Second)
-		mustOrder(t, e, closeWeb)
+		mustCommand(t, e, closeWeb)
 
 		expectSteps(t, previewFor(t, e, kernel, farms(1)), "")
 	})

@@ -218,7 +218,7 @@ func TestAPreviewLeavesOutOnlyTheServiceWhosePolicyFunctionFails(t *testing.T) {
 }
 
 func TestAPolicyDoesNotConflictWithItself(t *testing.T) {
-	if err := Conflicts(farm(passes), farm(passes)); err != nil {
+	if err := config.Conflicts(farm(passes), farm(passes)); err != nil {
 		t.Errorf("got %v, want no error", err)
 	}
 }
@@ -227,7 +227,7 @@ func TestAConflictNamesBothPolicies(t *testing.T) {
 	other := farm(passes)
 	other.Name = "other"
 
-	err := Conflicts(farm(passes), other)
+	err := config.Conflicts(farm(passes), other)
 
 	const want = "other: virtual server tcp 10.0.0.1:80 is already declared by policy farm; " +
 		"declare it in one policy only"

@@ -16,6 +16,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/engine/health/passive"
 	"luavs/engine/health/server"
@@ -93,10 +94,10 @@ func mustLoad(t testing.TB, e *Engine, configs ...config.Config) {
 	must(t, e.Load(t.Context(), configs...))
 }
 
-// mustOrder carries out an operator's command, and ends the test if that fails.
-func mustOrder(t testing.TB, e *Engine, command Order) {
+// mustCommand carries out an operator's command, and ends the test if that fails.
+func mustCommand(t testing.TB, e *Engine, command request.Command) {
 	t.Helper()
-	_, err := e.Order(t.Context(), command)
+	_, err := e.Command(t.Context(), command)
 	must(t, err)
 }
 

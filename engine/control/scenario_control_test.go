@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 )
@@ -83,7 +84,7 @@ func (s *scenario) report(args []string) error {
 	return wantOutcome(args, func(args []string) error {
 		target := strings.Split(args[0], ",")
 		outcome, weight, _ := strings.Cut(args[1], ",")
-		_, err := s.engine.Report(s.t.Context(), Report{
+		_, err := s.engine.Report(s.t.Context(), request.Report{
 			Server:  target[0],
 			Service: optionalArg(target, 1),
 			Check:   optionalArg(target, 2),
@@ -99,13 +100,13 @@ func (s *scenario) report(args []string) error {
 // SERVICE instead.
 func (s *scenario) operate(args []string) error {
 	return wantOutcome(args, func(args []string) error {
-		o := Order{Do: args[0], For: optionalArg(args, 2)}
-		if verbOf(o.Do).scope == wholeService {
+		o := request.Command{Do: args[0], For: optionalArg(args, 2)}
+		if handlings[o.Do].scope == wholeService {
 			o.Service = "s" + args[1]
 		} else {
 			o.Server = ipvstest.RIP(s.number(args[1])).String()
 		}
-		_, err := s.engine.Order(s.t.Context(), o)
+		_, err := s.engine.Command(s.t.Context(), o)
 		return err
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -46,7 +47,7 @@ func TestAForcedServerIsNotSuspect(t *testing.T) {
 		r.setActive(2, 3)
 		r.expectWeights(200*time.Millisecond, "1 0 1 1")
 
-		mustOrder(r.T, r.engine, Order{Do: DoForce, Server: "2", For: "1h"})
+		mustCommand(r.T, r.engine, request.Command{Do: request.DoForce, Server: "2", For: "1h"})
 		r.expectWeights(200*time.Millisecond, "1 1 1 1")
 
 		r.setActive(2, 30)
@@ -429,12 +430,12 @@ func TestKeepDoesNotCountSuspects(t *testing.T) {
 		r.suspect(2)
 		r.expectWeights(200*time.Millisecond, "1 0 1 1")
 
-		_, err := r.engine.Order(r.Context(), Order{Do: DoMaintenance, Server: "1", Keep: "3"})
+		_, err := r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "1", Keep: "3"})
 		if !errors.Is(err, model.ErrKeep) {
 			r.Errorf("maintenance that leaves two servers with clients: got %v, want %v", err, model.ErrKeep)
 		}
 
-		_, err = r.engine.Order(r.Context(), Order{Do: DoMaintenance, Server: "2", Keep: "4"})
+		_, err = r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "2", Keep: "4"})
 		if err != nil {
 			r.Errorf("maintenance of the suspect, which gets no clients anyway: got %v, want no error", err)
 		}

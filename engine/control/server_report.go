@@ -2,71 +2,16 @@ package control
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
-	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model/history"
 )
-
-// Report is the health of a server as the server itself or a program reports it, for checks that wait for such reports
-// (check.ttl). Its JSON form is what the admin socket accepts.
-type Report struct {
-	// Server is a name, an address with a port, or an address alone for all of its ports.
-	Server string `json:"server"`
-	// Service is a name or an address such as "tcp 10.0.0.1:80". If it is empty, the report applies to all services.
-	Service string `json:"service,omitempty"`
-	// Check is the name of the check. It may be empty if the server has only one.
-	Check string `json:"check,omitempty"`
-	// Outcome is "pass", "degraded" or "fail".
-	Outcome string `json:"outcome"`
-	// Weight is a weight such as "50" or "50%". It is not allowed with "fail".
-	Weight string `json:"weight,omitempty"`
-	// Text is the reason that is shown. Only its first line is used.
-	Text string `json:"text,omitempty"`
-
-	// By names the API key that sent the report, and is appended to the reason.
-	By string `json:"-"`
-	// Within restricts the report to some services, and hides the checks of all others, also from error messages. If it
-	// is nil, there is no restriction. An empty list allows no service.
-	Within *[]string `json:"-"`
-}
-
-// result returns the report as the result of a check.
-func (r Report) result() (checks.Result, error) {
-	result := checks.Result{Reason: checks.OneLine(r.Text)}
-	switch r.Outcome {
-	case checks.Pass.String():
-		result.Outcome = checks.Pass
-	case checks.Degraded.String():
-		result.Outcome = checks.Degraded
-	case checks.Fail.String():
-		result.Outcome = checks.Fail
-		result.Cause = checks.Verdict
-	default:
-		return result, fmt.Errorf("outcome %q: want pass, degraded or fail", checks.OneLine(r.Outcome))
-	}
-	if result.Reason == "" {
-		result.Reason = "reported " + r.Outcome
-	}
-	if r.By != "" {
-		result.Reason += " (by " + r.By + ")"
-	}
-	if r.Weight == "" {
-		return result, nil
-	}
-	if result.Outcome == checks.Fail {
-		return result, errors.New("a fail report cannot set a weight")
-	}
-	var err error
-	result.Advice, err = checks.ParseAdvice(r.Weight)
-	return result, err
-}
 
 // A reportTarget is a check that waits for reports, with the names by which a report can refer to it.
 type reportTarget struct {
@@ -75,9 +20,9 @@ type reportTarget struct {
 	check   string
 }
 
-// candidates returns the checks that wait for reports, for the servers that match a filter and that the report may
+// reportTargets returns the checks that wait for reports, for the servers that match a filter and that a report may
 // reach. A report that is restricted to some services cannot reach the checks that VRRP tracks.
-func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarget) {
+func (l *policyLoop) reportTargets(wanted serverFilter, within *[]string) (all []reportTarget) {
 	for s := range l.services.inOrder() {
 		for _, srv := range s.roster.All() {
 			if !wanted(srv.Addr(), srv.Name()) {
@@ -90,8 +35,8 @@ func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarg
 			}
 		}
 	}
-	if r.Within != nil {
-		return filter(all, func(t reportTarget) bool { return t.isWithin(r.Within) })
+	if within != nil {
+		return filter(all, func(t reportTarget) bool { return t.isWithin(within) })
 	}
 	return append(all, l.trackReportTargets(wanted)...)
 }
@@ -99,17 +44,19 @@ func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarg
 // Report passes a report to each check.ttl that it selects, and returns them as sorted strings of the form
 // "SERVICE ADDRESS CHECK". It is an error if there is none, or if they have different names and the report does not
 // choose one. If Report is interrupted, it returns the error with the checks that it has reached, in any order.
-func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err error) {
-	result, err := r.result()
+func (e *Engine) Report(ctx context.Context, r request.Report) (reached []string, err error) {
+	result, err := r.CheckResult()
 	if err != nil {
 		return nil, fmt.Errorf("report: %w", err)
 	}
 	err = e.do(ctx, func(loops loopSet) error {
-		all, err := collectCandidates(ctx, loops, r.Server, r.candidates)
+		all, err := collectCandidates(ctx, loops, r.Server, func(l *policyLoop, wanted serverFilter) []reportTarget {
+			return l.reportTargets(wanted, r.Within)
+		})
 		if err != nil {
 			return err
 		}
-		targets, err := r.resolve(all)
+		targets, err := resolveReport(r, all)
 		isServer := slices.ContainsFunc(all, func(t reportTarget) bool { return t.IsServer(r.Server) })
 		if !isServer {
 			err = explainUnknownServer(ctx, loops, r.Server, r.Within, err)
@@ -130,8 +77,8 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 	return reached, err
 }
 
-// resolve narrows the candidates down by server, service and check.
-func (r Report) resolve(candidates []reportTarget) ([]reportTarget, error) {
+// resolveReport narrows the candidates down by server, service and check.
+func resolveReport(r request.Report, candidates []reportTarget) ([]reportTarget, error) {
 	ofServer := filter(candidates, func(t reportTarget) bool { return t.IsServer(r.Server) })
 	if len(ofServer) == 0 {
 		return nil, unknownName("server", r.Server, candidates, func(t reportTarget) string { return t.Addr })

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
@@ -109,7 +110,7 @@ func (r *reportingServer) reboot(downtime time.Duration) {
 }
 
 func (r *reportingServer) report(outcome, text string) {
-	_, err := r.engine.Report(r.t.Context(), Report{Server: "a", Outcome: outcome, Text: text})
+	_, err := r.engine.Report(r.t.Context(), request.Report{Server: "a", Outcome: outcome, Text: text})
 	must(r.t, err)
 	advance(time.Second)
 }

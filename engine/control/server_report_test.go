@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 )
 
@@ -34,30 +35,30 @@ func TestAReportSelectsChecksByServerServiceAndName(t *testing.T) {
 		"tcp:80 web c [2001:db8::1]:80 load",
 	)
 	tests := []struct {
-		report Report
+		report request.Report
 
 		// want has the address of each selected server, followed by the name of its check.
 		want    string
 		wantErr string
 	}{
-		{Report{Server: "192.168.0.1:80"}, "192.168.0.1:80", ""},
-		{Report{Server: "192.168.0.1"}, "192.168.0.1:80 192.168.0.1:81", ""},
-		{Report{Server: "a"}, "192.168.0.1:80 192.168.0.1:81", ""},
-		{Report{Server: "a", Service: "app"}, "192.168.0.1:81", ""},
-		{Report{Server: "a", Service: "tcp:80"}, "192.168.0.1:80", ""},
-		{Report{Server: "2001:db8::1", Check: "disk"}, "[2001:db8::1]:80disk", ""},
-		{Report{Server: "c", Check: "load"}, "[2001:db8::1]:80load", ""},
-		{Report{Server: "c"}, "", "server c has several check.ttl; choose one with --check: disk, load"},
-		{Report{Server: "c", Check: "cpu"}, "", `no check "cpu" has a check.ttl; known: disk, load`},
-		{Report{Server: "b", Check: "cpu"}, "", `no check "cpu" has a check.ttl; known: one without a name`},
-		{Report{Server: "b", Service: "app"}, "", `no service "app" has a check.ttl; known: tcp:80`},
+		{request.Report{Server: "192.168.0.1:80"}, "192.168.0.1:80", ""},
+		{request.Report{Server: "192.168.0.1"}, "192.168.0.1:80 192.168.0.1:81", ""},
+		{request.Report{Server: "a"}, "192.168.0.1:80 192.168.0.1:81", ""},
+		{request.Report{Server: "a", Service: "app"}, "192.168.0.1:81", ""},
+		{request.Report{Server: "a", Service: "tcp:80"}, "192.168.0.1:80", ""},
+		{request.Report{Server: "2001:db8::1", Check: "disk"}, "[2001:db8::1]:80disk", ""},
+		{request.Report{Server: "c", Check: "load"}, "[2001:db8::1]:80load", ""},
+		{request.Report{Server: "c"}, "", "server c has several check.ttl; choose one with --check: disk, load"},
+		{request.Report{Server: "c", Check: "cpu"}, "", `no check "cpu" has a check.ttl; known: disk, load`},
+		{request.Report{Server: "b", Check: "cpu"}, "", `no check "cpu" has a check.ttl; known: one without a name`},
+		{request.Report{Server: "b", Service: "app"}, "", `no service "app" has a check.ttl; known: tcp:80`},
 		{
-			Report{Server: ""}, "",
+			request.Report{Server: ""}, "",
 			`no server "" has a check.ttl; known: 192.168.0.1:80, 192.168.0.1:81, 192.168.0.2:80, [2001:db8::1]:80`,
 		},
 	}
 	for _, tt := range tests {
-		targets, err := tt.report.resolve(all)
+		targets, err := resolveReport(tt.report, all)
 
 		var selected []string
 		for _, target := range targets {
@@ -78,7 +79,7 @@ func TestTheErrorForAnUnknownServerListsOnlySomeOfTheKnownOnes(t *testing.T) {
 		lines = append(lines, fmt.Sprintf("tcp:80 web s%d 10.0.0.%d:80", i, i))
 	}
 
-	_, err := Report{Server: "x"}.resolve(reportTargetsOf(lines...))
+	_, err := resolveReport(request.Report{Server: "x"}, reportTargetsOf(lines...))
 
 	message := errorText(err)
 	if !strings.HasSuffix(message, " and 80 more") {

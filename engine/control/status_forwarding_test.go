@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
@@ -39,7 +40,7 @@ func TestAForcedServerCountsAsFailingOnlyIfItIsDead(t *testing.T) {
 			config.Services[0].Servers[0].Checks[0].Probe = always(checks.Result{Outcome: checks.Fail, Cause: cause})
 			mustLoad(t, e, config)
 			advance(time.Minute)
-			mustOrder(t, e, Order{Do: DoForce, Server: "a", For: "1h"})
+			mustCommand(t, e, request.Command{Do: request.DoForce, Server: "a", For: "1h"})
 			advance(time.Second)
 
 			all, err := e.Forwarding(t.Context())

@@ -9,6 +9,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -213,7 +214,7 @@ func TestMonitorsStandInForMissingChecks(t *testing.T) {
 func TestTheMonitorOfAClosedSiteMovesNoVIP(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		healthOf(t, e, []model.Service{serviceIn(checkless, 1), monitorIn(allDead, 3)})
-		mustOrder(t, e, closeSite1())
+		mustCommand(t, e, closeSite1())
 
 		got, err := e.Health(t.Context(), "file0")
 
@@ -259,7 +260,7 @@ func TestAFirewallMarkMayUseAnAnnounce(t *testing.T) {
 	}
 }
 
-func closeSite1() Order {
+func closeSite1() request.Command {
 	command := closeWeb
 	command.Service = "site1"
 	return command

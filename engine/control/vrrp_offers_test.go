@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine/config"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -13,12 +14,12 @@ import (
 )
 
 // offerOf returns the duty of a virtual server that has a monitor beside it.
-func offerOf(t *testing.T, s model.Service, commands ...Order) (offered cluster.OfferedService) {
+func offerOf(t *testing.T, s model.Service, commands ...request.Command) (offered cluster.OfferedService) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, config.Config{Name: "site", Services: []model.Service{s, monitorIn(passing, 2)}})
 		advance(10 * time.Second)
 		for _, command := range commands {
-			mustOrder(t, e, command)
+			mustCommand(t, e, command)
 		}
 		offers, err := e.Offers(t.Context(), nil)
 		must(t, err)
@@ -64,12 +65,12 @@ func TestADirectorCannotServeIfItsFilesGiveNoServerAWeight(t *testing.T) {
 func TestTheDigestOfServersHasOnlyTheAddressesThatFilesGiveAWeight(t *testing.T) {
 	tests := map[string]struct {
 		change   func(*model.Service)
-		commands []Order
+		commands []request.Command
 		differs  bool
 	}{
 		"another order":   {change: func(s *model.Service) { slices.Reverse(s.Servers) }},
 		"another weight":  {change: func(s *model.Service) { s.Servers[0].Destination.Weight = 5 }},
-		"an added server": {change: func(*model.Service) {}, commands: []Order{{Do: DoAdd, Service: "site1", Server: ipvstest.RIP(99).String()}}},
+		"an added server": {change: func(*model.Service) {}, commands: []request.Command{{Do: request.DoAdd, Service: "site1", Server: ipvstest.RIP(99).String()}}},
 		"weight 0":        {change: func(s *model.Service) { s.Servers[0].Destination.Weight = 0 }, differs: true},
 		"one fewer":       {change: func(s *model.Service) { s.Servers = s.Servers[1:] }, differs: true},
 	}

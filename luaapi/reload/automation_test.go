@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
@@ -25,14 +25,14 @@ func taggedWeb(fields string) string {
 	} `
 }
 
-func drainOf(servers ...int) control.Order {
-	return control.Order{Do: control.DoDrain, Servers: numbered(servers...)}
+func drainOf(servers ...int) request.Command {
+	return request.Command{Do: request.DoDrain, Servers: numbered(servers...)}
 }
 
 // expectRefusal gives a command, and checks that it fails with a text.
-func (d *director) expectRefusal(o control.Order, want string) {
+func (d *director) expectRefusal(o request.Command, want string) {
 	d.Helper()
-	_, err := d.set.engine.Order(d.Context(), o)
+	_, err := d.set.engine.Command(d.Context(), o)
 	expectError(d, err, want)
 }
 
@@ -82,17 +82,17 @@ func TestKeepCountsOnlyServersThatGetClients(t *testing.T) {
 		d.drain(4)
 		s.expectTables(10*time.Second, "1 2 3")
 		d.expectRefusal(drainOf(1, 2), "(web) would have 1 of 6 servers in rotation, but keep is 30% (2)")
-		d.expectRefusal(control.Order{Do: control.DoDrain, Servers: numbered(1), Keep: "3"}, "refused")
+		d.expectRefusal(request.Command{Do: request.DoDrain, Servers: numbered(1), Keep: "3"}, "refused")
 		d.expectRefusal(drainOf(1, 7), "unknown server")
 
-		d.command(control.Order{Do: control.DoMaintenance, Servers: numbered(4, 5, 6), Keep: "100%"})
+		d.command(request.Command{Do: request.DoMaintenance, Servers: numbered(4, 5, 6), Keep: "100%"})
 		s.expectTables(time.Second, "1 2 3")
 
 		changed := d.command(drainOf(1, 1))
 		expect(s, "changed servers", len(changed), 1)
 		expect(s, "warning while two servers stay", changed[0].Warning, "")
 
-		changed = d.command(control.Order{Do: control.DoDrain, Servers: numbered(2, 3), Keep: "0"})
+		changed = d.command(request.Command{Do: request.DoDrain, Servers: numbered(2, 3), Keep: "0"})
 		expectText(s, "warning when no server stays", changed[0].Warning, "last healthy server")
 		s.expectTables(time.Second, "9")
 	})
@@ -103,7 +103,7 @@ func TestKeepHoldsForConcurrentCallers(t *testing.T) {
 		var callers sync.WaitGroup
 		for n := 1; n <= 6; n++ {
 			callers.Go(func() {
-				_, err := s.lb[0].set.engine.Order(s.Context(), drainOf(n))
+				_, err := s.lb[0].set.engine.Command(s.Context(), drainOf(n))
 				if err != nil && !errors.Is(err, model.ErrKeep) {
 					s.Errorf("got %v, want success or ErrKeep", err)
 				}
@@ -123,25 +123,25 @@ func TestARefusalInOnePolicyChangesNoOther(t *testing.T) {
 
 		// The engine visits the policies in random order.
 		for range 20 {
-			d.expectRefusal(control.Order{Do: control.DoDrain, Server: "10.1.0.1"}, "(api) would have 0")
+			d.expectRefusal(request.Command{Do: request.DoDrain, Server: "10.1.0.1"}, "(api) would have 0")
 			s.expectTables(time.Second, "1 "+allSix)
 		}
 
 		api := &[]string{"api"}
 		rackA := &map[string]string{"rack": "a"}
-		d.expectRefusal(control.Order{Do: control.DoDrain, Tags: rackA, Within: api}, "no server has the tags rack=a")
+		d.expectRefusal(request.Command{Do: request.DoDrain, Tags: rackA, Within: api}, "no server has the tags rack=a")
 
 		revealsWeb := regexp.MustCompile(`web|10\.1\.0\.3`)
-		for _, o := range []control.Order{
-			{Do: control.DoDrain, Server: "10.1.0.2", Within: api},
-			{Do: control.DoAdd, Server: "10.1.0.8", Service: "web", Within: api},
+		for _, o := range []request.Command{
+			{Do: request.DoDrain, Server: "10.1.0.2", Within: api},
+			{Do: request.DoAdd, Server: "10.1.0.8", Service: "web", Within: api},
 		} {
-			_, err := d.set.engine.Order(s.Context(), o)
+			_, err := d.set.engine.Command(s.Context(), o)
 			if err == nil || revealsWeb.MatchString(err.Error()) {
 				s.Errorf("%s: got %v, want an error that reveals nothing outside the restriction", o.Do, err)
 			}
 		}
-		d.command(control.Order{Do: control.DoDrain, Server: "10.1.0.1", Within: &[]string{"web"}})
+		d.command(request.Command{Do: request.DoDrain, Server: "10.1.0.1", Within: &[]string{"web"}})
 		s.expectTables(time.Second, allSix)
 	})
 }
@@ -164,38 +164,38 @@ func TestOrdersSelectByTagsAndOwners(t *testing.T) {
 	onSite(t, 1, taggedWeb(""), func(s *site) {
 		d := s.lb[0]
 		rackA := &map[string]string{"rack": "a"}
-		d.expectRefusal(control.Order{Do: control.DoDrain, Tags: rackA, Servers: numbered(1, 3)},
+		d.expectRefusal(request.Command{Do: request.DoDrain, Tags: rackA, Servers: numbered(1, 3)},
 			"10.1.0.3 does not have the tags rack=a")
-		d.command(control.Order{Do: control.DoMaintenance, Tags: &map[string]string{"rack": "a", "id": "1000000"}})
+		d.command(request.Command{Do: request.DoMaintenance, Tags: &map[string]string{"rack": "a", "id": "1000000"}})
 		s.expectTables(time.Second, "1 3 4 5 6")
 
-		d.command(control.Order{Do: control.DoDrain, Tags: rackA, Owner: "deploy"})
+		d.command(request.Command{Do: request.DoDrain, Tags: rackA, Owner: "deploy"})
 		s.expectTables(time.Second, "3 4 5 6")
 
-		d.command(control.Order{Do: control.DoResume, Tags: rackA, Owner: "deploy"})
+		d.command(request.Command{Do: request.DoResume, Tags: rackA, Owner: "deploy"})
 		s.expectTables(5*time.Second, "1 3 4 5 6")
-		d.expectRefusal(control.Order{Do: control.DoResume, Servers: numbered(2), Owner: "deploy"},
+		d.expectRefusal(request.Command{Do: request.DoResume, Servers: numbered(2), Owner: "deploy"},
 			"it is kept out by operator")
-		d.command(control.Order{Do: control.DoResume, Tags: rackA})
+		d.command(request.Command{Do: request.DoResume, Tags: rackA})
 		s.expectTables(5*time.Second, allSix)
 	})
 }
 
 func TestInvalidFieldsOfAnOrderChangeNothing(t *testing.T) {
 	onSite(t, 1, taggedWeb(""), func(s *site) {
-		for want, o := range map[string]control.Order{
-			`keep "-1"`:     {Do: control.DoDrain, Keep: "-1"},
-			`keep "101%"`:   {Do: control.DoDrain, Keep: "101%"},
-			`for "0s"`:      {Do: control.DoDrain, For: "0s"},
-			"owner: want":   {Do: control.DoDrain, Owner: "a\nb"},
-			"servers: want": {Do: control.DoDrain, Servers: &[]string{}},
-			`take "keep"`:   {Do: control.DoResume, Keep: "1"},
-			"take an owner": {Do: control.DoRemove, Owner: "a"},
+		for want, o := range map[string]request.Command{
+			`keep "-1"`:     {Do: request.DoDrain, Keep: "-1"},
+			`keep "101%"`:   {Do: request.DoDrain, Keep: "101%"},
+			`for "0s"`:      {Do: request.DoDrain, For: "0s"},
+			"owner: want":   {Do: request.DoDrain, Owner: "a\nb"},
+			"servers: want": {Do: request.DoDrain, Servers: &[]string{}},
+			`take "keep"`:   {Do: request.DoResume, Keep: "1"},
+			"take an owner": {Do: request.DoRemove, Owner: "a"},
 		} {
 			o.Server = "10.1.0.1"
 			s.lb[0].expectRefusal(o, want)
 		}
-		s.lb[0].expectRefusal(control.Order{Do: control.DoDrain, Tags: &map[string]string{}}, "unknown server")
+		s.lb[0].expectRefusal(request.Command{Do: request.DoDrain, Tags: &map[string]string{}}, "unknown server")
 		s.expectOnlyTable(time.Second, allSix)
 	})
 }
@@ -205,11 +205,11 @@ func TestAMarkExpires(t *testing.T) {
 		t.Run(fmt.Sprint(directors), func(t *testing.T) {
 			onSite(t, directors, policy, func(s *site) {
 				first, last := s.lb[0], s.lb[directors-1]
-				first.command(control.Order{Do: control.DoMaintenance, Servers: numbered(1, 2, 3), For: "2m"})
-				first.command(control.Order{Do: control.DoDrain, Servers: numbered(4), For: "75s"})
+				first.command(request.Command{Do: request.DoMaintenance, Servers: numbered(1, 2, 3), For: "2m"})
+				first.command(request.Command{Do: request.DoDrain, Servers: numbered(4), For: "75s"})
 				time.Sleep(30 * time.Second)
-				last.command(control.Order{Do: control.DoMaintenance, Servers: numbered(2), For: "3m"})
-				last.command(control.Order{Do: control.DoMaintenance, Servers: numbered(3)})
+				last.command(request.Command{Do: request.DoMaintenance, Servers: numbered(2), For: "3m"})
+				last.command(request.Command{Do: request.DoMaintenance, Servers: numbered(3)})
 				time.Sleep(30 * time.Second)
 				for _, d := range s.lb {
 					d.stop()

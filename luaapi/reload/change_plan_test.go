@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"luavs/engine/config"
-	"luavs/engine/control"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -121,7 +120,7 @@ func TestReasonsOfBlockedFiles(t *testing.T) {
 func TestAServiceOfAnotherFileIsAConflict(t *testing.T) {
 	err := resolvedPlan("a=1 b=2", "b=21").invalid["b"]
 
-	if !errors.Is(err, control.ErrConflict) {
+	if !errors.Is(err, config.ErrConflict) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 }
@@ -137,7 +136,7 @@ func FuzzChangePlan(f *testing.F) {
 		if strings.Contains(next, "!") {
 			plan.invalid["!"] = errMistake
 		}
-		if control.Conflicts(slices.Collect(maps.Values(plan.active))...) != nil {
+		if config.Conflicts(slices.Collect(maps.Values(plan.active))...) != nil {
 			return
 		}
 		changes := len(plan.next)

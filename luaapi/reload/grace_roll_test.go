@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
@@ -62,7 +62,7 @@ const secondJob = `
 `
 
 func (p *editedPolicy) cancelNightly() {
-	_, err := p.engine.CancelWork(p.t.Context(), control.JobRequest{Name: "nightly"})
+	_, err := p.engine.CancelWork(p.t.Context(), request.Job{Name: "nightly"})
 	expect(p.t, "error", err, nil)
 }
 

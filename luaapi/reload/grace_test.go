@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
@@ -81,7 +81,7 @@ func (p *editedPolicy) edit() {
 }
 
 func (p *editedPolicy) runNightly() {
-	go p.engine.RunJob(p.t.Context(), control.JobRequest{Name: "nightly"})
+	go p.engine.RunJob(p.t.Context(), request.Job{Name: "nightly"})
 	pass(time.Second)
 }
 
@@ -272,7 +272,7 @@ func TestWhatEndsAnOldRun(t *testing.T) {
 		"a restart":            {func(p *editedPolicy) { p.reboot() }, "LuaVS was stopped"},
 		"reload --now":         {func(p *editedPolicy) { must(p.t, p.set.ReloadNow(p.t.Context())) }, ""},
 		"jobs --cancel": {func(p *editedPolicy) {
-			_, err := p.engine.CancelWork(p.t.Context(), control.JobRequest{Name: "nightly"})
+			_, err := p.engine.CancelWork(p.t.Context(), request.Job{Name: "nightly"})
 			must(p.t, err)
 		}, ""},
 		"a version without any grace": {func(p *editedPolicy) {

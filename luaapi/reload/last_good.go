@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"luavs/engine/config"
-	"luavs/engine/control"
 	"luavs/engine/store"
 	"luavs/luaapi/bind/settings"
 	"luavs/luaapi/policy/follow"
@@ -52,7 +51,7 @@ func (s *Set) loadLastGood(ctx context.Context, d *draft) {
 		return
 	}
 	loaded := configsOf(d.loaded)
-	hasErrors := len(d.failed) > 0 || control.Conflicts(loaded...) != nil || config.RequireOnce(loaded...) != nil
+	hasErrors := len(d.failed) > 0 || config.Conflicts(loaded...) != nil || config.RequireOnce(loaded...) != nil
 	if !hasErrors {
 		return
 	}
@@ -67,7 +66,7 @@ func (s *Set) restore(ctx context.Context, d *draft, saved source) {
 	p, err := s.loadSaved(ctx, d, saved)
 	if err == nil {
 		accepted := slices.Concat(configsOf(s.active), configsOf(d.lastGood))
-		err = control.Conflicts(append(accepted, p.Config())...)
+		err = config.Conflicts(append(accepted, p.Config())...)
 	}
 	switch {
 	case err == nil:

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
@@ -15,7 +15,7 @@ var threeServices = setup{files: files{"m.lua": service(1, 1) + service(2, 1), "
 // command gives a command for the only server of a service.
 func (b *testbed) command(verb, vip string) {
 	b.t.Helper()
-	_, err := b.engine.Order(b.t.Context(), control.Order{Do: verb, Server: "192.168.0.1", Service: vip})
+	_, err := b.engine.Command(b.t.Context(), request.Command{Do: verb, Server: "192.168.0.1", Service: vip})
 	must(b.t, err)
 }
 
@@ -47,7 +47,7 @@ func TestVirtualServersMoveBetweenFiles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			threeServices.simulate(t, func(t *testing.T, b *testbed) {
-				b.command(control.DoMaintenance, "10.0.0.1:80")
+				b.command(request.DoMaintenance, "10.0.0.1:80")
 				b.awaitTable("2=1 3=1")
 				b.logged.Take()
 
@@ -58,7 +58,7 @@ func TestVirtualServersMoveBetweenFiles(t *testing.T) {
 				b.awaitTable("2=1 3=1")
 				b.expectLogged(kernelUpdate, 0)
 				b.expectLogged(anyError, 0)
-				b.command(control.DoResume, "10.0.0.1:80")
+				b.command(request.DoResume, "10.0.0.1:80")
 				b.awaitTable("1=1 2=1 3=1")
 			})
 		})
@@ -68,7 +68,7 @@ func TestVirtualServersMoveBetweenFiles(t *testing.T) {
 // Here a change of the files starts the reload, not the operator.
 func TestVirtualServersMoveInARing(t *testing.T) {
 	twoFiles.with(files{"c.lua": service(3, 1)}).simulate(t, func(t *testing.T, b *testbed) {
-		b.command(control.DoMaintenance, "10.0.0.3:80")
+		b.command(request.DoMaintenance, "10.0.0.3:80")
 		b.awaitTable("1=1 2=1")
 		for _, next := range [][]int{{2, 3, 1}, {3, 1, 2}, {1, 2, 3}} {
 			b.logged.Take()

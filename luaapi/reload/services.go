@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"luavs/engine/config"
-	"luavs/engine/control"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
@@ -73,7 +72,7 @@ func (c *changePlan) checkOwners(file string, owners serviceOwners) (conflict, w
 			continue
 		}
 		if c.invalid[owner] == nil && c.blocked[owner] == nil {
-			conflict = errors.Join(conflict, control.Conflict(file, key, owner))
+			conflict = errors.Join(conflict, config.Conflict(file, key, owner))
 			continue
 		}
 		reason := fmt.Errorf("%s: virtual server %v is still declared by policy %s; waiting until that file is fixed",

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"luavs/engine/config"
-	"luavs/engine/control"
 )
 
 // declareShare joins or leaves a group of directors, as the policies declare it once next is active. The flag --share
@@ -44,7 +43,7 @@ func (c *changePlan) rejectSecondShare() {
 			return nil
 		}
 		for _, other := range all {
-			if err := control.ShareConflict(next, other); err != nil {
+			if err := config.ShareConflict(next, other); err != nil {
 				return err
 			}
 		}

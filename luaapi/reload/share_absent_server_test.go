@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 const withoutSixth = "1 2 3 4 5"
@@ -77,11 +77,11 @@ func TestMarksOfNamedOwnersWaitForTheirServer(t *testing.T) {
 	onSite(t, 1, listedWeb(1, "web6"), func(s *site) {
 		d := s.lb[0]
 		d.maintain(6)
-		d.command(control.Order{Do: control.DoDrain, Server: "web6", Owner: "deploy"})
+		d.command(request.Command{Do: request.DoDrain, Server: "web6", Owner: "deploy"})
 
 		s.listSixth("")
 		s.listSixth("web6")
-		d.command(control.Order{Do: control.DoResume, Server: "web6", Owner: "deploy"})
+		d.command(request.Command{Do: request.DoResume, Server: "web6", Owner: "deploy"})
 
 		s.expectTables(time.Minute, withoutSixth)
 	})

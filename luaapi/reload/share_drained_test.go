@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/status"
 	"luavs/ipvs"
@@ -119,7 +119,7 @@ func TestShareDrainDoesNotWaitForADirectorWithoutTheServer(t *testing.T) {
 	})
 }
 
-var closeWeb = control.Order{Do: control.DoClose, Service: "10.0.0.1:80", Deadline: "1h"}
+var closeWeb = request.Command{Do: request.DoClose, Service: "10.0.0.1:80", Deadline: "1h"}
 
 func TestShareClosureWaitsForAServerThatOnlyAnotherDirectorHas(t *testing.T) {
 	onSite(t, 2, uncheckedWeb, func(s *site) {
@@ -140,7 +140,7 @@ func TestShareClosureIgnoresTheReportOnAnEarlierClosure(t *testing.T) {
 		s.lb[0].expectDrainOfClosure(5*time.Second, "", "")
 
 		s.etcd.Cut("1", true)
-		s.lb[0].command(control.Order{Do: control.DoReopen, Service: closeWeb.Service})
+		s.lb[0].command(request.Command{Do: request.DoReopen, Service: closeWeb.Service})
 		s.lb[0].command(closeWeb)
 		s.lb[0].expectDrainOfClosure(3*time.Second, "1", "")
 	})

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -26,7 +26,7 @@ func (d *director) changeMany(statement string) {
 		  spawn(function() %s end)
 		end`, manyServers, statement)
 
-	result, err := d.set.engine.Eval(d.Context(), control.EvalRequest{Code: code}, nil)
+	result, err := d.set.engine.Eval(d.Context(), request.Eval{Code: code}, nil)
 	must(d, err)
 	if result.Error != "" {
 		d.Fatal(result.Error)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/internal/testkit/servertest"
 )
@@ -105,7 +105,7 @@ func TestShareTellsARemedyOfTheGraceOfAnotherDirectorsDrain(t *testing.T) {
 	onSite(t, 2, firstCheckedWeb+`on("down", remedy { once = false, max = 1, function() did "ran" end })`, func(s *site) {
 		s.expectTables(5*time.Second, allSix)
 
-		s.lb[0].command(control.Order{Do: control.DoDrain, Server: address(1), Grace: "5m"})
+		s.lb[0].command(request.Command{Do: request.DoDrain, Server: address(1), Grace: "5m"})
 		s.respond("*:1", "refused")
 		s.expectActions(time.Minute, "")
 

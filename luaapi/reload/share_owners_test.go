@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 // onFirstServer has the director's policy call a method of server 1.
@@ -52,18 +52,18 @@ func TestShareReplicatesCommandsForAServerThatItsSourceHasDropped(t *testing.T) 
 	onSite(t, 2, listed, func(s *site) {
 		s.expectTables(5*time.Second, allSix)
 
-		s.lb[0].command(control.Order{Do: control.DoDrain, Server: address(1), Owner: "first"})
+		s.lb[0].command(request.Command{Do: request.DoDrain, Server: address(1), Owner: "first"})
 		s.expectTables(5*time.Second, withoutFirst)
 
 		s.respond("*:listing", "refused")
 		time.Sleep(5 * time.Second)
-		s.lb[0].command(control.Order{Do: control.DoDrain, Server: address(1), Owner: "second"})
-		s.lb[0].command(control.Order{Do: control.DoResume, Server: address(1), Owner: "first"})
+		s.lb[0].command(request.Command{Do: request.DoDrain, Server: address(1), Owner: "second"})
+		s.lb[0].command(request.Command{Do: request.DoResume, Server: address(1), Owner: "first"})
 		s.forgetTables()
 		s.respond("*:listing", healthy)
 		s.expectOnlyTable(time.Minute, withoutFirst)
 
-		s.lb[1].command(control.Order{Do: control.DoResume, Server: address(1), Owner: "second"})
+		s.lb[1].command(request.Command{Do: request.DoResume, Server: address(1), Owner: "second"})
 		s.expectTables(5*time.Second, allSix)
 		s.expectNoWrites()
 	})

@@ -30,7 +30,7 @@ func TestPeersReviveNothingAfterAWeek(t *testing.T) {
 		s.lb[0].start()
 		time.Sleep(untilDeletionsAreForgotten)
 		key := cluster.Key{Topic: "tcp 10.0.0.1:80", Name: "10.1.0.1:80/mark/operator"}
-		if r, known := s.lb[0].group.Orders.Get(key); known {
+		if r, known := s.lb[0].group.Overrides.Get(key); known {
 			s.Fatalf("the resume is still known, so this proves nothing: %+v", r)
 		}
 		s.lb[0].stop()

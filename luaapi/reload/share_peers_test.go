@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model/problem"
 )
@@ -31,14 +31,14 @@ func TestPeersShareCommandsWithOwnersAndExpiry(t *testing.T) {
 		s.lb[0].drain(1)
 		s.lb[1].setWeight(2, 5)
 		s.lb[0].add(7)
-		s.lb[0].command(control.Order{Do: control.DoMaintenance, Server: "10.1.0.3", For: "1m"})
-		s.lb[1].command(control.Order{Do: control.DoDrain, Server: "10.1.0.1", Owner: "deploy"})
+		s.lb[0].command(request.Command{Do: request.DoMaintenance, Server: "10.1.0.3", For: "1m"})
+		s.lb[1].command(request.Command{Do: request.DoDrain, Server: "10.1.0.1", Owner: "deploy"})
 		s.expectTables(5*time.Second, "2=5 4 5 6 7")
 		s.lb[1].expectReport("maria on 0")
 		s.lb[0].expectPeer(cluster.PeerAgrees)
 		s.lb[1].expectPeer(cluster.PeerAgrees)
 
-		s.lb[0].command(control.Order{Do: control.DoResume, Server: "10.1.0.1", Owner: "deploy"})
+		s.lb[0].command(request.Command{Do: request.DoResume, Server: "10.1.0.1", Owner: "deploy"})
 		s.expectTables(5*time.Second, "2=5 4 5 6 7")
 
 		s.lb[1].resume(1)
@@ -53,14 +53,14 @@ func TestPeersShareCommandsWithOwnersAndExpiry(t *testing.T) {
 func TestPeersConfirmACommand(t *testing.T) {
 	onSite(t, 2, idlePair, func(s *site) {
 		s.lb[0].drain(1)
-		expect(s, "confirmed by the peer", s.lb[0].group.Orders.Sync(s.Context()), true)
-		expect(s, "known to the peer", s.lb[1].group.Orders.Names("tcp 10.0.0.1:80") != nil, true)
+		expect(s, "confirmed by the peer", s.lb[0].group.Overrides.Sync(s.Context()), true)
+		expect(s, "known to the peer", s.lb[1].group.Overrides.Names("tcp 10.0.0.1:80") != nil, true)
 
 		s.lb[1].cut(true)
 		s.lb[0].drain(2)
 		time.Sleep(100 * time.Millisecond)
 		s.lb[0].expectPeer(cluster.PeerBehind)
-		expect(s, "confirmed by a peer that is cut off", s.lb[0].group.Orders.Sync(s.Context()), false)
+		expect(s, "confirmed by a peer that is cut off", s.lb[0].group.Overrides.Sync(s.Context()), false)
 	})
 }
 

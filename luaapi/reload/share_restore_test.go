@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 func TestShareADirectorThatWasAwayDoesNotUndoLaterOrders(t *testing.T) {
@@ -74,7 +74,7 @@ func TestShareAStoredDrainWithoutAnOwnerHoldsUntilItIsResumed(t *testing.T) {
 		s.lb[1].start()
 		s.expectTables(time.Minute, withoutFirst)
 
-		s.lb[1].command(control.Order{Do: control.DoResume, Server: address(1)})
+		s.lb[1].command(request.Command{Do: request.DoResume, Server: address(1)})
 		s.expectTables(time.Minute, allSix)
 
 		s.lb[0].stop()

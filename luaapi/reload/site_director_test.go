@@ -16,6 +16,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/store"
 	"luavs/ipvs"
@@ -148,27 +149,27 @@ func (d *director) cut(isCut bool) {
 func (d *director) deleteState() { must(d, os.RemoveAll(d.folder.path("state"))) }
 
 // command gives a command, which must succeed.
-func (d *director) command(o control.Order) []control.Ordered {
+func (d *director) command(o request.Command) []request.Result {
 	d.Helper()
-	changed, err := d.set.engine.Order(d.Context(), o)
+	changed, err := d.set.engine.Command(d.Context(), o)
 	if err != nil {
 		d.Fatalf("director %s has refused %+v: %v", d.name, o, err)
 	}
 	return changed
 }
 
-func commandFor(verb string, server int) control.Order {
-	return control.Order{Do: verb, Server: address(server), By: operator}
+func commandFor(verb string, server int) request.Command {
+	return request.Command{Do: verb, Server: address(server), By: operator}
 }
 
-func (d *director) drain(server int)    { d.command(commandFor(control.DoDrain, server)) }
-func (d *director) maintain(server int) { d.command(commandFor(control.DoMaintenance, server)) }
-func (d *director) resume(server int)   { d.command(commandFor(control.DoResume, server)) }
-func (d *director) add(server int)      { d.command(commandFor(control.DoAdd, server)) }
-func (d *director) remove(server int)   { d.command(commandFor(control.DoRemove, server)) }
+func (d *director) drain(server int)    { d.command(commandFor(request.DoDrain, server)) }
+func (d *director) maintain(server int) { d.command(commandFor(request.DoMaintenance, server)) }
+func (d *director) resume(server int)   { d.command(commandFor(request.DoResume, server)) }
+func (d *director) add(server int)      { d.command(commandFor(request.DoAdd, server)) }
+func (d *director) remove(server int)   { d.command(commandFor(request.DoRemove, server)) }
 
 func (d *director) setWeight(server, weight int) {
-	d.command(control.Order{Do: control.DoWeight, Server: address(server), Weight: &weight, By: operator})
+	d.command(request.Command{Do: request.DoWeight, Server: address(server), Weight: &weight, By: operator})
 }
 
 // probe returns what the function of a check does: whether it has passed, a reason, and a weight or a cause.

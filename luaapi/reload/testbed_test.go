@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/store"
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
@@ -227,7 +228,7 @@ func (b *testbed) inRun(f func()) {
 // eval runs Lua code in a policy.
 func (b *testbed) eval(file, code string) {
 	b.t.Helper()
-	result, err := b.engine.Eval(b.t.Context(), control.EvalRequest{Policy: file, Code: code}, nil)
+	result, err := b.engine.Eval(b.t.Context(), request.Eval{Policy: file, Code: code}, nil)
 	must(b.t, err)
 	expect(b.t, "error of "+code, result.Error, "")
 }

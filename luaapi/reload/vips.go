@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"luavs/engine/config"
-	"luavs/engine/control"
 	"luavs/engine/ha/vrrp"
 )
 
@@ -61,7 +60,7 @@ func (c *changePlan) vips() (all []vrrp.Spec) {
 // rejectVIPConflict rejects a file that declares a VIP of another one.
 func (c *changePlan) rejectVIPConflict() {
 	all := c.vips()
-	c.rejectLast(func(next config.Config) error { return control.VIPConflict(next, all) })
+	c.rejectLast(func(next config.Config) error { return config.VIPConflict(next, all) })
 }
 
 // blockDroppedVIP blocks a file that drops a VIP which may have moved to an invalid file.

@@ -13,6 +13,7 @@ import (
 	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -175,12 +176,12 @@ func (d *daemon) stop() {
 }
 
 type reporter struct {
-	control.Report
+	request.Report
 	every time.Duration
 }
 
 // reportFor sends reports to a check.ttl while its server is well, and the story sends none itself.
-func (d *daemon) reportFor(r control.Report, every time.Duration) {
+func (d *daemon) reportFor(r request.Report, every time.Duration) {
 	addr, err := netip.ParseAddrPort(r.Server)
 	if _, begun := d.reporting.LoadOrStore(reporter{r, every}, true); begun || err != nil {
 		return

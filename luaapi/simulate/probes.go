@@ -11,7 +11,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/pool/discovery"
 	"luavs/internal/clock/schedule"
@@ -83,7 +83,7 @@ func (d *daemon) simulateServer(s model.Server, of *model.Service) model.Server 
 		switch real := c.Probe.(type) {
 		case checks.TTL:
 			name, limit := real.Awaits()
-			d.reportFor(control.Report{Server: s.Destination.Addr.String(), Service: of.Spec.ServiceKey.String(), Check: name, Outcome: "pass"}, limit/2)
+			d.reportFor(request.Report{Server: s.Destination.Addr.String(), Service: of.Spec.ServiceKey.String(), Check: name, Outcome: "pass"}, limit/2)
 		case checks.File:
 			c.Probe, c.Schedule = fileProbe{real, d.root}, schedule.Every(lookEvery)
 		default:

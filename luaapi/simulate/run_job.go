@@ -3,7 +3,7 @@ package simulate
 import (
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/object"
 )
@@ -11,7 +11,7 @@ import (
 // runJob implements t:run(NAME [, { wait = false }]). An error of the job fails the test as any other of the policy.
 func runJob(L *lua.LState, t *test) int {
 	const what = "t:run"
-	request := control.JobRequest{Name: object.ArgText(L, 2, what), Policy: t.policy, By: "the test"}
+	request := request.Job{Name: object.ArgText(L, 2, what), Policy: t.policy, By: "the test"}
 	f := args.Optional(L, 3, what)
 	waits := f.Bool("wait", true)
 	f.Raise()

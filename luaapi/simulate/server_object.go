@@ -12,7 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/pool/discovery"
 	"luavs/engine/status"
 	"luavs/luaapi/bind/args"
@@ -103,9 +103,9 @@ func serverClass() object.Class[simulated] {
 			return s.become(name, behaviour{Reply: check.Reply{Reach: reach}, isHostDead: reach == check.Dead})
 		}
 	}
-	for _, do := range []string{control.DoDrain, control.DoMaintenance, control.DoResume} {
+	for _, do := range []string{request.DoDrain, request.DoMaintenance, request.DoResume} {
 		methods[do] = func(L *lua.LState, s simulated) int {
-			return s.order(L, do, readOrder(L, control.Order{Do: do, Server: s.name}))
+			return s.order(L, do, readOrder(L, request.Command{Do: do, Server: s.name}))
 		}
 	}
 	return object.Class[simulated]{
@@ -120,16 +120,16 @@ func argFailure(L *lua.LState) behaviour {
 }
 
 // readOrder adds to an order a reason, the fields of a table such as { owner = "deploy", duration = "1h" }, or both.
-func readOrder(L *lua.LState, order control.Order) control.Order {
+func readOrder(L *lua.LState, order request.Command) request.Command {
 	first, isTable := L.Get(2).(*lua.LTable)
 	if !isTable {
 		first = L.CreateTable(0, 1)
 		first.RawSetString("why", lua.LString(object.TextOr(L, 2, order.Do, "")))
 	}
-	return misuse.ReadWithOptions(L, order.Do, first, 3, func(f *args.Fields) control.Order {
+	return misuse.ReadWithOptions(L, order.Do, first, 3, func(f *args.Fields) request.Command {
 		o := order
 		o.Why, o.Owner = f.String("why", ""), f.String("owner", "")
-		if o.Do != control.DoResume && f.Has("duration") {
+		if o.Do != request.DoResume && f.Has("duration") {
 			o.For = f.Duration("duration", 0, time.Millisecond).String()
 		}
 		return o
@@ -161,14 +161,14 @@ func (t *test) command(L *lua.LState, what string, send func() error) int {
 }
 
 // order sends an operator command to the engine.
-func (t *test) order(L *lua.LState, what string, o control.Order) int {
-	return t.command(L, what, func() error { _, err := t.engine.Order(t.ctx, o); return err })
+func (t *test) order(L *lua.LState, what string, o request.Command) int {
+	return t.command(L, what, func() error { _, err := t.engine.Command(t.ctx, o); return err })
 }
 
 // addServer implements t:add(SERVICE, ADDR [, options]), which is luavs add.
 func addServer(L *lua.LState, t *test) int {
 	const what = "t:add"
-	o := control.Order{Do: control.DoAdd, Service: object.ArgText(L, 2, what), Server: object.ArgText(L, 3, what)}
+	o := request.Command{Do: request.DoAdd, Service: object.ArgText(L, 2, what), Server: object.ArgText(L, 3, what)}
 	f := args.Optional(L, 4, what)
 	o.Name, o.Weight = f.String("name", ""), new(f.Int("weight", 1, 0, math.MaxInt32))
 	f.Raise()
@@ -181,7 +181,7 @@ func addServer(L *lua.LState, t *test) int {
 // closeService implements t:close(SERVICE [, options]), which is luavs close.
 func closeService(L *lua.LState, t *test) int {
 	const what = "t:close"
-	o := control.Order{Do: control.DoClose, Service: object.ArgText(L, 2, what)}
+	o := request.Command{Do: request.DoClose, Service: object.ArgText(L, 2, what)}
 	f := args.Optional(L, 3, what)
 	o.Why = f.String("why", "")
 	if f.Has("duration") {
@@ -200,16 +200,16 @@ func closeService(L *lua.LState, t *test) int {
 // reopenService implements t:reopen(SERVICE), which is luavs reopen.
 func reopenService(L *lua.LState, t *test) int {
 	const what = "t:reopen"
-	return t.order(L, what, control.Order{Do: control.DoReopen, Service: object.ArgText(L, 2, what)})
+	return t.order(L, what, request.Command{Do: request.DoReopen, Service: object.ArgText(L, 2, what)})
 }
 
 // removeServer implements s:remove(), which is luavs remove.
 func removeServer(L *lua.LState, s simulated) int {
-	return s.order(L, control.DoRemove, control.Order{Do: control.DoRemove, Server: s.name})
+	return s.order(L, request.DoRemove, request.Command{Do: request.DoRemove, Server: s.name})
 }
 
 func sendReport(L *lua.LState, s simulated) int {
-	r := control.Report{Server: s.name, Outcome: object.ArgText(L, 2, "reports")}
+	r := request.Report{Server: s.name, Outcome: object.ArgText(L, 2, "reports")}
 	f := args.Optional(L, 3, "reports")
 	r.Text, r.Weight, r.Check = f.String("text", ""), f.String("weight", ""), f.String("check", "")
 	f.Raise()

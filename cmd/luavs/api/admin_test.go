@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 )
 
@@ -56,10 +56,10 @@ func TestStatus(t *testing.T) {
 
 func TestErrorsOfStatusAndReload(t *testing.T) {
 	c := serve(t, &Server{
-		Status: func(context.Context) (status.Status, error) { return status.Status{}, control.ErrStopped },
+		Status: func(context.Context) (status.Status, error) { return status.Status{}, request.ErrStopped },
 		Reload: func(context.Context) error { return errors.New("web.lua:7: unknown field") },
 	})
-	if _, err := c.Status(t.Context()); err == nil || !strings.Contains(err.Error(), control.ErrStopped.Error()) {
+	if _, err := c.Status(t.Context()); err == nil || !strings.Contains(err.Error(), request.ErrStopped.Error()) {
 		t.Errorf("Status: got %v", err)
 	}
 	if err := c.Reload(t.Context()); err == nil || err.Error() != "web.lua:7: unknown field" {

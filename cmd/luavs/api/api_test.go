@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
@@ -70,9 +70,9 @@ func newAPIBed(t *testing.T) *apiBed {
 		Status:  func(context.Context) (status.Status, error) { return all, nil },
 		Metrics: func(context.Context) ([]metrics.Family, error) { return namesAsMetric(status.StreamOf(all)) },
 		Reload:  func(context.Context) error { return change(nil) },
-		RunJob:  func(context.Context, control.JobRequest) (status.JobRun, error) { return status.JobRun{}, change(nil) },
-		Report:  func(_ context.Context, r control.Report) ([]string, error) { return nil, change(r.Within) },
-		Order:   func(_ context.Context, o control.Order) ([]control.Ordered, error) { return nil, change(o.Within) },
+		RunJob:  func(context.Context, request.Job) (status.JobRun, error) { return status.JobRun{}, change(nil) },
+		Report:  func(_ context.Context, r request.Report) ([]string, error) { return nil, change(r.Within) },
+		Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) { return nil, change(cmd.Within) },
 	}
 	b.handler = s.apiHandler()
 	return b

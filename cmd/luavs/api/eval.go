@@ -6,13 +6,13 @@ import (
 	"io"
 	"net/http"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 // An evalReply is one line of the body of POST /v1/eval. The last has the result, and each one before it has Print.
 type evalReply struct {
 	Print *string `json:"print,omitempty"`
-	control.EvalResult
+	request.EvalResult
 }
 
 // completeReply is the body of POST /v1/eval/complete.
@@ -22,7 +22,7 @@ type completeReply struct {
 
 // eval answers POST /v1/eval. The code runs until it ends, or the client disconnects.
 func (s *Server) eval(w http.ResponseWriter, r *http.Request) {
-	postHandler("eval", func(ctx context.Context, request control.EvalRequest) (evalReply, error) {
+	postHandler("eval", func(ctx context.Context, request request.Eval) (evalReply, error) {
 		request.By = peerName(ctx)
 		suspendDeadlines(w)
 		defer limitWrite(w)
@@ -35,13 +35,13 @@ func (s *Server) eval(w http.ResponseWriter, r *http.Request) {
 	})(w, r)
 }
 
-func (s *Server) complete(ctx context.Context, request control.EvalRequest) (completeReply, error) {
+func (s *Server) complete(ctx context.Context, request request.Eval) (completeReply, error) {
 	names, err := s.Complete(ctx, request)
 	return completeReply{names}, err
 }
 
 // Eval makes the daemon run code in a policy, and passes on each line that it prints. If ctx ends, so does the code.
-func (c *Client) Eval(ctx context.Context, r control.EvalRequest, print func(line string)) (result control.EvalResult, err error) {
+func (c *Client) Eval(ctx context.Context, r request.Eval, print func(line string)) (result request.EvalResult, err error) {
 	request, err := json.Marshal(r)
 	if err != nil {
 		return result, err
@@ -63,7 +63,7 @@ func (c *Client) Eval(ctx context.Context, r control.EvalRequest, print func(lin
 }
 
 // Complete returns the names that can finish a path such as "services.we" in a policy.
-func (c *Client) Complete(ctx context.Context, r control.EvalRequest) ([]string, error) {
+func (c *Client) Complete(ctx context.Context, r request.Eval) ([]string, error) {
 	var reply completeReply
 	err := c.exchange(ctx, http.MethodPost, "/v1/eval/complete", r, &reply)
 	return reply.Names, err

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"testing"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 	"luavs/internal/metrics"
 )
@@ -25,8 +25,8 @@ func TestAGroupMaySendOnlyTheRequestsOfItsPart(t *testing.T) {
 		Status:  func(context.Context) (status.Status, error) { return status.Status{}, nil },
 		Metrics: func(context.Context) ([]metrics.Family, error) { return nil, nil },
 		Reload:  func(context.Context) error { return nil },
-		Report:  func(context.Context, control.Report) ([]string, error) { return nil, nil },
-		Order:   func(context.Context, control.Order) ([]control.Ordered, error) { return nil, nil },
+		Report:  func(context.Context, request.Report) ([]string, error) { return nil, nil },
+		Command: func(context.Context, request.Command) ([]request.Result, error) { return nil, nil },
 	}
 	for part, allowed := range map[Part][]string{StatusPart: {"/v1/status", "/metrics"}, ReportPart: {"/v1/report"}} {
 		l, err := ListenGroup(admin, part, group.Name)

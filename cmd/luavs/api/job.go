@@ -5,14 +5,14 @@ import (
 	"net/http"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
 // runJob answers POST /v1/jobs/run. Only the job's own timeout limits the wait for its result.
 func (s *Server) runJob(w http.ResponseWriter, r *http.Request) {
-	postHandler("job", func(ctx context.Context, request control.JobRequest) (status.JobRun, error) {
+	postHandler("job", func(ctx context.Context, request request.Job) (status.JobRun, error) {
 		request.By = peerName(ctx)
 		suspendDeadlines(w)
 		defer limitWrite(w)
@@ -32,13 +32,13 @@ func limitWrite(w http.ResponseWriter) {
 	http.NewResponseController(w).SetWriteDeadline(time.Now().Add(requestTimeout))
 }
 
-func (s *Server) cancelWork(ctx context.Context, request control.JobRequest) (model.Work, error) {
+func (s *Server) cancelWork(ctx context.Context, request request.Job) (model.Work, error) {
 	request.By = peerName(ctx)
 	return s.CancelWork(ctx, request)
 }
 
 // CancelWork makes the daemon end a run of a job or other work, and returns that as it was.
-func (c *Client) CancelWork(ctx context.Context, r control.JobRequest) (w model.Work, err error) {
+func (c *Client) CancelWork(ctx context.Context, r request.Job) (w model.Work, err error) {
 	err = c.exchange(ctx, http.MethodPost, "/v1/jobs/cancel", r, &w)
 	return w, err
 }
@@ -62,7 +62,7 @@ func (c *Client) DismissWarnings(ctx context.Context, policy string) (dismissed 
 func (c *Client) withoutTimeout() *Client { return &Client{path: c.path, remote: c.remote} }
 
 // RunJob makes the daemon run a job now, and waits for the result until ctx ends.
-func (c *Client) RunJob(ctx context.Context, r control.JobRequest) (run status.JobRun, err error) {
+func (c *Client) RunJob(ctx context.Context, r request.Job) (run status.JobRun, err error) {
 	err = c.withoutTimeout().exchange(ctx, http.MethodPost, "/v1/jobs/run", r, &run)
 	return run, err
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/textfmt"
 )
 
@@ -74,8 +74,8 @@ func (k Key) permitRoute(r Route) error {
 		return k.forbid("opens only the dashboard; create one for the API with luavs key create")
 	case r.Needs == SocketOnly:
 		return k.forbid("may not use %s: no key may reload, run a job or manage keys; use the admin socket on the director", r.Path)
-	case r.Path == orderPath && k.Networks != nil:
-		return nil // permitOrder decides
+	case r.Path == commandPath && k.Networks != nil:
+		return nil // permitCommand decides
 	}
 	return k.permitRole(r.Needs)
 }
@@ -87,28 +87,28 @@ func (k Key) permitRole(needed Role) error {
 	return nil
 }
 
-// permitOrder returns an error unless the key may give an order. The engine keeps it within the key's services.
-func (k Key) permitOrder(o control.Order) error {
+// permitCommand returns an error unless the key may give a command. The engine keeps it within the key's services.
+func (k Key) permitCommand(cmd request.Command) error {
 	switch {
-	case o.Do == control.DoAdd, o.Do == control.DoRemove:
-		return k.permitAddress(o)
-	case o.Do == control.DoYield && k.Services != nil:
+	case cmd.Do == request.DoAdd, cmd.Do == request.DoRemove:
+		return k.permitAddress(cmd)
+	case cmd.Do == request.DoYield && k.Services != nil:
 		return k.forbid("is limited to some virtual servers, and a yield affects the whole director")
 	}
 	return k.permitRole(RoleOperate)
 }
 
-// permitAddress returns an error unless an order names one address, in the key's networks.
-func (k Key) permitAddress(o control.Order) error {
+// permitAddress returns an error unless a command names one address, in the key's networks.
+func (k Key) permitAddress(cmd request.Command) error {
 	if k.Networks == nil {
 		return k.forbid("may not add or remove servers; create one with --add NETWORK")
 	}
-	ip, _ := netip.ParseAddr(o.Server)
-	if withPort, err := netip.ParseAddrPort(o.Server); err == nil {
+	ip, _ := netip.ParseAddr(cmd.Server)
+	if withPort, err := netip.ParseAddrPort(cmd.Server); err == nil {
 		ip = withPort.Addr()
 	}
 	inside := slices.ContainsFunc(*k.Networks, func(n netip.Prefix) bool { return n.Contains(ip.Unmap()) })
-	if !inside || o.Servers != nil || o.Tags != nil {
+	if !inside || cmd.Servers != nil || cmd.Tags != nil {
 		return k.forbid("may add or remove only one server at a time, by its address in %s", k.networksText())
 	}
 	return nil

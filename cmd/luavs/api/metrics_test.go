@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/metrics"
 )
 
@@ -26,8 +26,8 @@ func TestMetrics(t *testing.T) {
 	if err != nil || string(text) != "# TYPE x gauge\nx 1\n" {
 		t.Errorf("got %q, %v", text, err)
 	}
-	c = serve(t, &Server{Metrics: func(context.Context) ([]metrics.Family, error) { return nil, control.ErrStopped }})
-	if _, err := c.Metrics(t.Context()); err == nil || !strings.Contains(err.Error(), control.ErrStopped.Error()) {
+	c = serve(t, &Server{Metrics: func(context.Context) ([]metrics.Family, error) { return nil, request.ErrStopped }})
+	if _, err := c.Metrics(t.Context()); err == nil || !strings.Contains(err.Error(), request.ErrStopped.Error()) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
@@ -28,15 +28,15 @@ var jsonBodies = map[string]struct{ request, reply any }{
 	"GET /v1/journal":        {nil, history.Found{}},
 	"GET /metrics":           {nil, nil},
 	"GET /debug/pprof/":      {nil, nil},
-	"POST /v1/report":        {control.Report{}, reportReply{}},
-	"POST /v1/order":         {control.Order{}, OrderReply{}},
+	"POST /v1/report":        {request.Report{}, reportReply{}},
+	"POST /v1/order":         {request.Command{}, CommandReply{}},
 	"POST /v1/reload":        {nil, reloadReply{}},
-	"POST /v1/jobs/run":      {control.JobRequest{}, status.JobRun{}},
-	"POST /v1/jobs/cancel":   {control.JobRequest{}, model.Work{}},
+	"POST /v1/jobs/run":      {request.Job{}, status.JobRun{}},
+	"POST /v1/jobs/cancel":   {request.Job{}, model.Work{}},
 	"POST /v1/jobs/dismiss":  {dismissal{}, []string{}},
-	"POST /v1/jobs/pause":    {control.PauseRequest{}, PauseReply{}},
-	"POST /v1/eval":          {control.EvalRequest{}, evalReply{}},
-	"POST /v1/eval/complete": {control.EvalRequest{}, completeReply{}},
+	"POST /v1/jobs/pause":    {request.Pause{}, PauseReply{}},
+	"POST /v1/eval":          {request.Eval{}, evalReply{}},
+	"POST /v1/eval/complete": {request.Eval{}, completeReply{}},
 	"POST /v1/keys":          {KeyRequest{}, KeyReply{}},
 
 	"POST /v1/notifiers/tested": {testedRequest{}, testedRequest{}},

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 )
 
@@ -19,13 +19,13 @@ type PauseReply struct {
 	Warning string `json:"warning,omitempty"`
 }
 
-func (s *Server) pause(ctx context.Context, request control.PauseRequest) (PauseReply, error) {
+func (s *Server) pause(ctx context.Context, request request.Pause) (PauseReply, error) {
 	request.By = peerName(ctx)
 	return s.Pause(ctx, request)
 }
 
 // Pause makes the daemon pause or resume jobs, remedies, windows or notifiers.
-func (c *Client) Pause(ctx context.Context, r control.PauseRequest) (reply PauseReply, err error) {
+func (c *Client) Pause(ctx context.Context, r request.Pause) (reply PauseReply, err error) {
 	err = c.exchange(ctx, http.MethodPost, pausePath, r, &reply)
 	return reply, err
 }

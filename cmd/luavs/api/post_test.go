@@ -15,19 +15,19 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
-func TestOrder(t *testing.T) {
-	want := control.Order{Do: "drain", Server: "192.168.0.1:80", Service: "web", Why: "disks", Deadline: "5m"}
-	ordered := []control.Ordered{{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: model.StateDraining, Active: 7, Until: time.Unix(1000, 0).UTC()}}
-	var got control.Order
-	c := serve(t, &Server{Order: func(_ context.Context, o control.Order) ([]control.Ordered, error) {
-		got = o
-		return ordered, nil
+func TestCommand(t *testing.T) {
+	want := request.Command{Do: "drain", Server: "192.168.0.1:80", Service: "web", Why: "disks", Deadline: "5m"}
+	results := []request.Result{{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: model.StateDraining, Active: 7, Until: time.Unix(1000, 0).UTC()}}
+	var got request.Command
+	c := serve(t, &Server{Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+		got = cmd
+		return results, nil
 	}})
-	servers, err := c.Order(t.Context(), want)
+	servers, err := c.Command(t.Context(), want)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,16 +37,16 @@ func TestOrder(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("request (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff(ordered, servers); diff != "" {
+	if diff := cmp.Diff(results, servers); diff != "" {
 		t.Errorf("reply (-want +got):\n%s", diff)
 	}
 }
 
 func TestReport(t *testing.T) {
-	want := control.Report{Server: "192.168.0.1:80", Service: "web", Check: "disk", Outcome: "pass", Weight: "50%", Text: "all well"}
+	want := request.Report{Server: "192.168.0.1:80", Service: "web", Check: "disk", Outcome: "pass", Weight: "50%", Text: "all well"}
 	names := []string{"tcp 10.0.0.1:80 192.168.0.1:80 disk"}
-	var got control.Report
-	c := serve(t, &Server{Report: func(_ context.Context, r control.Report) ([]string, error) {
+	var got request.Report
+	c := serve(t, &Server{Report: func(_ context.Context, r request.Report) ([]string, error) {
 		got = r
 		return names, nil
 	}})
@@ -62,21 +62,21 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// failing returns a server whose handlers of orders and reports fail with err.
+// failing returns a server whose handlers of commands and reports fail with err.
 func failing(err error) *Server {
 	return &Server{
-		Order:  func(context.Context, control.Order) ([]control.Ordered, error) { return nil, err },
-		Report: func(context.Context, control.Report) ([]string, error) { return nil, err },
+		Command: func(context.Context, request.Command) ([]request.Result, error) { return nil, err },
+		Report:  func(context.Context, request.Report) ([]string, error) { return nil, err },
 	}
 }
 
-func TestErrorsOfOrdersAndReports(t *testing.T) {
-	for want, reason := range map[string]error{"no server": errors.New("no server"), control.ErrStopped.Error() + " (503": control.ErrStopped} {
+func TestErrorsOfCommandsAndReports(t *testing.T) {
+	for want, reason := range map[string]error{"no server": errors.New("no server"), request.ErrStopped.Error() + " (503": request.ErrStopped} {
 		c := serve(t, failing(reason))
-		if _, err := c.Order(t.Context(), control.Order{}); err == nil || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("order: got %v, want %s", err, want)
+		if _, err := c.Command(t.Context(), request.Command{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("command: got %v, want %s", err, want)
 		}
-		if _, err := c.Report(t.Context(), control.Report{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := c.Report(t.Context(), request.Report{}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("report: got %v, want %s", err, want)
 		}
 	}
@@ -110,7 +110,7 @@ func TestAConnectionThatClosesIsExplained(t *testing.T) {
 		io.Copy(io.Discard, r.Body)
 		panic(http.ErrAbortHandler)
 	}))
-	_, err = NewClient(path).RunJob(t.Context(), control.JobRequest{Name: "nightly"})
+	_, err = NewClient(path).RunJob(t.Context(), request.Job{Name: "nightly"})
 	if err == nil || !strings.Contains(err.Error(), "closed the connection without a result") {
 		t.Errorf("got %v, want an explanation", err)
 	}

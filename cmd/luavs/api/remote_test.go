@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 func TestRemoteClientSendsNoKeyInClearText(t *testing.T) {
@@ -39,7 +39,7 @@ func TestRemoteClientRetriesAfterItsRateAndFollowsNoRedirect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = client.Order(t.Context(), control.Order{Server: "web1"})
+	_, err = client.Command(t.Context(), request.Command{Server: "web1"})
 	if err == nil || !strings.Contains(err.Error(), "307") || requests.Load() != 2 {
 		t.Errorf("after %d requests: %v", requests.Load(), err)
 	}

@@ -7,49 +7,52 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/pool/override"
 )
 
-// mayNamePauses reports whether an order is a resume without any option that makes sense only for servers.
-func mayNamePauses(o control.Order) bool {
-	plain := control.Order{Do: control.DoResume, Server: o.Server, Servers: o.Servers, All: o.All, Repeat: o.Repeat, Why: o.Why, By: o.By}
-	return o == plain
+// mayNamePauses reports whether a command is a resume without any option that makes sense only for servers.
+func mayNamePauses(cmd request.Command) bool {
+	plain := request.Command{
+		Do: request.DoResume, Server: cmd.Server, Servers: cmd.Servers, All: cmd.All,
+		Repeat: cmd.Repeat, Why: cmd.Why, By: cmd.By,
+	}
+	return cmd == plain
 }
 
 // resume carries out a resume whose names can also stand for pauses. If one name is wrong, nothing changes.
 //
 // Servers come first, because a window that starts again would keep them from being resumed.
-func (s *Server) resume(ctx context.Context, o control.Order) (reply OrderReply, err error) {
-	paused, others, err := s.resolve(ctx, o)
+func (s *Server) resume(ctx context.Context, cmd request.Command) (reply CommandReply, err error) {
+	paused, others, err := s.resolve(ctx, cmd)
 	if err != nil {
 		return reply, err
 	}
 	if len(paused) == 0 {
-		reply, err = s.submit(ctx, o)
+		reply, err = s.submit(ctx, cmd)
 		return reply, mentionPauses(err)
 	}
 
 	if len(others) > 0 {
-		o.Server, o.Servers = "", &others
-		reply, err = s.submit(ctx, o)
+		cmd.Server, cmd.Servers = "", &others
+		reply, err = s.submit(ctx, cmd)
 		if err != nil {
 			return reply, mentionStillPaused(mentionPauses(err), paused)
 		}
 	}
-	ended, err := s.Pause(ctx, control.PauseRequest{Names: paused, Resume: true, Why: o.Why, By: o.By})
+	ended, err := s.Pause(ctx, request.Pause{Names: paused, Resume: true, Why: cmd.Why, By: cmd.By})
 	reply.Pauses, reply.Warning = ended.Pauses, ended.Warning
 	return reply, err
 }
 
 // resolve divides the names of a resume into those that stand for pauses, and all others.
-func (s *Server) resolve(ctx context.Context, o control.Order) (paused, others []string, err error) {
-	meant, err := s.Pause(ctx, control.PauseRequest{Resolve: &o})
+func (s *Server) resolve(ctx context.Context, cmd request.Command) (paused, others []string, err error) {
+	meant, err := s.Pause(ctx, request.Pause{Resolve: &cmd})
 	for _, p := range meant.Pauses {
 		paused = append(paused, p.Name)
 	}
 
-	all := override.Names(o.Server, o.Servers)
+	all := override.Names(cmd.Server, cmd.Servers)
 	others = slices.DeleteFunc(all, func(name string) bool { return slices.Contains(paused, name) })
 	return paused, others, err
 }

@@ -18,7 +18,7 @@ const (
 	SocketOnly Role = "socket"
 )
 
-const orderPath = "/v1/order"
+const commandPath = "/v1/order"
 
 // A Route is a kind of request.
 type Route struct {
@@ -36,7 +36,7 @@ func Routes() []Route {
 		{http.MethodGet, "/v1/journal", RoleRead, func(s *Server) http.Handler { return http.HandlerFunc(s.journal) }},
 		{http.MethodGet, "/metrics", RoleRead, func(s *Server) http.Handler { return s.metrics() }},
 		{http.MethodPost, "/v1/report", RoleReport, func(s *Server) http.Handler { return inTime(postHandler("report", s.report)) }},
-		{http.MethodPost, orderPath, RoleOperate, func(s *Server) http.Handler { return inTime(postHandler("order", s.order)) }},
+		{http.MethodPost, commandPath, RoleOperate, func(s *Server) http.Handler { return inTime(postHandler("order", s.command)) }},
 		{http.MethodPost, "/v1/reload", SocketOnly, func(s *Server) http.Handler { return inTime(s.reload) }},
 		{http.MethodPost, "/v1/jobs/run", SocketOnly, func(s *Server) http.Handler { return http.HandlerFunc(s.runJob) }},
 		{http.MethodPost, "/v1/jobs/cancel", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("job", s.cancelWork)) }},

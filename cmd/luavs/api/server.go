@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
@@ -42,10 +42,10 @@ type Server struct {
 	Postponed func(context.Context) ([]string, error)
 
 	// Report passes a report to its checks, and returns their names.
-	Report func(context.Context, control.Report) ([]string, error)
+	Report func(context.Context, request.Report) ([]string, error)
 
-	// Order drains or resumes servers, or puts them in maintenance, and returns them.
-	Order func(context.Context, control.Order) ([]control.Ordered, error)
+	// Command drains or resumes servers, or puts them in maintenance, and returns them.
+	Command func(context.Context, request.Command) ([]request.Result, error)
 
 	// Unsaved returns a warning if a restart would undo the commands that were given so far. It may be nil.
 	Unsaved func() string
@@ -54,13 +54,13 @@ type Server struct {
 	Stream func(context.Context) (status.Stream, error)
 
 	// RunJob runs a job now, and waits for its result.
-	RunJob func(context.Context, control.JobRequest) (status.JobRun, error)
+	RunJob func(context.Context, request.Job) (status.JobRun, error)
 
 	// CancelWork ends a run of a job, or other work of a policy.
-	CancelWork func(context.Context, control.JobRequest) (model.Work, error)
+	CancelWork func(context.Context, request.Job) (model.Work, error)
 
-	// Pause pauses or resumes jobs, remedies, windows or notifiers. If it is nil, an order never ends a pause.
-	Pause func(context.Context, control.PauseRequest) (PauseReply, error)
+	// Pause pauses or resumes jobs, remedies, windows or notifiers. If it is nil, a command never ends a pause.
+	Pause func(context.Context, request.Pause) (PauseReply, error)
 
 	// DismissWarnings ends the warnings about unfinished work and failed handlers.
 	DismissWarnings func(ctx context.Context, policy string) ([]string, error)
@@ -69,8 +69,8 @@ type Server struct {
 	NoteNotifierTest func(ctx context.Context, id string) error
 
 	// Eval runs code in a policy, and passes on what it prints. Complete returns the names that can finish such code.
-	Eval     func(ctx context.Context, r control.EvalRequest, print func(line string)) (control.EvalResult, error)
-	Complete func(context.Context, control.EvalRequest) ([]string, error)
+	Eval     func(ctx context.Context, r request.Eval, print func(line string)) (request.EvalResult, error)
+	Complete func(context.Context, request.Eval) ([]string, error)
 
 	// Profiles serves the paths below /debug/pprof/. It may be nil.
 	Profiles http.Handler
@@ -124,16 +124,16 @@ func postHandler[Request, Reply any](
 	requestName string, do func(context.Context, Request) (Reply, error),
 ) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		var request Request
+		var asked Request
 		body := json.NewDecoder(r.Body)
 		body.DisallowUnknownFields()
-		if err := body.Decode(&request); err != nil {
+		if err := body.Decode(&asked); err != nil {
 			http.Error(w, requestName+": "+err.Error(), http.StatusBadRequest)
 			return
 		}
-		reply, err := do(r.Context(), request)
+		reply, err := do(r.Context(), asked)
 		switch {
-		case errors.Is(err, control.ErrStopped), errors.Is(err, errUnsavedRevocation), errors.Is(err, errUnsavedKey):
+		case errors.Is(err, request.ErrStopped), errors.Is(err, errUnsavedRevocation), errors.Is(err, errUnsavedKey):
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		case errors.Is(err, model.ErrKeep):
 			http.Error(w, err.Error(), http.StatusConflict)

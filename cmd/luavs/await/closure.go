@@ -5,20 +5,17 @@ import (
 	"slices"
 
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
 )
 
-// AllServers is the address under which the result of close and reopen describes a whole virtual server.
-const AllServers = "*"
-
 var errServiceGone = errors.New("the virtual server was removed from the policy")
 
-// AddWholeService is the [Completion] for close and reopen. It adds an entry for [AllServers].
-func (r Reading) AddWholeService(service *status.ServiceStatus, _ []control.Ordered, inCluster bool) {
-	whole := status.ServerStatus{Name: service.Name, Addr: AllServers, ClusterDrain: service.ClusterDrain}
+// AddWholeService is the [Completion] for close and reopen. It adds an entry for [request.AllServers].
+func (r Reading) AddWholeService(service *status.ServiceStatus, _ []request.Result, inCluster bool) {
+	whole := status.ServerStatus{Name: service.Name, Addr: request.AllServers, ClusterDrain: service.ClusterDrain}
 	all := Server{ServerStatus: &whole, Service: service, InCluster: inCluster}
 	r[all.Key()] = all
 }

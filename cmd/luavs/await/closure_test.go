@@ -3,6 +3,7 @@ package await
 import (
 	"testing"
 
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/status"
@@ -23,7 +24,7 @@ func TestAVirtualServerWithoutRealServersIsReopenedOnceItServes(t *testing.T) {
 		reading := Reading{}
 		reading.AddWholeService(&c.service, nil, false)
 
-		pending, err := Reopened(reading[Key{Addr: AllServers}])
+		pending, err := Reopened(reading[Key{Addr: request.AllServers}])
 
 		if err != nil || (pending != "") != c.isPending {
 			t.Errorf("%s: got %q, %v", name, pending, err)
@@ -47,7 +48,7 @@ func TestWhatAClosureWaitsForOnAllDirectors(t *testing.T) {
 		reading := Reading{}
 		reading.AddWholeService(&status.ServiceStatus{Closure: &model.Closure{}, ClusterDrain: tt.progress}, nil, tt.inCluster)
 
-		got := resultText(ClosedEverywhere(reading[Key{Addr: AllServers}]))
+		got := resultText(ClosedEverywhere(reading[Key{Addr: request.AllServers}]))
 
 		if got != tt.want {
 			t.Errorf("%+v: got %q, want %q", tt.progress, got, tt.want)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -13,16 +13,16 @@ import (
 type Key struct{ Service, Addr string }
 
 func (k Key) String() string {
-	if k.Addr == AllServers {
+	if k.Addr == request.AllServers {
 		return k.Service
 	}
 	return k.Addr + " in " + k.Service
 }
 
-// KeysOf returns the keys of the servers that an order has changed.
-func KeysOf(changed []control.Ordered) (keys []Key) {
-	for _, o := range changed {
-		keys = append(keys, Key{o.Service, o.Server})
+// KeysOf returns the keys of the servers that a command has changed.
+func KeysOf(changed []request.Result) (keys []Key) {
+	for _, result := range changed {
+		keys = append(keys, Key{result.Service, result.Server})
 	}
 	return keys
 }
@@ -66,20 +66,20 @@ func (r Reading) add(service *status.ServiceStatus, inCluster bool) {
 }
 
 // A Completion adds to a reading what became of the changed servers that a service no longer lists.
-type Completion func(r Reading, service *status.ServiceStatus, changed []control.Ordered, inCluster bool)
+type Completion func(r Reading, service *status.ServiceStatus, changed []request.Result, inCluster bool)
 
 // AddRemoved is the [Completion] for a drain. A removed server disappears from the status when it leaves the IPVS
-// table, so one that an order has changed counts as drained from then on.
-func (r Reading) AddRemoved(service *status.ServiceStatus, changed []control.Ordered, inCluster bool) {
+// table, so one that a command has changed counts as drained from then on.
+func (r Reading) AddRemoved(service *status.ServiceStatus, changed []request.Result, inCluster bool) {
 	for i, srv := range service.Removed {
 		r[Key{service.Service, srv.Addr}] = Server{ServerStatus: &service.Removed[i], Service: service, InCluster: inCluster}
 	}
-	for _, o := range changed {
-		key := Key{o.Service, o.Server}
-		hasDisappeared := o.Removed && o.Service == service.Service && !r[key].IsListed()
-		isItsDrain := func(d status.DrainStatus) bool { return d.Addr == o.Server }
+	for _, result := range changed {
+		key := Key{result.Service, result.Server}
+		hasDisappeared := result.Removed && result.Service == service.Service && !r[key].IsListed()
+		isItsDrain := func(d status.DrainStatus) bool { return d.Addr == result.Server }
 		if hasDisappeared && !slices.ContainsFunc(service.Draining, isItsDrain) {
-			left := status.ServerStatus{Name: o.Name, Addr: o.Server, Removed: true, AdminState: &model.AdminState{Out: time.Now()}}
+			left := status.ServerStatus{Name: result.Name, Addr: result.Server, Removed: true, AdminState: &model.AdminState{Out: time.Now()}}
 			r[key] = Server{ServerStatus: &left, Service: service, InCluster: inCluster}
 		}
 	}

@@ -3,7 +3,7 @@ package await
 import (
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 )
 
@@ -15,14 +15,14 @@ const maxAbsence = time.Hour
 // its name. Without one, it may still return if it has a source, because registries drop servers that restart.
 func FollowResumed(hasTimeout bool) Completion {
 	missingSince := map[Key]time.Time{}
-	return func(r Reading, service *status.ServiceStatus, changed []control.Ordered, _ bool) {
-		for _, o := range changed {
-			if o.Service != service.Service {
+	return func(r Reading, service *status.ServiceStatus, changed []request.Result, _ bool) {
+		for _, result := range changed {
+			if result.Service != service.Service {
 				continue
 			}
-			key := Key{o.Service, o.Server}
+			key := Key{result.Service, result.Server}
 			if !r[key].IsListed() {
-				r[key] = r.onlyServerNamed(service, o.Name)
+				r[key] = r.onlyServerNamed(service, result.Name)
 			}
 			if r[key].IsListed() {
 				delete(missingSince, key)

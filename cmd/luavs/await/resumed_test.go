@@ -6,14 +6,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
 func TestAResumeWaitsOnlyForAServerThatMayReturn(t *testing.T) {
 	const oldAddr, newAddr, otherAddr = "192.168.0.4:80", "192.168.0.14:80", "192.168.0.15:80"
-	changed := []control.Ordered{{Service: service, Server: oldAddr, Name: "web4"}}
+	changed := []request.Result{{Service: service, Server: oldAddr, Name: "web4"}}
 	for name, test := range map[string]struct {
 		returnsAs                   []string
 		after, takes                time.Duration

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -116,7 +116,7 @@ func TestTheDrainOfARemovedServerEndsWhenItDisappears(t *testing.T) {
 		"gone":     {},
 	} {
 		reading := Reading{}
-		reading.AddRemoved(&tt.service, []control.Ordered{{Server: addr, Removed: true}}, false)
+		reading.AddRemoved(&tt.service, []request.Result{{Server: addr, Removed: true}}, false)
 
 		pending, err := Removed(reading[Key{Addr: addr}])
 

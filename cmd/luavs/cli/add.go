@@ -3,18 +3,18 @@ package cli
 import (
 	"strconv"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 func addCommand() command {
-	o := newOrder(control.DoAdd)
-	o.order.Weight = new(1)
+	o := newCommandOptions(request.DoAdd)
+	o.command.Weight = new(1)
 	setWeight := func(text string) error {
 		weight, err := strconv.ParseInt(text, 10, 0) // A leading zero does not mean octal.
 		if err != nil {
 			weight, err = strconv.ParseInt(text, 0, 0) // Released versions accept forms such as 0x10.
 		}
-		*o.order.Weight = int(weight)
+		*o.command.Weight = int(weight)
 		return err
 	}
 	return command{
@@ -24,7 +24,7 @@ func addCommand() command {
 		example:  "luavs add 192.168.0.4:80 --service web --name web4",
 		flags: o.flags(
 			funcFlag("weight", "`WEIGHT` of the server (default: 1)", setWeight),
-			optionalStringFlag("name", &o.order.Name, "`NAME` of the server"),
+			optionalStringFlag("name", &o.command.Name, "`NAME` of the server"),
 		),
 		run: func(args []string, env Env) error {
 			_, err := o.send(args[0], env, describeState)

@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 func TestTheWeightOfAnAddedServerIsNotOctal(t *testing.T) {
 	weights := make(chan int, 1)
-	socket := serveAdmin(t, &api.Server{Order: func(_ context.Context, o control.Order) ([]control.Ordered, error) {
-		weights <- *o.Weight
+	socket := serveAdmin(t, &api.Server{Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+		weights <- *cmd.Weight
 		return nil, nil
 	}})
 	for flag, want := range map[string]int{"": 1, "--weight 0": 0, "--weight 010": 10, "--weight 0x10": 16} {

@@ -7,11 +7,11 @@ import (
 
 	"luavs/cmd/luavs/await"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 func closeCommand() command {
-	o := newMarkOptions(control.DoClose)
+	o := newMarkOptions(request.DoClose)
 	return command{
 		name:     "close",
 		operands: someServices,
@@ -20,22 +20,22 @@ func closeCommand() command {
 		flags: o.wholeServiceFlags(
 			o.forFlag("reopen after this `DURATION` (default: page after an hour)"),
 			o.deadlineFlag(),
-			keepFlag(&o.order.Keep, "override the policy's keep with this `AMOUNT`, which must be 0"),
+			keepFlag(&o.command.Keep, "override the policy's keep with this `AMOUNT`, which must be 0"),
 			boolFlag("wait", &o.wait, "wait until the real servers have left the IPVS table"),
 			o.waitClusterFlag(),
 			o.timeoutFlag(),
 		),
 		run: func(args []string, env Env) error {
 			if o.waitCluster {
-				return o.orderWholeService(args, env, await.ClosedEverywhere, "has no real server left on any director in")
+				return o.sendForServices(args, env, await.ClosedEverywhere, "has no real server left on any director in")
 			}
-			return o.orderWholeService(args, env, await.Closed, "has no real server left in")
+			return o.sendForServices(args, env, await.Closed, "has no real server left in")
 		},
 	}
 }
 
 func reopenCommand() command {
-	o := newMarkOptions(control.DoReopen)
+	o := newMarkOptions(request.DoReopen)
 	return command{
 		name:     "reopen",
 		operands: someServices,
@@ -46,8 +46,8 @@ func reopenCommand() command {
 			o.timeoutFlag(),
 		),
 		run: func(args []string, env Env) error {
-			o.order.Repeat = o.waits()
-			return o.orderWholeService(args, env, await.Reopened, "serves its clients at")
+			o.command.Repeat = o.waits()
+			return o.sendForServices(args, env, await.Reopened, "serves its clients at")
 		},
 	}
 }
@@ -56,14 +56,14 @@ func reopenCommand() command {
 func (o *markOptions) wholeServiceFlags(others ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		listenFlag(&o.socket),
-		whyFlag(&o.order.Why),
+		whyFlag(&o.command.Why),
 		boolFlag("json", &o.asJSON, "print the result as JSON"),
 	}, others...)
 }
 
-// orderWholeService sends the order for the virtual servers with some names, and carries out --wait.
-func (o *markOptions) orderWholeService(names []string, env Env, goal await.Goal, done string) error {
-	o.order.Services = &names
+// sendForServices sends the command for the virtual servers with some names, and carries out --wait.
+func (o *markOptions) sendForServices(names []string, env Env, goal await.Goal, done string) error {
+	o.command.Services = &names
 	const noServer = ""
 	reply, err := o.send(noServer, env, describeWholeService)
 	if err != nil {
@@ -73,14 +73,14 @@ func (o *markOptions) orderWholeService(names []string, env Env, goal await.Goal
 }
 
 // describeWholeService describes a virtual server after close or reopen.
-func describeWholeService(o control.Ordered) string {
-	text := terminal.Line(o.Reason)
-	if o.Active == 0 {
-		return text + cutOffText(o)
+func describeWholeService(r request.Result) string {
+	text := terminal.Line(r.Reason)
+	if r.Active == 0 {
+		return text + cutOffText(r)
 	}
-	text += "; the real servers have " + count(int(o.Active), "active connection")
-	if !o.Until.IsZero() {
-		text += ", " + cutOff(o.Until, time.Now())
+	text += "; the real servers have " + count(int(r.Active), "active connection")
+	if !r.Until.IsZero() {
+		text += ", " + cutOff(r.Until, time.Now())
 	}
 	return text
 }

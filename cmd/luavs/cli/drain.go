@@ -4,12 +4,12 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/await"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
 func drainCommand() command {
-	o := newMarkOptions(control.DoDrain)
+	o := newMarkOptions(request.DoDrain)
 	return command{
 		name:     "drain",
 		operands: someServers,
@@ -25,10 +25,10 @@ func (o *markOptions) drainFlags() []cli.Flag {
 		o.allFlag(),
 		tagFlag(&o.tags),
 		o.ownerFlag("label the drain or maintenance with this `NAME`, so that luavs resume --owner ends only this one"),
-		keepFlag(&o.order.Keep, "refuse if fewer than this `AMOUNT` of healthy servers would stay in rotation, such as 2 or 50% (default: the keep setting in the policy)"),
+		keepFlag(&o.command.Keep, "refuse if fewer than this `AMOUNT` of healthy servers would stay in rotation, such as 2 or 50% (default: the keep setting in the policy)"),
 		o.forFlag("resume automatically after this `DURATION`, such as 2h"),
 		o.deadlineFlag(),
-		sessionsFlag(&o.order.Sessions),
+		sessionsFlag(&o.command.Sessions),
 		boolFlag("wait", &o.wait, "wait until the server is removed from the IPVS table"),
 		o.waitClusterFlag(),
 		o.timeoutFlag(),
@@ -40,14 +40,14 @@ func (o *markOptions) waitClusterFlag() cli.Flag {
 }
 
 func (o *markOptions) deadlineFlag() cli.Flag {
-	return stringFlag("deadline", &o.order.Deadline, "cut off the remaining connections after this `DURATION`, such as 5m")
+	return stringFlag("deadline", &o.command.Deadline, "cut off the remaining connections after this `DURATION`, such as 5m")
 }
 
 func sessionsFlag(sessions *bool) cli.Flag {
 	return boolFlag("sessions", sessions, "also wait for sticky clients, until their persistence expires or the deadline passes")
 }
 
-// keepFlag accepts the values of [control.Order.Keep].
+// keepFlag accepts the values of [request.Command.Keep].
 func keepFlag(keep *string, usage string) cli.Flag {
 	return funcFlag("keep", usage, func(text string) error {
 		*keep = text

@@ -16,7 +16,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/luaapi/lua/compile"
 )
 
@@ -104,7 +104,7 @@ func (e evaluator) interact(in *os.File, out io.Writer) error {
 }
 
 func (e evaluator) complete(ctx context.Context, path string) ([]string, error) {
-	return e.client.Complete(ctx, control.EvalRequest{Policy: e.policy, Code: path})
+	return e.client.Complete(ctx, request.Eval{Policy: e.policy, Code: path})
 }
 
 func (e evaluator) eval(ctx context.Context, code string) error {
@@ -115,7 +115,7 @@ func (e evaluator) eval(ctx context.Context, code string) error {
 	if e.asJSON {
 		printed = e.errs
 	}
-	result, err := e.client.Eval(ctx, control.EvalRequest{Policy: e.policy, Code: code}, func(line string) { fmt.Fprintln(printed, line) })
+	result, err := e.client.Eval(ctx, request.Eval{Policy: e.policy, Code: code}, func(line string) { fmt.Fprintln(printed, line) })
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return errors.New("cancelled")

@@ -1,9 +1,9 @@
 package cli
 
-import "luavs/engine/control"
+import "luavs/engine/control/request"
 
 func forceCommand() command {
-	o := newMarkOptions(control.DoForce)
+	o := newMarkOptions(request.DoForce)
 	return command{
 		name:     "force",
 		operands: someServers,

@@ -16,7 +16,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
@@ -80,8 +80,8 @@ func serveIncident(t *testing.T) (socket string) {
 	running.Go(func() { run(t.Context()) })
 
 	time.Sleep(3 * time.Minute)
-	order := control.Order{Do: control.DoMaintenance, Server: "images-cache-production-02", By: "root", Why: "bad disk"}
-	_, err = server.Order(t.Context(), order)
+	command := request.Command{Do: request.DoMaintenance, Server: "images-cache-production-02", By: "root", Why: "bad disk"}
+	_, err = server.Command(t.Context(), command)
 	if err != nil {
 		t.Fatal(err)
 	}

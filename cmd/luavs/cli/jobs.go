@@ -15,7 +15,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 	"luavs/engine/status/summary"
 	"luavs/internal/textfmt"
@@ -23,7 +23,7 @@ import (
 
 type jobsOptions struct {
 	socket     string
-	request    control.JobRequest
+	request    request.Job
 	runFlag    cli.Flag
 	cancelFlag cli.Flag
 	asJSON     bool
@@ -75,7 +75,8 @@ func (o *jobsOptions) run(_ []string, env Env) error {
 	if err != nil {
 		return err
 	}
-	all.Policies = slices.DeleteFunc(all.Policies, func(p status.PolicyStatus) bool { return !o.request.SelectsPolicy(p.Name) })
+	isOther := func(p status.PolicyStatus) bool { return !request.SelectsPolicy(o.request.Policy, p.Name) }
+	all.Policies = slices.DeleteFunc(all.Policies, isOther)
 	switch {
 	case len(all.Policies) == 0 && o.request.Policy != "":
 		return fmt.Errorf("jobs: there is no policy %q; luavs status lists them", o.request.Policy)

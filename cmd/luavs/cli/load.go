@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"luavs/engine/config"
-	"luavs/engine/control"
 	"luavs/internal/files/regularfile"
 	"luavs/luaapi/lua/compile"
 	"luavs/luaapi/policy"
@@ -47,7 +46,7 @@ func loadCopy(file, path string, o policy.Options) ([]*reload.Policy, error) {
 // reviewLoad adds the errors that only all policies together reveal to the error of their load, and prints the mistakes.
 func reviewLoad(policies []*reload.Policy, err error, env Env) error {
 	configs := configsOf(policies)
-	err = errors.Join(err, control.Conflicts(configs...), config.RequireOnce(configs...))
+	err = errors.Join(err, config.Conflicts(configs...), config.RequireOnce(configs...))
 	return printMistakes(err, env.Err)
 }
 

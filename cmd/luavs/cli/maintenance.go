@@ -1,9 +1,9 @@
 package cli
 
-import "luavs/engine/control"
+import "luavs/engine/control/request"
 
 func maintenanceCommand() command {
-	o := newMarkOptions(control.DoMaintenance)
+	o := newMarkOptions(request.DoMaintenance)
 	return command{
 		name:     "maintenance",
 		operands: someServers,

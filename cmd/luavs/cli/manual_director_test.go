@@ -22,7 +22,7 @@ import (
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
@@ -94,10 +94,10 @@ func (s *sampleSite) start(kernel *ipvs.Memory) {
 	s.admin = server
 
 	// The output must not depend on who runs the test.
-	give := server.Order
-	server.Order = func(ctx context.Context, order control.Order) ([]control.Ordered, error) {
-		order.By = "root"
-		return give(ctx, order)
+	give := server.Command
+	server.Command = func(ctx context.Context, command request.Command) ([]request.Result, error) {
+		command.By = "root"
+		return give(ctx, command)
 	}
 
 	var running sync.WaitGroup

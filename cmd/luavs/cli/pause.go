@@ -12,13 +12,13 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 )
 
 type pauseOptions struct {
 	socket  string
-	request control.PauseRequest
+	request request.Pause
 	lasts   time.Duration
 }
 

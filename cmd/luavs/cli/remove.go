@@ -1,9 +1,9 @@
 package cli
 
-import "luavs/engine/control"
+import "luavs/engine/control/request"
 
 func removeCommand() command {
-	o := newOrder(control.DoRemove)
+	o := newCommandOptions(request.DoRemove)
 	return command{
 		name:     "remove",
 		operands: oneServer,
@@ -11,8 +11,8 @@ func removeCommand() command {
 		example:  "luavs remove web4",
 		flags:    o.flags(o.allFlag()),
 		run: func(args []string, env Env) error {
-			_, err := o.send(args[0], env, func(s control.Ordered) string {
-				return orderedLabel(s) + ": removed" + cutOffText(s)
+			_, err := o.send(args[0], env, func(s request.Result) string {
+				return resultLabel(s) + ": removed" + cutOffText(s)
 			})
 			return err
 		},

@@ -8,12 +8,12 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 type reportOptions struct {
 	socket string
-	report control.Report
+	report request.Report
 }
 
 func reportCommand() command {

@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"luavs/cmd/luavs/await"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/history"
 	"luavs/engine/status/summary"
 )
 
 func resumeCommand() command {
-	o := newMarkOptions(control.DoResume)
+	o := newMarkOptions(request.DoResume)
 	return command{
 		name:     "resume",
 		operands: someServers,
@@ -31,7 +31,7 @@ func resumeCommand() command {
 }
 
 func (o *markOptions) resume(args []string, env Env) error {
-	o.order.Repeat = o.waits()
+	o.command.Repeat = o.waits()
 	reply, err := o.sendFor(args, env)
 	if err != nil {
 		return err
@@ -47,10 +47,10 @@ func (o *markOptions) resume(args []string, env Env) error {
 			return err
 		}
 		v, err := client.View(context.Background(), summary.Query{})
-		if _, isVIP := vrrp.Find(v.VIPs, o.order.Server); isVIP || err != nil { // the command has succeeded in any case
-			fmt.Fprintln(o.textOut(env), o.order.Server, "no longer yields")
+		if _, isVIP := vrrp.Find(v.VIPs, o.command.Server); isVIP || err != nil { // the command has succeeded in any case
+			fmt.Fprintln(o.textOut(env), o.command.Server, "no longer yields")
 		} else {
-			fmt.Fprintln(o.textOut(env), "the cluster no longer waits for", o.order.Server)
+			fmt.Fprintln(o.textOut(env), "the cluster no longer waits for", o.command.Server)
 		}
 		warnIfUnsaved(context.Background(), client, env.Err)
 	}

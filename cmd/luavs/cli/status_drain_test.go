@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -39,21 +39,21 @@ tcp 10.0.0.1:80 wrr "web", will be deleted once its connections have drained
 	}
 }
 
-func TestOrdered(t *testing.T) {
+func TestDescribeResult(t *testing.T) {
 	now := time.Unix(1000, 0)
-	o := control.Ordered{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: model.StateDraining, Active: 7}
-	for want, change := range map[string]func(*control.Ordered){
-		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections":                  func(*control.Ordered) {},
-		"web1 192.168.0.1:80 in tcp 10.0.0.1:80: draining, 1 active connection":              func(o *control.Ordered) { o.Name, o.Active = "web1", 1 },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 0 active connections":                  func(o *control.Ordered) { o.Active, o.Until = 0, now.Add(time.Minute) },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections, cut off in 1m0s": func(o *control.Ordered) { o.Until = now.Add(time.Minute) },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: maintenance, 7 active connections, cut off now":  func(o *control.Ordered) { o.State, o.Until = model.StateMaintenance, now },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: unknown, its checks have to pass first":          func(o *control.Ordered) { o.State = model.StateUnknown },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: down, refused":                                   func(o *control.Ordered) { o.State, o.Reason = model.StateDown, "refused\n" },
+	r := request.Result{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: model.StateDraining, Active: 7}
+	for want, change := range map[string]func(*request.Result){
+		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections":                  func(*request.Result) {},
+		"web1 192.168.0.1:80 in tcp 10.0.0.1:80: draining, 1 active connection":              func(o *request.Result) { o.Name, o.Active = "web1", 1 },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 0 active connections":                  func(o *request.Result) { o.Active, o.Until = 0, now.Add(time.Minute) },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections, cut off in 1m0s": func(o *request.Result) { o.Until = now.Add(time.Minute) },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: maintenance, 7 active connections, cut off now":  func(o *request.Result) { o.State, o.Until = model.StateMaintenance, now },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: unknown, its checks have to pass first":          func(o *request.Result) { o.State = model.StateUnknown },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: down, refused":                                   func(o *request.Result) { o.State, o.Reason = model.StateDown, "refused\n" },
 	} {
-		o := o
-		change(&o)
-		if got := ordered(o, now); got != want {
+		r := r
+		change(&r)
+		if got := describeResult(r, now); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
@@ -62,7 +62,7 @@ func TestOrdered(t *testing.T) {
 func TestTheReplySaysWhenADrainExpires(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	for lasts, want := range map[time.Duration]string{0: "", time.Hour: "; this drain lasts until 2026-05-01 13:00:00"} {
-		o := newMarkOptions(control.DoDrain)
+		o := newMarkOptions(request.DoDrain)
 		o.lasts = lasts
 
 		if got := o.expiryText(now); got != want {

@@ -8,7 +8,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/await"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status/summary"
 )
 
@@ -16,7 +16,7 @@ import (
 func (o *markOptions) waits() bool { return o.wait || o.waitCluster || o.timeout > 0 }
 
 // waitForAll carries out --wait, and prints each server that is done. Its error has all the others.
-func (o *markOptions) waitForAll(changed []control.Ordered, env Env, goal await.Goal, done string) error {
+func (o *markOptions) waitForAll(changed []request.Result, env Env, goal await.Goal, done string) error {
 	if !o.waits() || len(changed) == 0 {
 		return nil
 	}
@@ -33,17 +33,17 @@ func (o *markOptions) waitForAll(changed []control.Ordered, env Env, goal await.
 	}
 	complete := await.Reading.AddRemoved
 	nameOf := func(s await.Server) string { return label(*s.ServerStatus) }
-	switch o.order.Do {
-	case control.DoResume:
+	switch o.command.Do {
+	case request.DoResume:
 		complete = await.FollowResumed(o.timeout > 0)
-	case control.DoClose, control.DoReopen:
+	case request.DoClose, request.DoReopen:
 		complete = await.Reading.AddWholeService
 		nameOf = func(s await.Server) string { return terminal.Line(s.Name) }
 	}
 	servers := await.KeysOf(changed)
 	serviceLabels := map[string]string{}
 	for _, s := range changed {
-		serviceLabels[s.Service] = orderedService(s)
+		serviceLabels[s.Service] = resultService(s)
 	}
 	printReached := func(s await.Server) {
 		fmt.Fprintln(o.textOut(env), nameOf(s), done, serviceLabels[s.Service.Service])
@@ -61,9 +61,9 @@ func (o *markOptions) waitForAll(changed []control.Ordered, env Env, goal await.
 }
 
 // readerFor reads the virtual server of some servers, or all if they are in several.
-func readerFor(client *api.Client, servers []control.Ordered, complete await.Completion) func(context.Context) (await.Reading, error) {
+func readerFor(client *api.Client, servers []request.Result, complete await.Completion) func(context.Context) (await.Reading, error) {
 	q := summary.Query{Find: servers[0].Service}
-	if slices.ContainsFunc(servers, func(o control.Ordered) bool { return o.Service != q.Find }) {
+	if slices.ContainsFunc(servers, func(r request.Result) bool { return r.Service != q.Find }) {
 		q.Find = ""
 	}
 	return func(ctx context.Context) (await.Reading, error) {

@@ -18,6 +18,7 @@ import (
 	"luavs/cmd/luavs/await"
 	"luavs/engine/config"
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -51,14 +52,14 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 	t.Cleanup(running.Wait)
 	running.Go(func() { e.Run(t.Context()) })
 	running.Go(func() {
-		(&api.Server{Status: e.Status, Order: e.Order, History: e.History()}).Serve(t.Context(), listener)
+		(&api.Server{Status: e.Status, Command: e.Command, History: e.History()}).Serve(t.Context(), listener)
 	})
 	if err := e.Load(t.Context(), config.Config{Name: "web", Services: []model.Service{web}}); err != nil {
 		t.Fatal(err)
 	}
-	first := control.Ordered{Service: web.Spec.ServiceKey.String(), Server: ipvstest.RIP(1).String()}
-	o := markOptions{orderOptions: &orderOptions{socket: socket}, wait: true}
-	if err := o.waitForAll([]control.Ordered{first}, Env{Out: io.Discard, Err: io.Discard}, await.InRotation, ""); err != nil {
+	first := request.Result{Service: web.Spec.ServiceKey.String(), Server: ipvstest.RIP(1).String()}
+	o := markOptions{commandOptions: &commandOptions{socket: socket}, wait: true}
+	if err := o.waitForAll([]request.Result{first}, Env{Out: io.Discard, Err: io.Discard}, await.InRotation, ""); err != nil {
 		t.Fatal(err)
 	}
 	return socket
@@ -98,7 +99,7 @@ func TestCommandsOfADeploy(t *testing.T) {
 
 func TestAWaitThatLosesTheDaemonNamesItsServer(t *testing.T) {
 	client := api.NewClient(filepath.Join(t.TempDir(), "gone"))
-	changed := []control.Ordered{{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}}
+	changed := []request.Result{{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}}
 	servers := await.KeysOf(changed)
 	for _, goal := range []await.Goal{await.Removed, await.RemovedEverywhere, await.InRotation} {
 		wait := await.Wait{Read: readerFor(client, changed, await.Reading.AddRemoved), Goal: goal, Daemon: api.Reconnector{IsReady: func(context.Context) bool { return true }}}
@@ -110,7 +111,7 @@ func TestAWaitThatLosesTheDaemonNamesItsServer(t *testing.T) {
 }
 
 func TestAWaitOutlastsARestart(t *testing.T) {
-	server := control.Ordered{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}
+	server := request.Result{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}
 	serving := status.ServiceStatus{
 		Service: server.Service, Settled: true,
 		Servers: []status.ServerStatus{{Addr: server.Server, State: model.StateUp, Serving: true}},
@@ -125,9 +126,9 @@ func TestAWaitOutlastsARestart(t *testing.T) {
 		}
 		return status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{serving}}}}, nil
 	}
-	o := markOptions{orderOptions: &orderOptions{socket: serveAdmin(t, &api.Server{Status: status})}, wait: true}
+	o := markOptions{commandOptions: &commandOptions{socket: serveAdmin(t, &api.Server{Status: status})}, wait: true}
 	var out bytes.Buffer
-	err := o.waitForAll([]control.Ordered{server}, Env{Out: &out, Err: &out}, await.InRotation, "is in")
+	err := o.waitForAll([]request.Result{server}, Env{Out: &out, Err: &out}, await.InRotation, "is in")
 	if want := "waiting for the daemon\n192.168.0.1:80 is in tcp 10.0.0.1:80\n"; err != nil || out.String() != want {
 		t.Errorf("got %q, %v; want %q", &out, err, want)
 	}

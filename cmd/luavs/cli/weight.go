@@ -5,12 +5,12 @@ import (
 	"strconv"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/textfmt"
 )
 
 func weightCommand() command {
-	o := newOrder(control.DoWeight)
+	o := newCommandOptions(request.DoWeight)
 	return command{
 		name:     "weight",
 		operands: operands{syntax: "SERVER WEIGHT|PERCENT%|reset", min: 2, max: 2, noun: "server"},
@@ -21,22 +21,22 @@ func weightCommand() command {
 	}
 }
 
-func (o *orderOptions) weigh(args []string, env Env) error {
+func (o *commandOptions) weigh(args []string, env Env) error {
 	weight, err := strconv.Atoi(args[1])
 	percent, isPercent := textfmt.ParsePercent(args[1])
 	switch {
 	case err == nil && weight >= 0:
-		o.order.Weight = &weight
+		o.command.Weight = &weight
 	case isPercent:
-		o.order.Percent = &percent
+		o.command.Percent = &percent
 	case args[1] == "reset":
-		o.order.Reset = true
+		o.command.Reset = true
 	default:
 		return usagef("weight: expected an integer of 0 or more after the server, as in luavs weight web1 3, a percentage such as 50%%, or reset")
 	}
 	now := time.Now()
-	_, err = o.send(args[0], env, func(s control.Ordered) string {
-		return fmt.Sprintf("%s: weight %d%s", orderedLabel(s), *s.Weight, o.expiryText(now))
+	_, err = o.send(args[0], env, func(s request.Result) string {
+		return fmt.Sprintf("%s: weight %d%s", resultLabel(s), *s.Weight, o.expiryText(now))
 	})
 	return err
 }

@@ -20,7 +20,7 @@ import (
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -84,18 +84,18 @@ var situations = []situation{
 		policy: `web { check = check.lua { from(20, "1", "degraded", "slow"), degraded_weight = "50%" } }`,
 		want:   "degraded: slow; weight 50 % | Rule degraded",
 	},
-	{name: "operator's weight", policy: `web {}`, act: ordering(control.Order{Do: control.DoWeight, Weight: new(3)}), want: "weight 3 instead of 10 | Rule set-weight"},
+	{name: "operator's weight", policy: `web {}`, act: commanding(request.Command{Do: request.DoWeight, Weight: new(3)}), want: "weight 3 instead of 10 | Rule set-weight"},
 	{name: "declared weight 0", policy: `web { web1 = { weight = 0 } }`, want: "Rule zero-weight"},
-	{name: "operator's drain", policy: `web {}`, act: ordering(control.Order{Do: control.DoDrain, Why: "new disk"}), want: "new disk | Rule drain"},
+	{name: "operator's drain", policy: `web {}`, act: commanding(request.Command{Do: request.DoDrain, Why: "new disk"}), want: "new disk | Rule drain"},
 	{name: "policy's maintenance", policy: `local vs = web {} after("20s", function() vs.servers[1]:maintenance() end)`, want: "Rule maintenance | Kept out by policy"},
 	{name: "maintenance window", policy: `web {} window { cron = "1 * * * *", duration = "10m", maintenance = { "web1" } }`, want: "Rule window"},
 	{
 		name:   "resumed",
 		policy: `web { check = hanging(50, "1") }`,
-		act:    ordering(control.Order{Do: control.DoMaintenance}, control.Order{Do: control.DoResume}),
+		act:    commanding(request.Command{Do: request.DoMaintenance}, request.Command{Do: request.DoResume}),
 		want:   "its checks have to pass first | Rule starting",
 	},
-	{name: "stopped roll", policy: `web {}`, act: ordering(control.Order{Do: control.DoDrain, Owner: model.StoppedRoll}), want: "Rule drain | stopped-roll"},
+	{name: "stopped roll", policy: `web {}`, act: commanding(request.Command{Do: request.DoDrain, Owner: model.StoppedRoll}), want: "Rule drain | stopped-roll"},
 
 	{name: "listed as draining", policy: `web { servers_from = listing({ state = "drain" }, ` + otherEntry + `) }`, want: "Rule listed-out"},
 	{name: "last resort", policy: `web { servers_from = listing { state = "drain", last_resort = true } }`, want: "It is in rotation | Rule last-resort"},
@@ -175,7 +175,7 @@ var situations = []situation{
 	{
 		name:   "policy overrides weight 0",
 		policy: `web { policy = policy.weighted { function() return 7 end } }`,
-		act:    ordering(control.Order{Do: control.DoWeight, Weight: new(0)}),
+		act:    commanding(request.Command{Do: request.DoWeight, Weight: new(0)}),
 		want:   "It is in rotation | Rule set-weight | weight 7 from the policy function",
 	},
 	{name: "own function", policy: `web { policy = function(vs) return { vs.servers[2] }, { reason = "my choice" } end }`, want: "Rule not-selected | policy: my choice"},
@@ -213,7 +213,7 @@ var situations = []situation{
 		policy: `web { fail_open = true, ` + asBackup + `, check = either(broken(20, "1"), from(20, "2", false, "no")) }`,
 		act:    forcing("192.168.0.2"), want: "It is not in rotation | Rule fail-open-not-selected",
 	},
-	{name: "force has expired", policy: `web { check = broken(20, "1") }`, act: ordering(control.Order{Do: control.DoForce, For: "10s"}), want: "Rule check-failed | !Rule force"},
+	{name: "force has expired", policy: `web { check = broken(20, "1") }`, act: commanding(request.Command{Do: request.DoForce, For: "10s"}), want: "Rule check-failed | !Rule force"},
 	{
 		name:   "forced, waits for rise",
 		policy: `web { check = check.lua { function() return age() > 100, "the page" end, every = "2s", rise = 50 } }`,
@@ -241,7 +241,7 @@ var situations = []situation{
 		policy: `web { web1 = { upper_threshold = 5 }, web2 = { upper_threshold = 5 }, web3 = { upper_threshold = 5 } }`,
 		act:    connecting(1, 2, 3), about: "web", want: "3 servers up: it has reached upper_threshold",
 	},
-	{name: "sticky clients", policy: `web { persistence = "10m" }`, act: ordering(control.Order{Do: control.DoWeight, Weight: new(0)}), want: "Rule persistence"},
+	{name: "sticky clients", policy: `web { persistence = "10m" }`, act: commanding(request.Command{Do: request.DoWeight, Weight: new(0)}), want: "Rule persistence"},
 	{
 		name:   "new weight waits",
 		policy: `web { check = function() return true, "loaded", age() > 110 and "70%" or age() > 100 and "90%" or nil end }`,
@@ -360,12 +360,12 @@ func (d *stagedDirector) breakPolicy() error {
 	return err
 }
 
-// ordering returns an act that gives commands for web1.
-func ordering(orders ...control.Order) func(*stagedDirector) error {
+// commanding returns an act that gives commands for web1.
+func commanding(commands ...request.Command) func(*stagedDirector) error {
 	return func(d *stagedDirector) error {
-		for _, order := range orders {
-			order.Server = "web1"
-			_, err := d.server.Order(d.ctx, order)
+		for _, command := range commands {
+			command.Server = "web1"
+			_, err := d.server.Command(d.ctx, command)
 			if err != nil {
 				return err
 			}
@@ -377,7 +377,7 @@ func ordering(orders ...control.Order) func(*stagedDirector) error {
 // forcing returns an act that forces a server up for the rest of the test.
 func forcing(server string) func(*stagedDirector) error {
 	return func(d *stagedDirector) error {
-		_, err := d.server.Order(d.ctx, control.Order{Do: control.DoForce, Server: server, For: "1h"})
+		_, err := d.server.Command(d.ctx, request.Command{Do: request.DoForce, Server: server, For: "1h"})
 		return err
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/await"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -53,7 +53,7 @@ func (o *yieldOptions) run(client *api.Client, args []string, env Env) error {
 	ctx := context.Background()
 	warnOfNextMaster(ctx, client, env.Err)
 	deadline := time.Now().Add(o.timeout)
-	if _, err := client.Order(ctx, control.Order{Do: control.DoYield, Server: args[0], Why: o.why}); err != nil {
+	if _, err := client.Command(ctx, request.Command{Do: request.DoYield, Server: args[0], Why: o.why}); err != nil {
 		return err
 	}
 	warnIfUnsaved(ctx, client, env.Err)

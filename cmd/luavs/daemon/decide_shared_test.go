@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -38,7 +38,7 @@ end)
 // eval runs code on a director, and gives the others time to follow.
 func (d *pagingDirector) eval(code string) {
 	d.site.Helper()
-	result, err := d.admin.Eval(d.site.Context(), control.EvalRequest{Code: code}, func(string) {})
+	result, err := d.admin.Eval(d.site.Context(), request.Eval{Code: code}, func(string) {})
 	must(d.site.T, err)
 	if result.Error != "" {
 		d.site.Fatalf("%s: %s", code, result.Error)
@@ -172,7 +172,7 @@ func TestAReloadDoesNotLetADecisionOvertakeItsValues(t *testing.T) {
 		lb1 := s.directors[0]
 
 		const code = `for i = 1, 600 do store.set("replica/" .. i, true) end; lister:decide()`
-		_, err := lb1.admin.Eval(s.Context(), control.EvalRequest{Code: code}, func(string) {})
+		_, err := lb1.admin.Eval(s.Context(), request.Eval{Code: code}, func(string) {})
 		must(t, err)
 		lb1.reload()
 		advance(5 * time.Second)

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/hosttest"
 	"luavs/internal/testkit/servertest"
 )
@@ -60,8 +60,8 @@ func TestEventsRepeatMasterWithinALimit(t *testing.T) {
 					r.reload()
 				case "restart":
 					r.restart()
-				case control.DoYield, control.DoResume:
-					_, err := r.admin.Order(r.Context(), control.Order{Do: step, Server: "web"})
+				case request.DoYield, request.DoResume:
+					_, err := r.admin.Command(r.Context(), request.Command{Do: step, Server: "web"})
 					must(r.T, err)
 				default:
 					pause, err := time.ParseDuration(step)
@@ -135,7 +135,7 @@ func TestResumeRepeatsMasterOnlyIfItHasNoOtherMeaning(t *testing.T) {
 			{name: "resuming a server that is not drained", service: "10.0.0.1:80", isRefused: true},
 			{name: "repeating master", starts: 1},
 		} {
-			_, err := r.admin.Order(t.Context(), control.Order{Do: control.DoResume, Server: "web", Service: step.service})
+			_, err := r.admin.Command(t.Context(), request.Command{Do: request.DoResume, Server: "web", Service: step.service})
 			advance(10 * time.Second)
 			starts := len(r.news())
 			if starts != step.starts || (err != nil) != step.isRefused {

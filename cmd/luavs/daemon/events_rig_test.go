@@ -17,7 +17,7 @@ import (
 	"luavs/checks"
 	"luavs/cmd/luavs/api"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model"
 	"luavs/internal/testkit/hosttest"
@@ -137,7 +137,7 @@ func (r *eventRig) reboot() {
 
 func (r *eventRig) eval(code string) {
 	r.Helper()
-	result, err := r.admin.Eval(r.Context(), control.EvalRequest{Code: code}, func(string) {})
+	result, err := r.admin.Eval(r.Context(), request.Eval{Code: code}, func(string) {})
 	if err != nil || result.Error != "" {
 		r.Fatalf("%s: %v %s\n%s", code, err, result.Error, &r.logged)
 	}

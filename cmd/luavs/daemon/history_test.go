@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 )
@@ -103,14 +103,14 @@ func TestAChangeOfTheTableIsRecordedOnlyWithTheCommandThatCausedIt(t *testing.T)
 		t.Run(name, func(t *testing.T) {
 			provoke(t, problem.ServerDown, func(r *rig, _ func(bool)) {
 				r.load(`shop { policy = ` + policyFunction + `, check = web1(function() return false end) }`)
-				r.command(control.Order{Do: control.DoDrain, Server: "web1"})
+				r.command(request.Command{Do: request.DoDrain, Server: "web1"})
 				advance(time.Minute)
 				before := r.engine.History().Find(history.Query{}).Revision
 
 				// The first command does not change the table, because web1 is drained.
-				r.command(control.Order{Do: control.DoWeight, Server: "web1", Weight: new(3)})
+				r.command(request.Command{Do: request.DoWeight, Server: "web1", Weight: new(3)})
 				advance(2 * time.Second)
-				r.command(control.Order{Do: control.DoWeight, Server: "web2", Weight: new(5), Why: "faster"})
+				r.command(request.Command{Do: request.DoWeight, Server: "web2", Weight: new(5), Why: "faster"})
 				advance(2 * time.Second)
 
 				var got []string

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
 func (d *pagingDirector) runNightly() error {
-	_, err := d.admin.RunJob(d.site.Context(), control.JobRequest{Name: "nightly"})
+	_, err := d.admin.RunJob(d.site.Context(), request.Job{Name: "nightly"})
 	return err
 }
 

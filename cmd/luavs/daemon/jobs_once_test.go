@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 	"luavs/internal/testkit/servertest"
 )
@@ -64,10 +64,10 @@ func (s *pagingSite) play(steps string) {
 		case "unplug", "plug":
 			d.setUnplugged(verb == "unplug")
 		case "pause":
-			_, err := d.admin.Pause(s.Context(), control.PauseRequest{Names: []string{"nightly"}, For: "1m"})
+			_, err := d.admin.Pause(s.Context(), request.Pause{Names: []string{"nightly"}, For: "1m"})
 			must(s.T, err)
 		default:
-			_, err := d.admin.Order(s.Context(), control.Order{Do: verb, Server: "pair"})
+			_, err := d.admin.Command(s.Context(), request.Command{Do: verb, Server: "pair"})
 			must(s.T, err)
 		}
 	}
@@ -163,8 +163,8 @@ func TestTheOtherDirectorStandsByAndRefusesToRunAJobWithOnce(t *testing.T) {
 			s.editAll(site + fmt.Sprintf(nightlyJob, "", ""))
 			s.play("5s")
 
-			_, refusal := lb2.admin.RunJob(s.Context(), control.JobRequest{Name: "nightly"})
-			_, err := lb1.admin.RunJob(s.Context(), control.JobRequest{Name: "nightly"})
+			_, refusal := lb2.admin.RunJob(s.Context(), request.Job{Name: "nightly"})
+			_, err := lb1.admin.RunJob(s.Context(), request.Job{Name: "nightly"})
 
 			must(s.T, err)
 			want := inCharge + " is in charge"
@@ -186,7 +186,7 @@ func TestWithoutShareAFailureEndsWhenTheNextRunIsLeftToAnotherDirector(t *testin
 	withPagingSite(t, pairVRRP, func(s *pagingSite) {
 		lb1 := s.directors[0]
 		s.editAll(pairVRRP + fmt.Sprintf(nightlyJob, "", `error "disk full"`))
-		_, err := lb1.admin.RunJob(s.Context(), control.JobRequest{Name: "nightly"})
+		_, err := lb1.admin.RunJob(s.Context(), request.Job{Name: "nightly"})
 		must(s.T, err)
 
 		s.play("-1m yield:1 -1s")

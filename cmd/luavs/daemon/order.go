@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
@@ -26,7 +26,7 @@ const goneForGood = "gone for good"
 
 // order executes an operator's command and saves it. A command that cannot be saved stays in effect, and opens the
 // problem command-unsaved. The result for each real server then has a warning too.
-func (p *process) order(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+func (p *process) order(ctx context.Context, o request.Command) ([]request.Result, error) {
 	servers, err := p.execute(ctx, o)
 	// A command can fail after it has changed some servers, and those changes must be saved too.
 	if err != nil && len(servers) == 0 {
@@ -45,14 +45,14 @@ func (p *process) unsavedWarning() string { return cmp.Or(p.unsaved.warning(p.st
 
 // execute passes a command to its target, which is a virtual IP (VIP), a missing director or real servers. It returns
 // results only for real servers.
-func (p *process) execute(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+func (p *process) execute(ctx context.Context, o request.Command) ([]request.Result, error) {
 	switch {
 	case isOnlyForServers(o):
 		// This includes a yield with such options, which the engine refuses as it does any invalid command.
 		return p.orderServers(ctx, o)
-	case o.Do == control.DoYield:
+	case o.Do == request.DoYield:
 		return nil, p.yieldVIP(o)
-	case o.Do == control.DoResume:
+	case o.Do == request.DoResume:
 		return p.resume(ctx, o)
 	}
 	return p.orderServers(ctx, o)
@@ -60,18 +60,18 @@ func (p *process) execute(ctx context.Context, o control.Order) ([]control.Order
 
 // isOnlyForServers reports whether a command has options that make no sense for a VIP or a director: a list of names,
 // tags, the owner of a drain, or the restriction of an API key to some virtual servers.
-func isOnlyForServers(o control.Order) bool {
+func isOnlyForServers(o request.Command) bool {
 	return o.Servers != nil || o.Services != nil || o.Tags != nil || o.Owner != "" || o.Within != nil
 }
 
 // orderServers passes a command for real servers to the engine. The results say if other directors have not got it.
-func (p *process) orderServers(ctx context.Context, o control.Order) ([]control.Ordered, error) {
-	servers, err := p.engine.Order(ctx, o)
+func (p *process) orderServers(ctx context.Context, o request.Command) ([]request.Result, error) {
+	servers, err := p.engine.Command(ctx, o)
 	if len(servers) == 0 {
 		return servers, err
 	}
 
-	hint := p.replicationHint(ctx, p.group.Orders)
+	hint := p.replicationHint(ctx, p.group.Overrides)
 	for i := range servers {
 		servers[i].Hint = joinNonEmpty("; ", servers[i].Hint, hint)
 	}
@@ -81,7 +81,7 @@ func (p *process) orderServers(ctx context.Context, o control.Order) ([]control.
 // resume executes a resume whose name can stand for several kinds of target. It acts on the first of these that has
 // something to resume: a VIP that has yielded, real servers, a missing director, a VIP with missing peers, or a VIP
 // that no longer repeats master. That comes last, because its handlers may restart a service.
-func (p *process) resume(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+func (p *process) resume(ctx context.Context, o request.Command) ([]request.Result, error) {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	if p.endsYield(o) {
 		return nil, p.resumeVIP(vip, o)
@@ -111,7 +111,7 @@ func (p *process) resume(ctx context.Context, o control.Order) ([]control.Ordere
 }
 
 // endsYield reports whether a resume stands for a VIP that has yielded.
-func (p *process) endsYield(o control.Order) bool {
+func (p *process) endsYield(o request.Command) bool {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	hasYielded := isVIP && !vip.Yield.Since.IsZero()
 	// A resume that names a virtual server is meant for a real server in it, and must not cause a failover.
@@ -121,11 +121,11 @@ func (p *process) endsYield(o control.Order) bool {
 // wasInterrupted reports whether the engine has failed because the request was cancelled, or because the engine or a
 // policy has stopped. Such an error does not tell whether the command names a real server.
 func wasInterrupted(ctx context.Context, err error) bool {
-	return ctx.Err() != nil || errors.Is(err, control.ErrStopped) || errors.Is(err, model.ErrNotInForce)
+	return ctx.Err() != nil || errors.Is(err, request.ErrStopped) || errors.Is(err, model.ErrNotInForce)
 }
 
 // yieldVIP makes this director give up the VIP that a command names, so that another director takes it over.
-func (p *process) yieldVIP(o control.Order) error {
+func (p *process) yieldVIP(o request.Command) error {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	if isVIP {
 		p.recordVIPCommand(vip, history.Yield, o)
@@ -136,7 +136,7 @@ func (p *process) yieldVIP(o control.Order) error {
 }
 
 // resumeVIP allows this director to become the master of a VIP again, and to repeat the event master.
-func (p *process) resumeVIP(vip vrrp.Status, o control.Order) error {
+func (p *process) resumeVIP(vip vrrp.Status, o request.Command) error {
 	p.recordVIPCommand(vip, history.Resume, o)
 
 	var noYield vrrp.Yield
@@ -145,7 +145,7 @@ func (p *process) resumeVIP(vip vrrp.Status, o control.Order) error {
 
 // recordVIPCommand adds a command for a VIP to the event history. Call it before the command takes effect, so that the
 // history has the command ahead of the failover that it causes.
-func (p *process) recordVIPCommand(vip vrrp.Status, kind history.Kind, o control.Order) {
+func (p *process) recordVIPCommand(vip vrrp.Status, kind history.Kind, o request.Command) {
 	subject := history.Subject{Service: vip.Name, Name: vip.String()}
 	p.engine.History().Add(vip.Policy, subject, kind, checks.OneLine(o.Why), o.By)
 }
@@ -156,7 +156,7 @@ func awaitedPeers(vip vrrp.Status) []netip.Addr {
 }
 
 // forgetPeers ends the wait for the missing VRRP peers of a VIP.
-func (p *process) forgetPeers(vip vrrp.Status, o control.Order) {
+func (p *process) forgetPeers(vip vrrp.Status, o request.Command) {
 	awaited := awaitedPeers(vip)
 	peers := textfmt.ShortList(awaited, len(awaited), ", ")
 	o.Why = cmp.Or(o.Why, goneForGood+": "+peers)
@@ -166,7 +166,7 @@ func (p *process) forgetPeers(vip vrrp.Status, o control.Order) {
 
 // forgetDirector ends the wait for the director that a command names. It returns false if no such director of the
 // cluster is missing.
-func (p *process) forgetDirector(o control.Order) bool {
+func (p *process) forgetDirector(o request.Command) bool {
 	wasMissing := p.group.ForgetDirector(o.Server)
 	if !wasMissing {
 		return false

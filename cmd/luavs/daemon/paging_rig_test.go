@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model/problem"
@@ -195,7 +195,7 @@ func (d *pagingDirector) edit(policy string) {
 }
 
 // pausePager pauses or resumes the pager.
-func (d *pagingDirector) pausePager(r control.PauseRequest) {
+func (d *pagingDirector) pausePager(r request.Pause) {
 	r.Names, r.By = []string{"pager"}, "maria"
 	_, err := d.admin.Pause(d.site.Context(), r)
 	must(d.site.T, err)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 	"luavs/internal/testkit/servertest"
 )
@@ -170,11 +170,11 @@ func (s *pagingSite) stepsOf(p pagerPause) []timedStep {
 	first, last := s.directors[0], s.directors[len(s.directors)-1]
 	if p.isResumed {
 		return []timedStep{
-			{p.from, func() { first.pausePager(control.PauseRequest{For: "8h"}) }},
-			{p.until, func() { last.pausePager(control.PauseRequest{Resume: true}) }},
+			{p.from, func() { first.pausePager(request.Pause{For: "8h"}) }},
+			{p.until, func() { last.pausePager(request.Pause{Resume: true}) }},
 		}
 	}
-	return []timedStep{{p.from, func() { first.pausePager(control.PauseRequest{For: (p.until - p.from).String()}) }}}
+	return []timedStep{{p.from, func() { first.pausePager(request.Pause{For: (p.until - p.from).String()}) }}}
 }
 
 func (s *pagingSite) playStory(story pagingStory, d disturbance) {

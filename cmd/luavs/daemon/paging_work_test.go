@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 	"luavs/internal/testkit/servertest"
 )
@@ -45,9 +45,9 @@ func (s *pagingSite) breakWork(isBroken bool) {
 	}
 }
 
-func (d *pagingDirector) order(o control.Order) {
+func (d *pagingDirector) order(o request.Command) {
 	d.site.Helper()
-	_, err := d.admin.Order(d.site.Context(), o)
+	_, err := d.admin.Command(d.site.Context(), o)
 	must(d.site.T, err)
 }
 
@@ -106,8 +106,8 @@ func TestTheSurvivorReportsAServerThatAnUnfinishedJobHasLeftOut(t *testing.T) {
 		migration = `web:close "migration"; sleep "3m"; web:reopen()`
 		closing   = `web:close "night"`
 	)
-	resume := func(d *pagingDirector) { d.order(control.Order{Do: control.DoResume, Server: "web2"}) }
-	reopen := func(d *pagingDirector) { d.order(control.Order{Do: control.DoReopen, Service: "web"}) }
+	resume := func(d *pagingDirector) { d.order(request.Command{Do: request.DoResume, Server: "web2"}) }
+	reopen := func(d *pagingDirector) { d.order(request.Command{Do: request.DoReopen, Service: "web"}) }
 	dismiss := (*pagingDirector).dismiss
 	for _, tt := range []struct {
 		name, share, job, steps string
@@ -151,9 +151,9 @@ func TestARestartKeepsTheFailureOfAHandler(t *testing.T) {
 	servertest.Slow(t)
 	const policy = workSite + `on("drained", function() work() end)`
 	drain := func(d *pagingDirector) {
-		d.order(control.Order{Do: control.DoDrain, Server: "web1"})
+		d.order(request.Command{Do: request.DoDrain, Server: "web1"})
 		advance(5 * time.Second)
-		d.order(control.Order{Do: control.DoResume, Server: "web1"})
+		d.order(request.Command{Do: request.DoResume, Server: "web1"})
 	}
 	for name, end := range map[string]func(*pagingDirector){
 		"a success":   drain,

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/servertest"
 	"luavs/luaapi/bind/host"
@@ -103,7 +103,7 @@ func (in *inboxes) forgetRefreshes(site string) {
 
 func (d *pausingDirector) command(verb string, servers ...string) {
 	d.Helper()
-	_, err := d.admin.Order(d.Context(), control.Order{Do: verb, Servers: &servers})
+	_, err := d.admin.Command(d.Context(), request.Command{Do: verb, Servers: &servers})
 	must(d.T, err)
 }
 
@@ -142,12 +142,12 @@ func TestEveryKindOfNotifierObeysItsPause(t *testing.T) {
 			site := pausingSite{policy: notifyingPolicy, world: in.world()}
 			site.run(t, func(lb1, lb2 *pausingDirector) {
 				t := lb1.T
-				lb1.command(control.DoMaintenance, "early1")
+				lb1.command(request.DoMaintenance, "early1")
 				in.expect(t, time.Minute, "early")
 
-				_, err := lb1.admin.Pause(t.Context(), control.PauseRequest{Names: notifierNames, For: "5m"})
+				_, err := lb1.admin.Pause(t.Context(), request.Pause{Names: notifierNames, For: "5m"})
 				must(t, err)
-				lb1.command(control.DoMaintenance, "brief1", "long1")
+				lb1.command(request.DoMaintenance, "brief1", "long1")
 				if unnamedHasSent := in.expect(t, time.Minute); !unnamedHasSent {
 					t.Error("a notifier that is not paused has sent nothing")
 				}
@@ -159,12 +159,12 @@ func TestEveryKindOfNotifierObeysItsPause(t *testing.T) {
 				in.expect(t, 0)
 				lb2.expectPausedNotifiers(notifierNames)
 
-				lb2.command(control.DoResume, "early1", "brief1")
+				lb2.command(request.DoResume, "early1", "brief1")
 				in.expect(t, 3*time.Minute, "Resolved: early")
 				in.expect(t, time.Minute, "long")
 				lb2.expectPausedNotifiers(nil)
 
-				lb2.command(control.DoResume, "long1")
+				lb2.command(request.DoResume, "long1")
 				in.expect(t, 2*time.Minute, "Resolved: long")
 			})
 		})

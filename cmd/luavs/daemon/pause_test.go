@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model/history"
@@ -97,7 +97,7 @@ func (d *pausingDirector) start() {
 }
 
 // pause sends a request for the job and the window, and returns its warning.
-func (d *pausingDirector) pause(r control.PauseRequest) string {
+func (d *pausingDirector) pause(r request.Pause) string {
 	d.Helper()
 	r.Names, r.By = []string{"recycle", "backup"}, "maria"
 	reply, err := d.admin.Pause(d.Context(), r)
@@ -130,14 +130,14 @@ func TestAPauseAndItsEndReachTheOtherDirector(t *testing.T) {
 	withPausingDirectors(t, func(lb1, lb2 *pausingDirector) {
 		lb2.expect("before the pause", 0, 1)
 
-		if warning := lb1.pause(control.PauseRequest{For: "1h"}); warning != "" {
+		if warning := lb1.pause(request.Pause{For: "1h"}); warning != "" {
 			lb1.Errorf("got the warning %q, want none", warning)
 		}
 		advance(5 * time.Minute)
 		lb2.expect("during the pause", 0, 2)
 		lb2.expectEvent("paused, by maria on lb1")
 
-		lb2.pause(control.PauseRequest{Resume: true})
+		lb2.pause(request.Pause{Resume: true})
 		advance(time.Minute)
 		lb1.expect("after the resume", 1, 1)
 		lb1.expectEvent("resumed: on another director")
@@ -146,7 +146,7 @@ func TestAPauseAndItsEndReachTheOtherDirector(t *testing.T) {
 
 func TestAPauseOutlastsARestartAndTheLossOfItsDirector(t *testing.T) {
 	withPausingDirectors(t, func(lb1, lb2 *pausingDirector) {
-		lb1.pause(control.PauseRequest{For: "10m"})
+		lb1.pause(request.Pause{For: "10m"})
 		lb1.stop()
 		lb2.stop()
 		advance(3 * time.Minute)

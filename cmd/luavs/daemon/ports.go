@@ -92,7 +92,8 @@ func (p *process) portTasks(server *api.Server, collector metricsSource) (all []
 		return func(ctx context.Context, l net.Listener) error { return server.ServeGroup(ctx, l, part) }
 	}
 	pages := &dashboard.Server{
-		View: server.View, Forecast: p.engine.Forecast, Order: server.Order, Keys: server.Keys, Names: p.config.Dashboard.Names,
+		View: server.View, Forecast: p.engine.Forecast, Command: server.Command,
+		Keys: server.Keys, Names: p.config.Dashboard.Names,
 	}
 
 	add(p.ports.admin, server.Serve)

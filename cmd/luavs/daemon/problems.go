@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 	"luavs/engine/store"
 )
@@ -50,7 +50,7 @@ type unsavedCommands struct {
 }
 
 // save waits until a command is on the disk. If that fails, it counts the command.
-func (u *unsavedCommands) save(ctx context.Context, store *store.Store, o control.Order) {
+func (u *unsavedCommands) save(ctx context.Context, store *store.Store, o request.Command) {
 	// The command is in effect even if its client has gone, so the cancellation of the request is ignored.
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), saveTimeout, errSaveTimeout)
 	defer cancel()
@@ -85,9 +85,9 @@ func (u *unsavedCommands) warning(store *store.Store) string {
 }
 
 // commandText returns the verb and the servers of a command, such as "drain web1".
-func commandText(o control.Order) string {
+func commandText(o request.Command) string {
 	words := []string{o.Do, o.Server}
-	if o.Do == control.DoClose || o.Do == control.DoReopen {
+	if o.Do == request.DoClose || o.Do == request.DoReopen {
 		words = append(words, o.Service)
 	}
 	if o.Services != nil {

@@ -17,7 +17,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/roll"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -100,8 +100,8 @@ var provocations = map[problem.Name]provocation{
 		  check = check.lua { every = "2s", function() return broken() and "busy" or true end },
 		}`},
 	problem.ServerForced: {
-		begin: commanding(control.Order{Do: control.DoForce, Server: "web1", For: "24h"}),
-		end:   commanding(control.Order{Do: control.DoResume, Server: "web1"}),
+		begin: commanding(request.Command{Do: request.DoForce, Server: "web1", For: "24h"}),
+		end:   commanding(request.Command{Do: request.DoResume, Server: "web1"}),
 	},
 	problem.CertificateExpiring: {
 		policy:   checkedShop,
@@ -110,8 +110,8 @@ var provocations = map[problem.Name]provocation{
 	},
 	problem.CheckBroken: {policy: `shop { check = web1(function() error "not JSON" end) }`},
 	problem.RollStopped: {
-		begin: commanding(control.Order{Do: control.DoDrain, Server: "web1", Owner: roll.Stopped}),
-		end:   commanding(control.Order{Do: control.DoResume, Server: "web1", Owner: roll.Stopped}),
+		begin: commanding(request.Command{Do: request.DoDrain, Server: "web1", Owner: roll.Stopped}),
+		end:   commanding(request.Command{Do: request.DoResume, Server: "web1", Owner: roll.Stopped}),
 	},
 	problem.ServerLeftOut: {policy: `
 		local web = shop {}
@@ -187,7 +187,7 @@ var provocations = map[problem.Name]provocation{
 	problem.ServerIgnored: {
 		// Direct routing cannot translate ports, so the added server becomes invalid.
 		begin: func(r *rig) {
-			r.command(control.Order{Do: control.DoAdd, Server: "192.168.0.3:81", Service: "shop"})
+			r.command(request.Command{Do: request.DoAdd, Server: "192.168.0.3:81", Service: "shop"})
 			r.load(`shop { forward = "dr" }`)
 		},
 		end: loading(healthyShop),
@@ -290,7 +290,7 @@ var provocations = map[problem.Name]provocation{
 			  restart()
 			end) end)`,
 		begin: waiting(20 * time.Second),
-		end:   commanding(control.Order{Do: control.DoResume, Server: "web"}),
+		end:   commanding(request.Command{Do: request.DoResume, Server: "web"}),
 	},
 	problem.VIPUnconfirmed: {
 		editStatus: func(s *status.Status) {
@@ -310,7 +310,7 @@ var provocations = map[problem.Name]provocation{
 			r.restart(shopWithVRRP)
 		},
 		end: func(r *rig) {
-			r.command(control.Order{Do: control.DoResume, Server: "web"})
+			r.command(request.Command{Do: request.DoResume, Server: "web"})
 			r.restart(shopWithVRRP)
 		},
 		sourceTest: "engine/ha/vrrp/peer_test.go TestARestartRemembersThePeer",
@@ -322,7 +322,7 @@ var provocations = map[problem.Name]provocation{
 			r.store.Records("peer").Save("stopped/web", map[string]time.Time{"10.0.0.3": time.Now().Add(-15 * time.Minute)})
 			r.restart(shopWithVRRP)
 		},
-		end:        func(r *rig) { r.command(control.Order{Do: control.DoResume, Server: "web"}) },
+		end:        func(r *rig) { r.command(request.Command{Do: request.DoResume, Server: "web"}) },
 		sourceTest: "engine/ha/vrrp/peer_test.go TestAStoppedDirectorIsExpectedBack",
 	},
 	problem.ClusterUnreachable: injectCluster(clusterSourceTest, cluster.Status{Problems: []string{"alone"}}),
@@ -421,7 +421,7 @@ func loading(source string) func(*rig) {
 	return func(r *rig) { r.load(source) }
 }
 
-func commanding(command control.Order) func(*rig) {
+func commanding(command request.Command) func(*rig) {
 	return func(r *rig) { r.command(command) }
 }
 
@@ -483,8 +483,8 @@ func issueFor90Days(t *testing.T, dir, name string) string {
 	return checktest.NewAuthority(t).Issue(t, dir, name, template, selfSigned)
 }
 
-func (r *rig) setWeightOfWeb1(weight int) control.Ordered {
-	return r.command(control.Order{Do: control.DoWeight, Server: "web1", Weight: &weight})[0]
+func (r *rig) setWeightOfWeb1(weight int) request.Result {
+	return r.command(request.Command{Do: request.DoWeight, Server: "web1", Weight: &weight})[0]
 }
 
 // editShopInKernel changes the shop's service in the kernel, as another program would.

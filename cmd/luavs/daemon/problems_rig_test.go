@@ -18,7 +18,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
@@ -212,7 +212,7 @@ func (r *rig) setBroken(isBroken bool) {
 }
 
 // command carries out an operator's command, and returns its result for each server.
-func (r *rig) command(o control.Order) []control.Ordered {
+func (r *rig) command(o request.Command) []request.Result {
 	r.Helper()
 	servers, err := r.order(r.Context(), o)
 	r.must(err)

@@ -12,7 +12,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/credential"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
@@ -142,7 +142,7 @@ func TestADrainThatOutlastsItsRollIsAProblem(t *testing.T) {
 	const name = problem.RollStopped
 	const owner = model.RunningRollPrefix + "abc"
 	provoke(t, name, func(r *rig, _ func(bool)) {
-		r.command(control.Order{Do: control.DoDrain, Server: "web1", Owner: owner, Grace: "1m"})
+		r.command(request.Command{Do: request.DoDrain, Server: "web1", Owner: owner, Grace: "1m"})
 		advance(4 * time.Minute)
 		r.expect("while the roll may still be running", name, unreported)
 
@@ -154,7 +154,7 @@ func TestADrainThatOutlastsItsRollIsAProblem(t *testing.T) {
 			r.Errorf("got the advice %q, want it to end with %q", got, wantCommand)
 		}
 
-		r.command(control.Order{Do: control.DoResume, Server: "web1", Owner: owner})
+		r.command(request.Command{Do: request.DoResume, Server: "web1", Owner: owner})
 		advance(time.Minute)
 		r.expect("after that command", name, resolved)
 	})

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
@@ -111,13 +111,13 @@ func (s *backupSite) set(fact *bool) {
 
 func (s *backupSite) drainAsOperator() {
 	s.set(&s.isOperatorIn)
-	s.master.command(control.DoDrain, "web1")
+	s.master.command(request.DoDrain, "web1")
 }
 
 // resume does nothing if web1 is in rotation, for which the command would fail.
 func (s *backupSite) resume() {
 	if s.backup.web1().Weight == 0 {
-		s.backup.command(control.DoResume, "web1")
+		s.backup.command(request.DoResume, "web1")
 	}
 }
 
@@ -147,9 +147,9 @@ func (d *pausingDirector) setConnections(active uint32) {
 	}
 }
 
-func (d *pausingDirector) order(o control.Order) {
+func (d *pausingDirector) order(o request.Command) {
 	d.Helper()
-	_, err := d.admin.Order(d.Context(), o)
+	_, err := d.admin.Command(d.Context(), o)
 	must(d.T, err)
 }
 
@@ -186,7 +186,7 @@ func TestAWaitingDrainUnderEachIntervention(t *testing.T) {
 		},
 		"drain": {(*backupSite).drainAsOperator, keptOut, keptOut, workedAndOut},
 		"removal": {
-			func(s *backupSite) { s.master.order(control.Order{Do: control.DoRemove, Server: "web1"}) },
+			func(s *backupSite) { s.master.order(request.Command{Do: request.DoRemove, Server: "web1"}) },
 			keptOut, keptOut, workedAndOut,
 		},
 		"second failure": {func(s *backupSite) { s.set(&s.isWeb2Dead) }, untouched, untouched, workedAndBack},
@@ -199,7 +199,7 @@ func TestAWaitingDrainUnderEachIntervention(t *testing.T) {
 			workedAndBack, untouched, workedAndOut,
 		},
 		"failover": {
-			func(s *backupSite) { s.master.order(control.Order{Do: control.DoYield, Server: "pair"}) },
+			func(s *backupSite) { s.master.order(request.Command{Do: request.DoYield, Server: "pair"}) },
 			workedAndBack, backupResult{isBack: true, worksInCluster: true}, workedAndBack,
 		},
 	} {
@@ -220,7 +220,7 @@ func playBackup(t *testing.T, at backupMoment, intervene func(*backupSite), want
 		lb1.stop()
 		advance(10 * time.Second)
 		lb1.start()
-		lb2.order(control.Order{Do: control.DoAdd, Service: "web", Server: backedUp.String(), Name: "web1"})
+		lb2.order(request.Command{Do: request.DoAdd, Service: "web", Server: backedUp.String(), Name: "web1"})
 
 		steps := map[backupMoment]func(){
 			connectionsBegin: func() {
@@ -256,7 +256,7 @@ func playBackup(t *testing.T, at backupMoment, intervene func(*backupSite), want
 
 func TestAWaitingDrainSaysWhoHasResumedItsServerOnAnotherDirector(t *testing.T) {
 	resume := func(s *backupSite) {
-		s.backup.order(control.Order{Do: control.DoResume, Server: "web1", By: "maria"})
+		s.backup.order(request.Command{Do: request.DoResume, Server: "web1", By: "maria"})
 		advance(10 * time.Second)
 		current, err := s.master.admin.Stream(s.master.Context())
 		must(s.master.T, err)

@@ -31,8 +31,8 @@ func TestRolesAndVirtualServersOfKeysHold(t *testing.T) {
 			t.Errorf("%s drains: %d %s", role, w.Code, w.Body)
 		}
 	}
-	if len(b.orders) != 1 || b.orders[0].Within == nil {
-		t.Errorf("obeyed %+v", b.orders)
+	if len(b.commands) != 1 || b.commands[0].Within == nil {
+		t.Errorf("obeyed %+v", b.commands)
 	}
 }
 
@@ -47,8 +47,8 @@ func TestOnlyAnOperatorsKeyClosesAndOnlyItsOwn(t *testing.T) {
 		}
 		b.send("POST", "/v1/order", body, "Authorization: Bearer "+reply.Secret)
 	}
-	if len(b.orders) != 2 || b.orders[0].Within == nil || b.orders[1].Within == nil {
-		t.Errorf("obeyed %+v", b.orders)
+	if len(b.commands) != 2 || b.commands[0].Within == nil || b.commands[1].Within == nil {
+		t.Errorf("obeyed %+v", b.commands)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestAnyKeyGetsAForecastButOnlyOfItsOwnVirtualServers(t *testing.T) {
 			t.Errorf("got %d %s, want %d", w.Code, w.Body, want)
 		}
 	}
-	if len(b.orders) != 0 || len(b.forecasts) != 1 || b.forecasts[0].Within == nil {
-		t.Errorf("obeyed %+v, and forecast %+v", b.orders, b.forecasts)
+	if len(b.commands) != 0 || len(b.forecasts) != 1 || b.forecasts[0].Within == nil {
+		t.Errorf("obeyed %+v, and forecast %+v", b.commands, b.forecasts)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status/summary"
 )
 
@@ -26,14 +26,14 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 // A Server serves the dashboard.
 type Server struct {
 	View     func(context.Context, summary.Query) (summary.View, error)
-	Forecast func(context.Context, control.Order) (control.Forecast, error)
-	Order    func(context.Context, control.Order) ([]control.Ordered, error)
+	Forecast func(context.Context, request.Command) (request.Forecast, error)
+	Command  func(context.Context, request.Command) ([]request.Result, error)
 	Keys     *api.Keys
 	Names    []string // by which a proxy in front of it is reached
 
-	views   viewCache
-	streams chan struct{} // a token for each
-	orders  chan struct{} // one at a time: each is judged by what the last one left
+	views    viewCache
+	streams  chan struct{} // a token for each
+	commands chan struct{} // one at a time: each is judged by what the last one left
 }
 
 // Serve answers requests on l until ctx ends, and returns when all have ended.
@@ -42,14 +42,14 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 }
 
 func (s *Server) handler() http.Handler {
-	s.streams, s.orders = make(chan struct{}, maxStreams), make(chan struct{}, 1)
+	s.streams, s.commands = make(chan struct{}, maxStreams), make(chan struct{}, 1)
 	page, _ := fs.Sub(files, "page") // the name is valid
 	mux := http.NewServeMux()
 	mux.Handle("GET /", http.FileServerFS(page))
 	mux.Handle("GET /v1/outlook", s.withKey(s.poll))
 	mux.Handle("GET /v1/events", s.withKey(s.stream))
 	mux.Handle("POST /v1/forecast", s.withKey(s.forecast))
-	mux.Handle("POST /v1/order", s.withKey(s.order))
+	mux.Handle("POST /v1/order", s.withKey(s.command))
 	protected := http.NewCrossOriginProtection().Handler(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", contentPolicy)

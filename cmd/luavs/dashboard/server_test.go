@@ -11,16 +11,16 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status/summary"
 	"luavs/engine/store"
 )
 
 type testbed struct {
 	*Server
-	http              http.Handler
-	orders, forecasts []control.Order
-	views             int
+	http                http.Handler
+	commands, forecasts []request.Command
+	views               int
 }
 
 func newTestbed() *testbed {
@@ -31,12 +31,12 @@ func newTestbed() *testbed {
 			b.views++
 			return summary.View{Seen: "now"}, nil
 		},
-		Forecast: func(_ context.Context, o control.Order) (control.Forecast, error) {
-			b.forecasts = append(b.forecasts, o)
-			return control.Forecast{Fingerprint: "now"}, nil
+		Forecast: func(_ context.Context, cmd request.Command) (request.Forecast, error) {
+			b.forecasts = append(b.forecasts, cmd)
+			return request.Forecast{Fingerprint: "now"}, nil
 		},
-		Order: func(_ context.Context, o control.Order) ([]control.Ordered, error) {
-			b.orders = append(b.orders, o)
+		Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+			b.commands = append(b.commands, cmd)
 			return nil, nil
 		},
 	}
@@ -62,7 +62,7 @@ func (b *testbed) send(method, path, body string, headers ...string) *httptest.R
 	return w
 }
 
-func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
+func TestOnlyADeliberateCommandIsObeyed(t *testing.T) {
 	b := newTestbed()
 	key, revoked := b.key("maria", false), b.key("gone", false)
 	b.Keys.Change(t.Context(), api.KeyRequest{Revoke: "gone"})
@@ -89,8 +89,8 @@ func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
 			t.Errorf("%+v: %d %s", tt, w.Code, w.Body)
 		}
 	}
-	if len(b.orders) != 1 || b.orders[0].By != "maria" {
-		t.Errorf("obeyed %+v", b.orders)
+	if len(b.commands) != 1 || b.commands[0].By != "maria" {
+		t.Errorf("obeyed %+v", b.commands)
 	}
 	for path, want := range map[string]int{"/": 200, "/v1/outlook": 401, "/v1/events": 401, "/v1/status": 404} {
 		if w := b.send("GET", path, ""); w.Code != want || w.Header().Get("Content-Security-Policy") != contentPolicy {
@@ -101,8 +101,8 @@ func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
 
 func TestACommandReturnsEachWarningOnce(t *testing.T) {
 	b := newTestbed()
-	b.Order = func(context.Context, control.Order) ([]control.Ordered, error) {
-		return []control.Ordered{{Warning: "no quorum"}, {Warning: "no quorum\nit replaces a drain", Hint: "lb2 has not got it"}}, nil
+	b.Command = func(context.Context, request.Command) ([]request.Result, error) {
+		return []request.Result{{Warning: "no quorum"}, {Warning: "no quorum\nit replaces a drain", Hint: "lb2 has not got it"}}, nil
 	}
 	const drain = `{"do": "drain", "servers": ["web1", "web2"], "why": "rack 4", "forecast": "now"}`
 	const want = "no quorum\nit replaces a drain\nlb2 has not got it"
@@ -136,7 +136,7 @@ func TestStreamsShareTheirViewsAndEndWithTheirKey(t *testing.T) {
 	})
 }
 
-func TestAnOrderMayBeForTheWholeSiteAsItWasSeen(t *testing.T) {
+func TestACommandMayBeForTheWholeSiteAsItWasSeen(t *testing.T) {
 	b := newTestbed()
 	b.View = func(_ context.Context, q summary.Query) (summary.View, error) {
 		return summary.View{Seen: cmp.Or(q.Service, "site")}, nil

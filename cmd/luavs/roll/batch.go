@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/await"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 // cleanupTimeout limits how long a roll that has stopped tries to record that in the daemon.
@@ -19,7 +19,7 @@ const cleanupTimeout = 10 * time.Second
 // updateBatch updates servers concurrently, and returns those that are healthy afterwards. The others
 // stay out of rotation, unless the command has not run on them.
 func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []target, err error) {
-	drained, err := r.drain(ctx, r.drainOrder(), serversOf(batch))
+	drained, err := r.drain(ctx, r.drainCommand(), serversOf(batch))
 	if err != nil {
 		cause := cmp.Or(context.Cause(ctx), err)
 		return nil, r.abandon(ctx, batch, fmt.Errorf("%s could not be drained: %w", namesOf(batch), cause))
@@ -55,9 +55,9 @@ func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []targe
 	return healthy, nil
 }
 
-// drainOrder returns the options of the drain for an update.
-func (r *roll) drainOrder() control.Order {
-	return control.Order{
+// drainCommand returns the options of the drain for an update.
+func (r *roll) drainCommand() request.Command {
+	return request.Command{
 		Owner: r.owner, Why: cmp.Or(r.Why, "rolling deploy"),
 		Deadline: r.Deadline, Sessions: r.Sessions, Grace: r.Timeout.String(),
 	}
@@ -97,7 +97,7 @@ func (errs targetErrors) succeeded(targets []target) []target {
 }
 
 // drainTimeout prints the warnings of drains, and returns how long to wait for them.
-func (r *roll) drainTimeout(drained []control.Ordered) time.Duration {
+func (r *roll) drainTimeout(drained []request.Result) time.Duration {
 	var untilCutOff time.Duration
 	for _, d := range drained {
 		if !d.Until.IsZero() {
@@ -224,7 +224,7 @@ func (r *roll) leaveOut(ctx context.Context, failed []target) error {
 	if len(servers) == 0 {
 		return nil
 	}
-	_, err = r.drain(ctx, control.Order{Owner: Stopped, Keep: "0", Why: "a roll stopped at this server"}, servers)
+	_, err = r.drain(ctx, request.Command{Owner: Stopped, Keep: "0", Why: "a roll stopped at this server"}, servers)
 	if err == nil {
 		err = r.release(ctx, r.owner, servers)
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/await"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -70,18 +70,18 @@ func (d *recordingSite) Status(context.Context) (status.Status, error) {
 	return status.Status{Policies: []status.PolicyStatus{{Services: services}}}, nil
 }
 
-func (d *recordingSite) Order(_ context.Context, o control.Order) ([]control.Ordered, error) {
-	if o.Do != control.DoDrain && o.Do != control.DoResume {
+func (d *recordingSite) Command(_ context.Context, cmd request.Command) ([]request.Result, error) {
+	if cmd.Do != request.DoDrain && cmd.Do != request.DoResume {
 		return nil, errors.New("this mock knows no leases")
 	}
-	words := []string{"resume", o.Service}
+	words := []string{"resume", cmd.Service}
 	switch {
-	case o.Do == control.DoDrain && o.Owner == Stopped:
-		words = []string{"leave out", o.Service}
-	case o.Do == control.DoDrain:
-		words = []string{"drain", o.Service, "keep", o.Keep}
+	case cmd.Do == request.DoDrain && cmd.Owner == Stopped:
+		words = []string{"leave out", cmd.Service}
+	case cmd.Do == request.DoDrain:
+		words = []string{"drain", cmd.Service, "keep", cmd.Keep}
 	}
-	if o.Sessions {
+	if cmd.Sessions {
 		words = append(words, "with sessions")
 	}
 	if err := d.step(words...); err != nil {
@@ -91,23 +91,23 @@ func (d *recordingSite) Order(_ context.Context, o control.Order) ([]control.Ord
 		service := &d.services[i]
 		service.Servers = slices.Clone(service.Servers)
 		for j, s := range service.Servers {
-			if _, isMeant := slices.BinarySearch(*o.Servers, s.Addr); isMeant && service.Service == o.Service {
-				d.apply(o, &service.Servers[j])
+			if _, isMeant := slices.BinarySearch(*cmd.Servers, s.Addr); isMeant && service.Service == cmd.Service {
+				d.apply(cmd, &service.Servers[j])
 			}
 		}
 	}
 	return nil, nil
 }
 
-func (d *recordingSite) apply(o control.Order, s *status.ServerStatus) {
+func (d *recordingSite) apply(cmd request.Command, s *status.ServerStatus) {
 	s.AdminState = nil
-	if o.Do == control.DoDrain {
-		s.AdminState = &model.AdminState{Kind: model.AdminDrain, Owner: ownerNamed(o.Owner), Out: time.Now()}
+	if cmd.Do == request.DoDrain {
+		s.AdminState = &model.AdminState{Kind: model.AdminDrain, Owner: ownerNamed(cmd.Owner), Out: time.Now()}
 	}
 	switch {
-	case o.Do == control.DoDrain && d.fails == "drained "+o.Service:
+	case cmd.Do == request.DoDrain && d.fails == "drained "+cmd.Service:
 		s.AdminState.Out = time.Time{}
-	case o.Do == control.DoResume && d.fails == "healthy "+o.Service:
+	case cmd.Do == request.DoResume && d.fails == "healthy "+cmd.Service:
 		s.State = model.StateDown
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 )
 
 // A Daemon is what a roll needs of luavs run.
 type Daemon interface {
 	Status(context.Context) (status.Status, error)
-	Order(context.Context, control.Order) ([]control.Ordered, error)
+	Command(context.Context, request.Command) ([]request.Result, error)
 }
 
 func (r *roll) reconnector() api.Reconnector {
@@ -61,23 +61,23 @@ func (r *roll) reread(ctx context.Context) (snap snapshot, err error) {
 	return snap, cmp.Or(context.Cause(ctx), err)
 }
 
-// order sends an order that is for a whole virtual server.
-func (r *roll) order(ctx context.Context, verb, service string) error {
-	_, err := r.daemon.Order(ctx, control.Order{Do: verb, Service: service, Owner: r.owner})
+// sendCommand sends a command that is for a whole virtual server.
+func (r *roll) sendCommand(ctx context.Context, verb, service string) error {
+	_, err := r.daemon.Command(ctx, request.Command{Do: verb, Service: service, Owner: r.owner})
 	return err
 }
 
-// drain takes servers out of rotation. Each virtual server gets an order of its own, because their values
+// drain takes servers out of rotation. Each virtual server gets a command of its own, because their values
 // of keep may differ.
-func (r *roll) drain(ctx context.Context, o control.Order, servers []Server) (drained []control.Ordered, err error) {
-	o.Do = control.DoDrain
-	keep := o.Keep
+func (r *roll) drain(ctx context.Context, cmd request.Command, servers []Server) (drained []request.Result, err error) {
+	cmd.Do = request.DoDrain
+	keep := cmd.Keep
 	for _, group := range byService(servers) {
-		o.Service = group[0].Service.Service
-		o.Servers = new(addrsOf(group))
-		o.Keep = cmp.Or(keep, r.rules.KeepOf(o.Service))
+		cmd.Service = group[0].Service.Service
+		cmd.Servers = new(addrsOf(group))
+		cmd.Keep = cmp.Or(keep, r.rules.KeepOf(cmd.Service))
 		err := r.retry(ctx, func() error {
-			changed, err := r.daemon.Order(ctx, o)
+			changed, err := r.daemon.Command(ctx, cmd)
 			drained = append(drained, changed...)
 			return err
 		})
@@ -106,8 +106,8 @@ func (r *roll) resume(ctx context.Context, snap snapshot, owner string, servers 
 	held := slices.DeleteFunc(slices.Clone(servers), isFree)
 	for _, group := range byService(held) {
 		service := group[0].Service.Service
-		o := control.Order{Do: control.DoResume, Service: service, Servers: new(addrsOf(group)), Owner: owner}
-		if _, err := r.daemon.Order(ctx, o); err != nil {
+		cmd := request.Command{Do: request.DoResume, Service: service, Servers: new(addrsOf(group)), Owner: owner}
+		if _, err := r.daemon.Command(ctx, cmd); err != nil {
 			return fmt.Errorf("it could not be resumed: %w", err)
 		}
 	}

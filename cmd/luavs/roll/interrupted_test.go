@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 )
 
@@ -119,13 +119,13 @@ func TestAnInterruptedUpdateKeepsItsServerOutOnlyWhileOthersServe(t *testing.T) 
 	reload, restart := interruptions["a reload"], interruptions["a restart"]
 	cancel := func(d *director) {
 		e, _ := d.parts()
-		if _, err := e.CancelWork(d.world.Context(), control.JobRequest{Name: "update"}); err != nil {
+		if _, err := e.CancelWork(d.world.Context(), request.Job{Name: "update"}); err != nil {
 			d.world.Fatal(err)
 		}
 	}
 	reloadAndDrain := func(d *director) {
 		d.reload()
-		d.mustOrder(control.Order{Do: "drain", Server: "m1"})
+		d.mustCommand(request.Command{Do: "drain", Server: "m1"})
 	}
 	for name, tt := range map[string]struct {
 		pool         string
@@ -184,7 +184,7 @@ func TestALastResortOutlastsInterruptionsAndCanBeResumed(t *testing.T) {
 				time.Sleep(time.Second)
 				w.expectServing("after the interruption", "1")
 
-				d.mustOrder(control.Order{Do: "resume", Server: "m1"})
+				d.mustCommand(request.Command{Do: "resume", Server: "m1"})
 				w.expectOut("after the resume", "")
 			})
 		})
@@ -228,7 +228,7 @@ func TestTheNextRunRepeatsAnInterruptedUpdateAfterItsTimeout(t *testing.T) {
 func TestTheRetryOfACancelledUpdateEndsTheProblem(t *testing.T) {
 	inWorld(t, 1, declared+slowJob, func(w *world) {
 		e, _ := w.beginSlowJob().parts()
-		if _, err := e.CancelWork(w.Context(), control.JobRequest{Name: "update"}); err != nil {
+		if _, err := e.CancelWork(w.Context(), request.Job{Name: "update"}); err != nil {
 			w.Fatal(err)
 		}
 		time.Sleep(2 * rollTimeout)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -52,16 +52,16 @@ cron("0 3 1 12 *", { name = "update", timeout = "20s" }, roll { service = pool, 
 
 func TestLeasesThatTheEngineRefuses(t *testing.T) {
 	inWorld(t, 1, withReads, func(w *world) {
-		for name, o := range map[string]control.Order{
+		for name, cmd := range map[string]request.Command{
 			"not of a roll":               {Service: "pool", Owner: "backup"},
 			"with too long a name":        {Service: "pool", Owner: "roll-" + strings.Repeat("x", 60)},
 			"without a virtual server":    {Owner: "roll-1"},
 			"for an unknown one":          {Service: "mail", Owner: "roll-1"},
 			"outside the limits of a key": {Service: "pool", Owner: "roll-1", Within: &[]string{"reads"}},
 		} {
-			o.Do = "claim"
+			cmd.Do = "claim"
 
-			_, err := w.directors[0].Order(w.Context(), o)
+			_, err := w.directors[0].Command(w.Context(), cmd)
 
 			if err == nil {
 				w.Errorf("a lease %s was accepted, want an error", name)

@@ -82,9 +82,9 @@ func (r *recovery) restoreDrains(ctx context.Context) error {
 			undrained = append(undrained, s)
 		}
 	}
-	order := r.drainOrder()
-	order.Keep = "0"
-	_, err = r.drain(ctx, order, undrained)
+	command := r.drainCommand()
+	command.Keep = "0"
+	_, err = r.drain(ctx, command, undrained)
 	return err
 }
 

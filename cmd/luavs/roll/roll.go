@@ -21,9 +21,9 @@ type Options struct {
 	Service     string            // name or address
 	Tags        map[string]string // only servers with all of these
 	Batch       int               // servers that are out at the same time; at least 1
-	Keep        string            // as in [control.Order]; the default is that of the virtual server, or else half
-	Deadline    string            // as in [control.Order]
-	Sessions    bool              // as in [control.Order]
+	Keep        string            // as in [request.Command]; the default is that of the virtual server, or else half
+	Deadline    string            // as in [request.Command]
+	Sessions    bool              // as in [request.Command]
 	Timeout     time.Duration     // limits each step: the drain after its deadline, the update, and the recovery
 	Delay       time.Duration     // follows each batch, to detect a release that crashes later
 	Why         string
@@ -60,7 +60,9 @@ type roll struct {
 func Run(ctx context.Context, daemon Daemon, o Options) error {
 	owner := model.RunningRollPrefix + strings.ToLower(rand.Text()[:ownerSuffix])
 	r := &roll{Options: o, daemon: daemon, owner: owner, touched: map[string]bool{}}
-	r.rules = rollout.Roll{Owner: ownerNamed(owner), Tags: o.Tags, Batch: o.Batch, Keep: o.Keep, Order: r.order}
+	r.rules = rollout.Roll{
+		Owner: ownerNamed(owner), Tags: o.Tags, Batch: o.Batch, Keep: o.Keep, SendCommand: r.sendCommand,
+	}
 	defer r.close(ctx)
 
 	snap, err := r.observe(ctx)

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
@@ -125,18 +125,18 @@ var scenarios = map[string]scenario{
 	"a crash from which it has returned": {policy: declared, release: during(2, func(w *world) { w.restart(1, 6*time.Second) }), updated: "1 2", fails: "m1.* for a while after its update"},
 	"an operator takes an updated one out": {
 		policy: declared, updated: "1 2", fails: "m1.* was taken out after its update, by operator",
-		release: during(2, func(w *world) { w.directors[0].mustOrder(control.Order{Do: control.DoMaintenance, Server: "m1"}) }),
+		release: during(2, func(w *world) { w.directors[0].mustCommand(request.Command{Do: request.DoMaintenance, Server: "m1"}) }),
 	},
 	"the drain of a broken one has ended early": {
 		policy: declared, updated: "1", fails: "did not come back",
 		release: during(1, func(w *world) {
-			w.directors[0].mustOrder(control.Order{Do: control.DoResume, Server: "m1"})
+			w.directors[0].mustCommand(request.Command{Do: request.DoResume, Server: "m1"})
 			breaksLate(w, 1)
 		}),
 	},
 	"the drain of a good one has ended early": {
 		policy: declared, updated: "1 2 3 4",
-		release: during(1, func(w *world) { w.directors[0].mustOrder(control.Order{Do: control.DoResume, Server: "m1"}) }),
+		release: during(1, func(w *world) { w.directors[0].mustCommand(request.Command{Do: request.DoResume, Server: "m1"}) }),
 	},
 	"others die during the drain": {policy: declared, before: dieDuringDrain, fails: "1 of 4 servers in rotation.*keep is 2", isPutBack: true},
 	"a percentage does not shrink": {
@@ -299,7 +299,7 @@ func TestARollGoesOnWithoutALostServerOnceItIsResumed(t *testing.T) {
 		d, o := w.directors[0], Options{Service: "pool"}
 		w.release = func(n int) { breaksAs(unlisted)(w, n) }
 		w.expectRoll(d.runCommand(o), "1", "luavs resume --owner stopped-roll 192.168.0.1:80")
-		d.mustOrder(control.Order{Do: control.DoResume, Server: "192.168.0.1:80", Owner: Stopped})
+		d.mustCommand(request.Command{Do: request.DoResume, Server: "192.168.0.1:80", Owner: Stopped})
 		w.release = func(int) {}
 		w.expectRoll(d.runCommand(o), "2 3 4", "")
 	})
@@ -328,9 +328,9 @@ func TestAResumeThatOverridesASourceSaysSo(t *testing.T) {
 		w.list(1, drained)
 		time.Sleep(5 * time.Second)
 		d := w.directors[0]
-		d.mustOrder(control.Order{Do: control.DoDrain, Server: "m1"})
+		d.mustCommand(request.Command{Do: request.DoDrain, Server: "m1"})
 		for _, overrides := range []bool{false, true} {
-			changed, err := d.Order(w.Context(), control.Order{Do: control.DoResume, Server: "m1"})
+			changed, err := d.Command(w.Context(), request.Command{Do: request.DoResume, Server: "m1"})
 			if err != nil || strings.HasPrefix(changed[0].Warning, "this overrides lua") != overrides {
 				w.Errorf("got %+v, %v; want a warning: %v", changed, err, overrides)
 			}

@@ -16,6 +16,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/status"
@@ -279,14 +280,14 @@ func (d *director) Status(ctx context.Context) (status.Status, error) {
 	return all, err
 }
 
-func (d *director) Order(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+func (d *director) Command(ctx context.Context, cmd request.Command) ([]request.Result, error) {
 	e, _ := d.parts()
-	return e.Order(ctx, o)
+	return e.Command(ctx, cmd)
 }
 
-func (d *director) mustOrder(o control.Order) {
+func (d *director) mustCommand(cmd request.Command) {
 	d.world.Helper()
-	if _, err := d.Order(context.Background(), o); err != nil {
+	if _, err := d.Command(context.Background(), cmd); err != nil {
 		d.world.Fatal(err)
 	}
 }
@@ -312,7 +313,7 @@ func (d *director) runJob(name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Hour)
 	defer cancel()
 	e, _ := d.parts()
-	run, err := e.RunJob(ctx, control.JobRequest{Name: name})
+	run, err := e.RunJob(ctx, request.Job{Name: name})
 	if err == nil && run.Result != status.JobOK {
 		return errors.New(run.Error)
 	}

@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status"
 	"luavs/engine/status/summary"
 )
@@ -24,7 +24,7 @@ type screen struct {
 	ended      bool
 	message    string
 	prompt     *prompt
-	order      *order // to be sent
+	unsent     *command // to be sent
 }
 
 // A prompt is a line that the user types.
@@ -33,9 +33,9 @@ type prompt struct {
 	done           func(text string)
 }
 
-// An order is for a virtual server as the user saw it.
-type order struct {
-	control.Order
+// A command is for a virtual server as the user saw it.
+type command struct {
+	request.Command
 	seen string
 }
 
@@ -114,7 +114,7 @@ func (s *screen) command(key string) {
 	case "g":
 		q.Sort = map[bool]string{false: "policy"}[q.Sort == "policy"]
 	case "d", "m", "r":
-		s.ask(map[string]string{"d": control.DoDrain, "m": control.DoMaintenance, "r": control.DoResume}[key])
+		s.ask(map[string]string{"d": request.DoDrain, "m": request.DoMaintenance, "r": request.DoResume}[key])
 	case " ":
 		s.held = !s.held
 	case "?":
@@ -140,7 +140,7 @@ func (s *screen) edit(key string) {
 	}
 }
 
-// ask asks for the reason of an order for the chosen server, and for more if it is the last one.
+// ask asks for the reason of a command for the chosen server, and for more if it is the last one.
 func (s *screen) ask(do string) {
 	v := s.opened()
 	if v == nil || len(v.Servers) == 0 {
@@ -149,18 +149,18 @@ func (s *screen) ask(do string) {
 	}
 	_, at := s.choices()
 	srv := summary.WorstFirst(v.Servers)[at]
-	o := &order{control.Order{Do: do, Server: srv.Addr, Service: v.Service}, s.view.Seen}
+	cmd := &command{request.Command{Do: do, Server: srv.Addr, Service: v.Service}, s.view.Seen}
 	serving := slices.DeleteFunc(slices.Clone(v.Members), func(m status.MemberStatus) bool { return m.Guest || m.Weight == 0 })
 	send := func(sure bool) {
 		if !sure {
 			s.message = "Cancelled."
 			return
 		}
-		s.message, s.order = "", o
+		s.message, s.unsent = "", cmd
 	}
 	s.prompt = &prompt{question: "Reason for " + do + " of " + srv.Name + " in " + v.Name, done: func(why string) {
-		o.Why = why
-		if why != "" && len(serving) == 1 && serving[0].Addr == srv.Addr && do != control.DoResume {
+		cmd.Why = why
+		if why != "" && len(serving) == 1 && serving[0].Addr == srv.Addr && do != request.DoResume {
 			s.prompt = &prompt{question: "This is the last server in rotation. To confirm, type " + v.Name, done: func(name string) { send(name == v.Name) }}
 		} else {
 			send(why != "")

@@ -91,8 +91,8 @@ func TestACommandNeedsAReasonAndForTheLastServerAConfirmation(t *testing.T) {
 		typeKeys(s, tt.typed)
 
 		got := s.footer().text
-		if s.order != nil {
-			got = fmt.Sprintf("%s %s: %s", s.order.Do, s.order.Server, s.order.Why)
+		if s.unsent != nil {
+			got = fmt.Sprintf("%s %s: %s", s.unsent.Do, s.unsent.Server, s.unsent.Why)
 		}
 		if !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %q, want %q in it", tt.name, got, tt.want)

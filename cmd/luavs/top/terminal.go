@@ -15,14 +15,14 @@ import (
 	"golang.org/x/term"
 
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status/summary"
 )
 
 // A Daemon is what top shows.
 type Daemon interface {
 	View(context.Context, summary.Query) (summary.View, error)
-	Order(context.Context, control.Order) ([]control.Ordered, error)
+	Command(context.Context, request.Command) ([]request.Result, error)
 }
 
 const (
@@ -101,7 +101,7 @@ func Run(ctx context.Context, d Daemon, in, out *os.File) error {
 		for _, key := range keys {
 			query := s.query
 			s.press(key)
-			if s.order != nil || s.query != query {
+			if s.unsent != nil || s.query != query {
 				s.exchange(ctx, d)
 			}
 		}
@@ -113,7 +113,7 @@ func Run(ctx context.Context, d Daemon, in, out *os.File) error {
 	return nil
 }
 
-// exchange gets a new view, and sends the user's order unless that is outdated.
+// exchange gets a new view, and sends the user's command unless that is outdated.
 func (s *screen) exchange(ctx context.Context, d Daemon) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -122,16 +122,16 @@ func (s *screen) exchange(ctx context.Context, d Daemon) {
 	if err == nil {
 		s.view = view
 	}
-	o := s.order
-	s.order = nil
-	if o == nil {
+	cmd := s.unsent
+	s.unsent = nil
+	if cmd == nil {
 		return
 	}
 	if err != nil {
 		s.message = "The command was not sent, because LuaVS does not respond."
-	} else if view.Seen != o.seen {
+	} else if view.Seen != cmd.seen {
 		s.message = "The command was not sent, because the servers changed in the meantime."
-	} else if _, err := d.Order(ctx, o.Order); err != nil {
+	} else if _, err := d.Command(ctx, cmd.Command); err != nil {
 		s.message = err.Error()
 	} else {
 		s.exchange(ctx, d)

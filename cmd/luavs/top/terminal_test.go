@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
@@ -22,28 +22,28 @@ import (
 
 // A fakeDaemon has a fixed view, and counts the commands that it gets.
 type fakeDaemon struct {
-	view              summary.View
-	viewErr, orderErr error
-	orders            int
+	view                summary.View
+	viewErr, commandErr error
+	commands            int
 }
 
 func (d *fakeDaemon) View(context.Context, summary.Query) (summary.View, error) {
 	return d.view, d.viewErr
 }
 
-func (d *fakeDaemon) Order(context.Context, control.Order) ([]control.Ordered, error) {
-	d.orders++
-	return nil, d.orderErr
+func (d *fakeDaemon) Command(context.Context, request.Command) ([]request.Result, error) {
+	d.commands++
+	return nil, d.commandErr
 }
 
 func TestACommandIsSentOnlyForWhatTheUserSaw(t *testing.T) {
 	for _, tt := range []struct {
-		daemon     fakeDaemon
-		wantOrders int
-		want       string
+		daemon       fakeDaemon
+		wantCommands int
+		want         string
 	}{
 		{fakeDaemon{}, 1, "q quit"},
-		{fakeDaemon{orderErr: errors.New("forbidden")}, 1, "forbidden"},
+		{fakeDaemon{commandErr: errors.New("forbidden")}, 1, "forbidden"},
 		{fakeDaemon{viewErr: errors.New("refused")}, 0, "does not respond"},
 		{fakeDaemon{view: summary.View{Seen: "other servers"}}, 0, "the servers changed"},
 	} {
@@ -53,8 +53,8 @@ func TestACommandIsSentOnlyForWhatTheUserSaw(t *testing.T) {
 		s.exchange(t.Context(), &tt.daemon)
 
 		got := s.footer().text
-		if tt.daemon.orders != tt.wantOrders || !strings.Contains(got, tt.want) {
-			t.Errorf("got %d commands and %q, want %d and %q", tt.daemon.orders, got, tt.wantOrders, tt.want)
+		if tt.daemon.commands != tt.wantCommands || !strings.Contains(got, tt.want) {
+			t.Errorf("got %d commands and %q, want %d and %q", tt.daemon.commands, got, tt.wantCommands, tt.want)
 		}
 	}
 }

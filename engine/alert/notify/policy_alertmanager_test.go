@@ -56,7 +56,7 @@ const twoAlertmanagers = `notify.alertmanager {
 }`
 
 // onlySecondWorks is the response of those hosts. The second accepts a request with the right path and header.
-func onlySecondWorks(r request) int {
+func onlySecondWorks(r receivedRequest) int {
 	isWellFormed := r.path == "/api/v2/alerts" && r.header.Get("X-Team") == "web"
 	if r.host == "two" && isWellFormed {
 		return http.StatusOK
@@ -130,7 +130,7 @@ func TestAnAlertIsRefreshedEveryMinuteUntilItIsResolved(t *testing.T) {
 
 func TestAnAlertmanagerThatWasDownGetsItsAlertsWithinAMinute(t *testing.T) {
 	withOutage(t, func(_ *testing.T, o *outage) {
-		o.alertmanagers.respondWith(func(request) int { return http.StatusBadGateway })
+		o.alertmanagers.respondWith(func(receivedRequest) int { return http.StatusBadGateway })
 		advance(20 * time.Minute)
 
 		o.alertmanagers.respondWith(onlySecondWorks)

@@ -14,6 +14,7 @@ import (
 
 	"luavs/engine/alert/notify"
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/status"
 	"luavs/engine/store"
@@ -176,9 +177,9 @@ func (d *director) activate(p *policy.Policy) {
 }
 
 // order carries out the command of an operator.
-func (d *director) order(o control.Order) {
+func (d *director) order(o request.Command) {
 	d.t.Helper()
-	if _, err := d.engine.Order(d.t.Context(), o); err != nil {
+	if _, err := d.engine.Command(d.t.Context(), o); err != nil {
 		d.t.Fatal(err)
 	}
 }

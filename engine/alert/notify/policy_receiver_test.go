@@ -22,13 +22,13 @@ type receiver struct {
 	mu sync.Mutex
 
 	// statusFor returns the status of the response to a request. If it is nil, the status is 200.
-	statusFor func(request) int
+	statusFor func(receivedRequest) int
 
-	requests []request
+	requests []receivedRequest
 }
 
-// A request is an HTTP request that a receiver has got.
-type request struct {
+// A receivedRequest is an HTTP request that a receiver has got.
+type receivedRequest struct {
 	host, path string
 	header     http.Header
 	body       string
@@ -55,7 +55,7 @@ func (rc *receiver) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	received := request{host: r.URL.Host, path: r.URL.Path, header: r.Header, body: string(body), at: time.Now()}
+	received := receivedRequest{host: r.URL.Host, path: r.URL.Path, header: r.Header, body: string(body), at: time.Now()}
 
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
@@ -73,7 +73,7 @@ func (rc *receiver) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // respondWith sets the function that chooses the status of each response.
-func (rc *receiver) respondWith(statusFor func(request) int) {
+func (rc *receiver) respondWith(statusFor func(receivedRequest) int) {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	rc.statusFor = statusFor
@@ -84,7 +84,7 @@ func (rc *receiver) acceptAll() { rc.respondWith(nil) }
 
 // failHost makes one host respond with the given status. The others accept every request.
 func (rc *receiver) failHost(name string, status int) {
-	rc.respondWith(func(r request) int {
+	rc.respondWith(func(r receivedRequest) int {
 		if r.host == name {
 			return status
 		}
@@ -93,16 +93,16 @@ func (rc *receiver) failHost(name string, status int) {
 }
 
 // takeAccepted returns the requests that the receiver has accepted, and makes it forget all requests so far.
-func (rc *receiver) takeAccepted() []request {
+func (rc *receiver) takeAccepted() []receivedRequest {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	all := rc.requests
 	rc.requests = nil
-	return slices.DeleteFunc(all, func(r request) bool { return r.status != http.StatusOK })
+	return slices.DeleteFunc(all, func(r receivedRequest) bool { return r.status != http.StatusOK })
 }
 
 // decodeBody returns the JSON body of a request. It ends the test if the body has a field that T lacks.
-func decodeBody[T any](t *testing.T, r request) T {
+func decodeBody[T any](t *testing.T, r receivedRequest) T {
 	t.Helper()
 	decoder := json.NewDecoder(strings.NewReader(r.body))
 	decoder.DisallowUnknownFields()

@@ -74,7 +74,7 @@ func TestThePagerDutyRecipeDescribesAnOutage(t *testing.T) {
 func TestThePagerDutyRecipeKeepsOneIncidentForEachServer(t *testing.T) {
 	recipe := doctest.Snippet(t, "reference/notify.md", "pagerduty")
 	recipe = strings.Replace(recipe, `min_severity = "critical",`, "", 1)
-	rejectWeb1 := func(r request) int {
+	rejectWeb1 := func(r receivedRequest) int {
 		if strings.Contains(r.body, "web1") {
 			return http.StatusBadRequest
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -60,10 +60,10 @@ var week = []struct {
 		day: "Monday: a deploy, in which each server is resumed while it is still starting",
 		events: func(s site) {
 			for _, server := range []string{"web1", "web2", "web3"} {
-				s.order(control.Order{Do: control.DoDrain, Server: server, By: "maria", Why: "deploy"})
+				s.order(request.Command{Do: request.DoDrain, Server: server, By: "maria", Why: "deploy"})
 				s.fail(server)
 				advance(20 * time.Second)
-				s.order(control.Order{Do: control.DoResume, Server: server})
+				s.order(request.Command{Do: request.DoResume, Server: server})
 				advance(40 * time.Second)
 				s.repair(server)
 				advance(20 * time.Second)
@@ -80,7 +80,7 @@ var week = []struct {
 			s.repair("web4")
 			advance(2 * time.Minute)
 			s.reload(sitePolicy(3))
-			s.order(control.Order{Do: control.DoMaintenance, Server: "wiki1", By: "maria", Why: "new disk", For: "2m"})
+			s.order(request.Command{Do: request.DoMaintenance, Server: "wiki1", By: "maria", Why: "new disk", For: "2m"})
 		},
 		want: `
 2m55s chat: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME):
@@ -188,7 +188,7 @@ var week = []struct {
 // Each begins on a new line, with the time since the start of the day and its receiver.
 func (s site) takeTranscript(dayBegan time.Time) string {
 	requests := s.receivers.takeAccepted()
-	slices.SortStableFunc(requests, func(a, b request) int { return strings.Compare(a.host, b.host) })
+	slices.SortStableFunc(requests, func(a, b receivedRequest) int { return strings.Compare(a.host, b.host) })
 
 	var transcript string
 	for _, r := range requests {

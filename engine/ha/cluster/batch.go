@@ -58,7 +58,7 @@ func (g *Group) nextBatch() *batch {
 		g.writeNewStates(b)
 		g.writeNewWeights(b)
 	}
-	g.Orders.write(b)
+	g.Overrides.write(b)
 	g.Values.write(b)
 	if g.isMember() {
 		g.writeDrainReports(b)

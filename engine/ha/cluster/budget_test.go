@@ -13,13 +13,13 @@ const weightCount = 1000
 // setWeights sets all weights, as a policy does.
 func (d *director) setWeights(weight string) {
 	for n := range weightCount {
-		d.Orders.PutSoon(keyOf(n), []byte(weight), 0)
+		d.Overrides.PutSoon(keyOf(n), []byte(weight), 0)
 	}
 }
 
 func (d *director) serversWithWeight(weight string) (count int) {
 	for n := range weightCount {
-		if valueOf(d.Orders, n) == weight {
+		if valueOf(d.Overrides, n) == weight {
 			count++
 		}
 	}
@@ -62,21 +62,21 @@ func TestAWaitingWeightYieldsOnlyToALaterOne(t *testing.T) {
 		const setEarlier, setLater, other = 0, 1, 2
 		lb1, lb2 := c.joinTwo()
 		c.cut(lb2)
-		lb2.Orders.PutSoon(keyOf(setEarlier), []byte("2"), 0)
-		lb1.Orders.PutSoon(keyOf(other), largeValue, 0)
+		lb2.Overrides.PutSoon(keyOf(setEarlier), []byte("2"), 0)
+		lb1.Overrides.PutSoon(keyOf(other), largeValue, 0)
 		propagate()
 
 		// The budget of lb1 is used up, so these wait until after the reconnection.
-		lb1.Orders.PutSoon(keyOf(setEarlier), []byte("1"), 0)
-		lb1.Orders.PutSoon(keyOf(setLater), []byte("1"), 0)
+		lb1.Overrides.PutSoon(keyOf(setEarlier), []byte("1"), 0)
+		lb1.Overrides.PutSoon(keyOf(setLater), []byte("1"), 0)
 		propagate()
-		lb2.Orders.PutSoon(keyOf(setLater), []byte("2"), 0)
+		lb2.Overrides.PutSoon(keyOf(setLater), []byte("2"), 0)
 		c.reconnect(lb2)
 		time.Sleep(5 * time.Minute)
 
 		for _, d := range []*director{lb1, lb2} {
-			c.expect("weight that lb2 has set earlier, on "+d.Name, valueOf(d.Orders, setEarlier), "1")
-			c.expect("weight that lb2 has set later, on "+d.Name, valueOf(d.Orders, setLater), "2")
+			c.expect("weight that lb2 has set earlier, on "+d.Name, valueOf(d.Overrides, setEarlier), "1")
+			c.expect("weight that lb2 has set later, on "+d.Name, valueOf(d.Overrides, setLater), "2")
 		}
 	})
 }

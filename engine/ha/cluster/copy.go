@@ -53,7 +53,7 @@ func (g *Group) restartRecords(l listing) {
 		g.Log.Warn("etcd was restored from an older snapshot; this director writes the later changes again")
 		g.note(g.Name, history.Problem, "etcd was restored from an older snapshot")
 	}
-	g.Orders.restart(l)
+	g.Overrides.restart(l)
 	g.Values.restart(l)
 	g.listedAt = time.Now()
 	g.setSentinel(l.sentinelRevision)
@@ -113,7 +113,7 @@ func (g *Group) read(entries []etcd.Entry) (hasDirectors bool) {
 		case "witnesses":
 			g.readSentinel(name, e)
 		case "orders":
-			g.Orders.read(e)
+			g.Overrides.read(e)
 		case "values":
 			g.Values.read(e)
 		case idKey:
@@ -127,7 +127,7 @@ func (g *Group) read(entries []etcd.Entry) (hasDirectors bool) {
 // deliver reports changed records before it starts terms, so that a new leader finds what the last one has stored.
 // The lock must not be held.
 func (g *Group) deliver() {
-	g.Orders.deliver()
+	g.Overrides.deliver()
 	g.Values.deliver()
 	g.change(g.updateTerms)
 }

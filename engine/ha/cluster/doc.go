@@ -1,9 +1,9 @@
-// Package cluster lets directors share checks, orders and jobs through etcd, or only orders and values with their
-// peers.
+// Package cluster lets directors share checks, overrides and jobs through etcd, or only overrides and values with
+// their peers.
 //
-//	monitors ──Cast──▶ votes ──┐              ┌──▶ votes ──count──▶ Voter: verdicts
-//	orders, store ──▶ Records ─┼─▶ etcd ─▶ watch ─▶ Records: changes
-//	leader.run ─────▶ jobs ────┘              └──▶ jobs: terms
+//	monitors ──Cast──▶ votes ────┐                  ┌──▶ votes ──count──▶ Voter: verdicts
+//	overrides, store ─▶ Records ─┼─▶ etcd ─▶ watch ─▶ Records: changes
+//	leader.run ─────▶ jobs ──────┘                  └──▶ jobs: terms
 //
 // A [Group] has a copy of all keys below its prefix. Its users read and change the copy, and never wait for etcd. Each
 // part says what it wants written; one session writes that, and hands back what has changed.
@@ -12,7 +12,7 @@
 //	votes/NAME/BUCKET     its votes on 1/256 of the targets on its lease
 //	leaders/JOB           the director that runs a job      on its lease
 //	drained/NAME/SERVICE/SERVER  it has finished a drain    on its lease
-//	orders/SERVICE/ORDER  an owner's drain, a weight, an added server
+//	orders/SERVICE/NAME   an override: an owner's drain, a weight, an added server
 //	values/POLICY/NAME    a value of the module store
 //	running/NAME          a director that has not stopped cleanly
 //	stopped/NAME          when a director has stopped cleanly

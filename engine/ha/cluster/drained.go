@@ -11,8 +11,8 @@ import (
 	"luavs/engine/ha/etcd"
 )
 
-// Revisions has, for subjects in one topic, the revision of the last change to the orders about each. The subject
-// of an order is its name up to the first "/".
+// Revisions has, for subjects in one topic, the revision of the last change to the overrides about each. The subject
+// of an override is its name up to the first "/".
 type Revisions map[string]int64
 
 // DrainProgress says how far the directors are with the drain of a server. All have finished if it is empty.
@@ -26,7 +26,7 @@ type DrainProgress struct {
 
 // A drainReport is the value of a key in drained/.
 type drainReport struct {
-	// Revision is that of the orders that the director had followed, so that the report on an earlier
+	// Revision is that of the overrides that the director had followed, so that the report on an earlier
 	// drain never counts for a later one.
 	Revision int64 `json:"revision"`
 }
@@ -54,13 +54,13 @@ func (r *Records) subjects(topic string) (revisions Revisions, unsent map[string
 	return revisions, unsent
 }
 
-func subjectOf(order string) string {
-	subject, _, _ := strings.Cut(order, "/")
+func subjectOf(override string) string {
+	subject, _, _ := strings.Cut(override, "/")
 	return subject
 }
 
 // ReportDrained replaces the subjects of a topic that this director has drained. Each has the revision that
-// its orders had before the director followed them. The group keeps the map.
+// its overrides had before the director followed them. The group keeps the map.
 func (g *Group) ReportDrained(topic string, drained Revisions) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -75,11 +75,11 @@ func (g *Group) ReportDrained(topic string, drained Revisions) {
 }
 
 // DrainProgress returns a function that tells the progress of the drain of a subject in a topic. It compares
-// with the orders as they are now.
+// with the overrides as they are now.
 func (g *Group) DrainProgress(topic string) func(subject string) DrainProgress {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	revisions, unsent := g.Orders.subjects(topic)
+	revisions, unsent := g.Overrides.subjects(topic)
 	return func(subject string) DrainProgress {
 		return g.drainProgress(Key{topic, subject}, revisions[subject], unsent[subject])
 	}

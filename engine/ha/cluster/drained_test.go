@@ -7,9 +7,9 @@ import (
 	"luavs/engine/ha/cluster"
 )
 
-// finishDrains reports all servers with orders as drained.
+// finishDrains reports all servers with overrides as drained.
 func (d *director) finishDrains() {
-	d.ReportDrained("web", d.Orders.Revisions("web"))
+	d.ReportDrained("web", d.Overrides.Revisions("web"))
 	propagate()
 }
 
@@ -17,10 +17,10 @@ func (d *director) drainProgress() cluster.DrainProgress {
 	return d.DrainProgress("web")(keyOf(0).Name)
 }
 
-func TestADrainIsPendingUntilEachDirectorHasFollowedItsLastOrder(t *testing.T) {
+func TestADrainIsPendingUntilEachDirectorHasFollowedItsLastOverride(t *testing.T) {
 	withEither(t, func(c *testCluster) {
 		lb1, lb2 := c.joinTwo()
-		put(lb1.Orders, 0, "1")
+		put(lb1.Overrides, 0, "1")
 		propagate()
 		c.expect("pending at first", lb1.drainProgress().Pending, "[lb1 lb2]")
 
@@ -30,8 +30,8 @@ func TestADrainIsPendingUntilEachDirectorHasFollowedItsLastOrder(t *testing.T) {
 		lb2.finishDrains()
 		c.expect("progress after both", lb1.drainProgress(), cluster.DrainProgress{})
 
-		put(lb1.Orders, 0, "2")
-		c.expect("pending right after a new order", lb1.drainProgress().Pending, "[lb1 lb2]")
+		put(lb1.Overrides, 0, "2")
+		c.expect("pending right after a new override", lb1.drainProgress().Pending, "[lb1 lb2]")
 		propagate()
 		c.expect("pending once that has arrived", lb1.drainProgress().Pending, "[lb1 lb2]")
 
@@ -43,7 +43,7 @@ func TestADrainIsPendingUntilEachDirectorHasFollowedItsLastOrder(t *testing.T) {
 func TestAReportOfADrainCanBeWithdrawn(t *testing.T) {
 	withEither(t, func(c *testCluster) {
 		lb1, lb2 := c.joinTwo()
-		put(lb1.Orders, 0, "1")
+		put(lb1.Overrides, 0, "1")
 		propagate()
 		lb2.finishDrains()
 

@@ -37,7 +37,7 @@ type Options struct {
 // Any goroutine may call its methods.
 type Group struct {
 	Options
-	Orders, Values *Records
+	Overrides, Values *Records
 
 	// toWrite wakes the goroutine that writes to etcd or the peers, and toCount the one that counts votes.
 	toWrite, toCount signal
@@ -112,7 +112,7 @@ func New(o Options) *Group {
 		stops:           newPeerStops(o.Saver, saved),
 		gaps:            newGapList(o.Saver, saved),
 	}
-	g.Orders = newRecords(g, "orders/", saved)
+	g.Overrides = newRecords(g, "orders/", saved)
 	g.Values = newRecords(g, "values/", saved)
 
 	// Without a saved ID, any etcd counts as new, and is offered the records.
@@ -171,7 +171,7 @@ func (g *Group) setSpec(spec *Spec) {
 	g.spec = spec
 	if spec == nil {
 		// A command that is given while nothing is shared must not yield to an earlier deletion.
-		g.Orders.forgetDeleted(0)
+		g.Overrides.forgetDeleted(0)
 		g.Values.forgetDeleted(0)
 	}
 	if spec == old {

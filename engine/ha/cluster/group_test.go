@@ -31,12 +31,12 @@ func TestWhatANewDeclarationForgets(t *testing.T) {
 		g := idleGroup()
 		g.setSpec(&Spec{})
 		g.readSentinel("lb2", etcd.Entry{Value: encode(true), Revision: 1})
-		g.Orders.read(etcd.Entry{Key: "orders/web/a", Revision: 2})
+		g.Overrides.read(etcd.Entry{Key: "orders/web/a", Revision: 2})
 
 		g.setSpec(tt.next)
 
 		expect(t, "departed directors after "+name, len(g.knownDirectors), tt.wantKnown)
-		expect(t, "deleted orders after "+name, len(g.Orders.Names("web")), tt.wantDeletions)
+		expect(t, "deleted overrides after "+name, len(g.Overrides.Names("web")), tt.wantDeletions)
 	}
 }
 
@@ -84,10 +84,10 @@ func TestOnlyACommandOfAConnectedDirectorIsForced(t *testing.T) {
 		g := idleGroup()
 		g.spec = &Spec{}
 		g.leasedUntil = time.Now().Add(tt.leaseLeft)
-		g.Orders.set(webKey, encode(1), 0, tt.origin)
+		g.Overrides.set(webKey, encode(1), 0, tt.origin)
 		var b batch
 
-		g.Orders.write(&b)
+		g.Overrides.write(&b)
 
 		expect(t, name+" is written without a condition", b.writes[0].If == nil, tt.want)
 	}
@@ -106,7 +106,7 @@ func TestOnlyACreationOrDeletionMakesTheSentinelUrgent(t *testing.T) {
 	} {
 		g.restoreSentinel = restoreSentinel{}
 
-		g.Orders.read(step.entry)
+		g.Overrides.read(step.entry)
 
 		expect(t, "urgent after "+step.name, g.restoreSentinel.isUrgent, step.want)
 	}

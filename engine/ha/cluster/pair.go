@@ -27,9 +27,9 @@ type pair struct {
 	neighbours []*neighbour
 
 	// These are as they were when the node was last asked to spread the state.
-	spreadSeen    gossip.Seen
-	spreadOrders  gossip.Seen
-	spreadDrained map[string][]string
+	spreadSeen      gossip.Seen
+	spreadOverrides gossip.Seen
+	spreadDrained   map[string][]string
 
 	// These are zero until [Group.ReportOffers] is called.
 	own    Offers
@@ -131,7 +131,7 @@ func (p *pair) awaitOtherKey(ctx context.Context, used gossip.Key) {
 
 func (p *pair) keepPublishing(ctx context.Context) {
 	for ctx.Err() == nil {
-		p.g.Orders.settle()
+		p.g.Overrides.settle()
 		p.g.locked(p.publish)
 		p.deliver()
 		select {
@@ -149,21 +149,21 @@ func (p *pair) publish() {
 	if g.pair != p {
 		return
 	}
-	g.Orders.tidy()
+	g.Overrides.tidy()
 	g.Values.tidy()
 	g.commit()
 	drained := g.drainedNow()
-	hasNews := !maps.Equal(g.clock.seen, p.spreadSeen) || !maps.Equal(g.clock.seenOrders, p.spreadOrders)
+	hasNews := !maps.Equal(g.clock.seen, p.spreadSeen) || !maps.Equal(g.clock.seenOverrides, p.spreadOverrides)
 	if hasNews || !maps.EqualFunc(drained, p.spreadDrained, slices.Equal) {
 		p.spreadSeen = maps.Clone(g.clock.seen)
-		p.spreadOrders = maps.Clone(g.clock.seenOrders)
+		p.spreadOverrides = maps.Clone(g.clock.seenOverrides)
 		p.spreadDrained = drained
 		p.node.Spread()
 	}
 }
 
 func (p *pair) deliver() {
-	p.g.Orders.deliver()
+	p.g.Overrides.deliver()
 	p.g.Values.deliver()
 }
 
@@ -184,8 +184,8 @@ func (p *pair) sync(ctx context.Context, r *Records) (sent bool) {
 		last = p.g.clock.last()
 	})
 	hasLast := func(n *neighbour) bool {
-		if r.areOrders() {
-			return n.seenOrders.Has(last)
+		if r.areOverrides() {
+			return n.seenOverrides.Has(last)
 		}
 		return n.seen.Has(last)
 	}

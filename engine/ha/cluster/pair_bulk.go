@@ -68,7 +68,7 @@ func (p *pair) Bulk(addr netip.AddrPort) (s gossip.State, isOwed bool) {
 		n.bulkErr = nil
 		return s, s.Offers != nil
 	}
-	p.g.exportOrders(&s)
+	p.g.exportOverrides(&s)
 	p.g.exportValues(&s)
 	return s, true
 }

@@ -90,17 +90,17 @@ func TestACommandOvertakesStoredValues(t *testing.T) {
 
 		for n, d := range []*director{lb1, lb2} {
 			givenAt := time.Now()
-			put(d.Orders, n, "1")
-			c.expect("result of Sync on "+d.Name, d.Orders.Sync(c.Context()), true)
+			put(d.Overrides, n, "1")
+			c.expect("result of Sync on "+d.Name, d.Overrides.Sync(c.Context()), true)
 			c.expectAtMost("milliseconds on "+d.Name, int(time.Since(givenAt).Milliseconds()), 200)
 		}
-		c.expect("the command has arrived", has(lb2.Orders, 0), true)
+		c.expect("the command has arrived", has(lb2.Overrides, 0), true)
 		c.expect("the values have arrived with it", has(lb2.Values, 0), false)
 		c.expect("peer without the values", lb1.peerState(), cluster.PeerBehind)
 
 		time.Sleep(time.Minute)
 		c.expect("the values have arrived in the end", has(lb2.Values, valueCount-1), true)
-		c.expect("the command outlasts their older state", has(lb2.Orders, 0), true)
+		c.expect("the command outlasts their older state", has(lb2.Overrides, 0), true)
 		c.expect("peer in the end", lb1.peerState(), cluster.PeerAgrees)
 	})
 }
@@ -113,8 +113,8 @@ func TestCommandsDoNotCarryUnchangedValues(t *testing.T) {
 		time.Sleep(time.Minute)
 		link.carried.Store(0)
 
-		put(lb1.Orders, 0, "1")
-		put(lb2.Orders, 1, "1")
+		put(lb1.Overrides, 0, "1")
+		put(lb2.Overrides, 1, "1")
 		time.Sleep(time.Minute)
 
 		c.expectAtMost("bytes on the link", int(link.carried.Load()), len(largeValue))

@@ -7,11 +7,11 @@ import (
 	"luavs/engine/ha/gossip"
 )
 
-// drainedNow returns, for each topic, the subjects that this director has drained after their last order, sorted.
+// drainedNow returns, for each topic, the subjects that this director has drained after their last override, sorted.
 func (g *Group) drainedNow() map[string][]string {
 	all := map[string][]string{}
 	for topic, drained := range g.drained {
-		revisions, unsent := g.Orders.subjects(topic)
+		revisions, unsent := g.Overrides.subjects(topic)
 		for subject, followed := range drained {
 			if followed >= revisions[subject] && !unsent[subject] {
 				all[topic] = append(all[topic], subject)
@@ -23,11 +23,11 @@ func (g *Group) drainedNow() map[string][]string {
 }
 
 // reportsIn returns what a peer has drained, with the revisions of this director. The state must have been merged.
-// A report does not count if the peer lacks an order about its subject.
+// A report does not count if the peer lacks an override about its subject.
 func (g *Group) reportsIn(s gossip.State, lacking map[Key]bool) map[Key]drainReport {
 	reports := map[Key]drainReport{}
 	for topic, subjects := range s.Drained {
-		revisions, _ := g.Orders.subjects(topic)
+		revisions, _ := g.Overrides.subjects(topic)
 		for _, subject := range subjects {
 			k := Key{topic, subject}
 			if !lacking[k] {

@@ -36,7 +36,7 @@ type neighbour struct {
 	writer        gossip.Writer
 	sequence      uint64
 	seen          gossip.Seen
-	seenOrders    gossip.Seen
+	seenOverrides gossip.Seen
 	digest        gossip.Digest
 	drained       map[Key]drainReport
 	vips          map[string]VIPState
@@ -71,7 +71,7 @@ func (n *neighbour) update(s gossip.State) {
 	n.vips = s.VIPs
 	n.failover = s.Failover
 	n.seen = s.Seen.With(s.Withheld)
-	n.seenOrders = s.Seen.With(s.SeenOrders)
+	n.seenOverrides = s.Seen.With(s.SeenOverrides)
 	n.heardAt = time.Now()
 	n.stoppedAt = time.Time{}
 	if s.Stopping {

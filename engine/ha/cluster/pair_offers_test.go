@@ -118,8 +118,8 @@ func benchmarkDrain(b *testing.B, report func(*cluster.Group)) {
 		time.Sleep(rest)
 		began := time.Now()
 		value := strconv.Itoa(len(delays))
-		put(groups[0].Orders, 0, value)
-		for valueOf(groups[1].Orders, 0) != value {
+		put(groups[0].Overrides, 0, value)
+		for valueOf(groups[1].Overrides, 0) != value {
 			time.Sleep(100 * time.Microsecond)
 		}
 		delays = append(delays, time.Since(began))

@@ -12,8 +12,8 @@ import (
 
 const (
 	// These keys have the version vectors in the saved state. Without them, a director deletes nothing on its peers.
-	seenKey       = "seen"
-	seenOrdersKey = "seen_orders"
+	seenKey          = "seen"
+	seenOverridesKey = "seen_orders"
 
 	// writerLength is in characters of 5 random bits each.
 	writerLength = 12
@@ -23,9 +23,9 @@ const (
 type vectorClock struct {
 	writer gossip.Writer
 
-	// seen covers both orders and values. seenOrders includes it, and is ahead while values are on their way.
-	seen       gossip.Seen
-	seenOrders gossip.Seen
+	// seen covers both overrides and values. seenOverrides includes it, and is ahead while values are on their way.
+	seen          gossip.Seen
+	seenOverrides gossip.Seen
 
 	// revision is that of the last change on this director.
 	revision int64
@@ -35,12 +35,12 @@ type vectorClock struct {
 }
 
 func newVectorClock(saved map[string][]byte) vectorClock {
-	var seen, seenOrders gossip.Seen
+	var seen, seenOverrides gossip.Seen
 	json.Unmarshal(saved[seenKey], &seen)
-	json.Unmarshal(saved[seenOrdersKey], &seenOrders)
+	json.Unmarshal(saved[seenOverridesKey], &seenOverrides)
 	c := vectorClock{writer: gossip.Writer(rand.Text()[:writerLength]), seen: gossip.Seen{}}
 	c.seen.Add(seen)
-	c.seenOrders = seenOrders.With(seen)
+	c.seenOverrides = seenOverrides.With(seen)
 	return c
 }
 
@@ -52,7 +52,7 @@ func (c *vectorClock) last() gossip.Version {
 // next returns the version for a new change of this director.
 func (c *vectorClock) next(rank gossip.Rank) gossip.Version {
 	c.seen[c.writer]++
-	c.seenOrders[c.writer]++
+	c.seenOverrides[c.writer]++
 	version := c.last()
 	version.Rank = rank
 	return version
@@ -62,7 +62,7 @@ func (c *vectorClock) next(rank gossip.Rank) gossip.Version {
 // deleted.
 func (g *Group) saveSeen() {
 	g.Saver.Save(seenKey, maps.Clone(g.clock.seen))
-	g.Saver.Save(seenOrdersKey, maps.Clone(g.clock.seenOrders))
+	g.Saver.Save(seenOverridesKey, maps.Clone(g.clock.seenOverrides))
 }
 
 // adoptRecords prepares the records for peers. Those that came from etcd are offered to them. If etcd is used again
@@ -71,7 +71,7 @@ func (g *Group) adoptRecords() {
 	g.id = ""
 	g.listedAt = time.Now()
 	g.Saver.Save(idKey, nil)
-	for _, r := range []*Records{g.Orders, g.Values} {
+	for _, r := range []*Records{g.Overrides, g.Values} {
 		for k, s := range r.all() {
 			g.clock.revision = max(g.clock.revision, s.Revision)
 			isFromEtcd := s.Stored.Value != nil && s.Version == gossip.Version{}
@@ -87,7 +87,7 @@ func (g *Group) adoptRecords() {
 // commit gives a version to each unsent record that is due, which makes it part of the state that peers get.
 func (g *Group) commit() {
 	before := g.writes
-	g.Orders.commit()
+	g.Overrides.commit()
 	g.Values.commit()
 	if g.writes != before {
 		g.saveSeen()
@@ -117,11 +117,11 @@ func (r *Records) commit() {
 // rankOf ranks an unsent record by the rules of [Records].
 func (r *Records) rankOf(s *slot) gossip.Rank {
 	switch {
-	case r.isGivingOrder(s):
+	case r.isGivingOverride(s):
 		return gossip.Override
 	case s.Origin == put, s.Origin == putSoon:
 		return gossip.Given
-	case r.areOrders() && s.Unsent.TTL != 0:
+	case r.areOverrides() && s.Unsent.TTL != 0:
 		return gossip.Ended
 	}
 	return gossip.Offered
@@ -160,9 +160,9 @@ func (r *Records) export() []gossip.Record {
 	return records
 }
 
-func (g *Group) exportOrders(s *gossip.State) {
-	s.Orders = g.Orders.export()
-	s.SeenOrders = maps.Clone(g.clock.seenOrders)
+func (g *Group) exportOverrides(s *gossip.State) {
+	s.Overrides = g.Overrides.export()
+	s.SeenOverrides = maps.Clone(g.clock.seenOverrides)
 }
 
 func (g *Group) exportValues(s *gossip.State) {
@@ -170,13 +170,13 @@ func (g *Group) exportValues(s *gossip.State) {
 	s.Seen = maps.Clone(g.clock.seen)
 }
 
-// merge adopts the changes of a peer. It returns the subjects about which the peer lacks orders.
+// merge adopts the changes of a peer. It returns the subjects about which the peer lacks overrides.
 func (g *Group) merge(s gossip.State) (lacking map[Key]bool) {
 	// This director's changes get their versions first, because they knew nothing of the peer's.
 	g.commit()
 	seen := s.Seen
-	seenOrders := s.SeenOrders.With(s.Seen)
-	lacking = g.Orders.merge(s.Orders, seenOrders, g.clock.seenOrders)
+	seenOverrides := s.SeenOverrides.With(s.Seen)
+	lacking = g.Overrides.merge(s.Overrides, seenOverrides, g.clock.seenOverrides)
 	withholdsUnseen := !g.clock.seen.HasAll(s.Withheld)
 	if s.Withheld == nil {
 		g.Values.merge(s.Values, seen, g.clock.seen)
@@ -184,9 +184,9 @@ func (g *Group) merge(s gossip.State) (lacking map[Key]bool) {
 		// The withheld values are those that this director has.
 		seen = s.Withheld
 	}
-	if !g.clock.seen.HasAll(seen) || !g.clock.seenOrders.HasAll(seenOrders) {
+	if !g.clock.seen.HasAll(seen) || !g.clock.seenOverrides.HasAll(seenOverrides) {
 		g.clock.seen.Add(seen)
-		g.clock.seenOrders.Add(seenOrders)
+		g.clock.seenOverrides.Add(seenOverrides)
 		g.saveSeen()
 	}
 	return lacking

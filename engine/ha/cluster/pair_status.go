@@ -64,8 +64,8 @@ func (p *pair) status() *Status {
 }
 
 func (p *pair) peerStatus(n *neighbour, differences []Difference) Peer {
-	isAllCommitted := len(p.g.Orders.unsent) == 0 && len(p.g.Values.unsent) == 0
-	hasAll := isAllCommitted && n.seen.HasAll(p.g.clock.seenOrders)
+	isAllCommitted := len(p.g.Overrides.unsent) == 0 && len(p.g.Values.unsent) == 0
+	hasAll := isAllCommitted && n.seen.HasAll(p.g.clock.seenOverrides)
 	state := n.reach()
 	if state == PeerAgrees && !hasAll {
 		state = PeerBehind

@@ -24,7 +24,7 @@ func (p *pair) State() gossip.State {
 	s.VIPs = g.vips
 	s.Failover = p.failover()
 	s.Digest = g.Values.digest()
-	g.exportOrders(&s)
+	g.exportOverrides(&s)
 	if p.withholdsValues() {
 		s.Withheld = maps.Clone(g.clock.seen)
 	} else {

@@ -22,7 +22,7 @@ func (c *testCluster) readFixture(name string, into any) {
 	}
 }
 
-// In the fixture, lb1 has deleted an order that lb2 still has, and lb2 has given another.
+// In the fixture, lb1 has deleted an override that lb2 still has, and lb2 has given another.
 func TestPeersContinueFromTheSavedStateOfAnEarlierRelease(t *testing.T) {
 	withPeers(t, func(c *testCluster) {
 		c.readFixture("peers-0.5.0.json", &c.saved)
@@ -31,10 +31,10 @@ func TestPeersContinueFromTheSavedStateOfAnEarlierRelease(t *testing.T) {
 
 		c.expect("saved states", len(c.saved), 2)
 		for _, d := range []*director{lb1, lb2} {
-			resumed, _ := d.Orders.Get(cluster.Key{Topic: "web", Name: "resumed"})
-			c.expect("deleted order on "+d.Name, string(resumed.Value), "")
-			given, _ := d.Orders.Get(cluster.Key{Topic: "web", Name: "new"})
-			c.expect("author of the new order on "+d.Name, given.By, "lb2")
+			resumed, _ := d.Overrides.Get(cluster.Key{Topic: "web", Name: "resumed"})
+			c.expect("deleted override on "+d.Name, string(resumed.Value), "")
+			given, _ := d.Overrides.Get(cluster.Key{Topic: "web", Name: "new"})
+			c.expect("author of the new override on "+d.Name, given.By, "lb2")
 		}
 	})
 }
@@ -95,14 +95,14 @@ func TestAPeerFollowsItsSecretFile(t *testing.T) {
 func TestRecordsFromEtcdAreOfferedToPeers(t *testing.T) {
 	withEtcd(t, func(c *testCluster) {
 		lb1 := c.join(1)
-		put(lb1.Orders, 0, "1")
+		put(lb1.Overrides, 0, "1")
 		propagate()
 		c.expect("elects with etcd", lb1.Elects(), true)
 
 		c.usePeers()
 		lb1.Declare(c.Context(), new(c.spec))
 
-		c.expect("order on the peer", valueOf(c.join(2).Orders, 0), "1")
+		c.expect("override on the peer", valueOf(c.join(2).Overrides, 0), "1")
 		c.expect("elects with peers", lb1.Elects(), false)
 	})
 }
@@ -112,7 +112,7 @@ func TestAPeerCountsAndSavesItsOwnChanges(t *testing.T) {
 		lb1 := c.join(1)
 		c.expect("versions are saved at first", c.saved[lb1.addr].Recall()["seen"] != nil, false)
 
-		put(lb1.Orders, 0, "1")
+		put(lb1.Overrides, 0, "1")
 		propagate()
 
 		c.expect("versions are saved after a change", c.saved[lb1.addr].Recall()["seen"] != nil, true)

@@ -45,8 +45,8 @@ type Key struct{ Topic, Name string }
 // Records are the records of one kind. A change holds on this director immediately, also across a restart, and is
 // written as soon as etcd can be used. If it had to wait, it yields to what others have written meanwhile.
 //
-// An order with a TTL is the end of a command. It cancels only what its director had seen, so it yields to a concurrent
-// order without one, whichever reaches etcd first.
+// An override with a TTL is the end of a command. It cancels only what its director had seen, so it yields to a
+// concurrent override without one, whichever reaches etcd first.
 type Records struct {
 	g      *Group
 	prefix string
@@ -98,7 +98,7 @@ func (r *Records) restore(k Key, text []byte) {
 	}
 }
 
-func (r *Records) areOrders() bool { return r == r.g.Orders }
+func (r *Records) areOverrides() bool { return r == r.g.Overrides }
 
 func (r *Records) path(k Key) string { return r.prefix + url.PathEscape(k.Topic) + "/" + k.Name }
 

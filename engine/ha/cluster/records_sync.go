@@ -96,7 +96,7 @@ func (r *Records) store(s *slot, next Record, revision int64, exists bool) {
 // replacesExpiredValue reports whether a new value waits to replace one that has expired. Any director deletes the
 // expired one, and that is no change to which the new value has to yield.
 func (r *Records) replacesExpiredValue(s *slot) bool {
-	hasNewValue := !r.areOrders() && s.Unsent != nil && s.Unsent.Value != nil
+	hasNewValue := !r.areOverrides() && s.Unsent != nil && s.Unsent.Value != nil
 	hasExpired := s.Stored.TTL != 0 && !time.Now().Before(s.Stored.Expires())
 	return hasNewValue && hasExpired
 }
@@ -111,32 +111,32 @@ func (r *Records) yields(s *slot) bool {
 		return false
 	}
 	isTakenBack := s.Stored.TTL != 0 || s.Stored.Value == nil
-	prevails := r.isGivingOrder(s) && isTakenBack
+	prevails := r.isGivingOverride(s) && isTakenBack
 	return !prevails
 }
 
-// isGivingOrder reports whether the unsent change is an order that somebody has given.
-func (r *Records) isGivingOrder(s *slot) bool { return r.hasPutOrder(s) && s.Unsent.TTL == 0 }
+// isGivingOverride reports whether the unsent change is an override that somebody has given.
+func (r *Records) isGivingOverride(s *slot) bool { return r.hasPutOverride(s) && s.Unsent.TTL == 0 }
 
-// isTakingBack reports whether the unsent change is an order with which somebody takes another back.
-func (r *Records) isTakingBack(s *slot) bool { return r.hasPutOrder(s) && s.Unsent.TTL != 0 }
+// isTakingBack reports whether the unsent change is an override with which somebody takes another back.
+func (r *Records) isTakingBack(s *slot) bool { return r.hasPutOverride(s) && s.Unsent.TTL != 0 }
 
-func (r *Records) hasPutOrder(s *slot) bool {
-	return r.areOrders() && s.Unsent != nil && s.Origin == put
+func (r *Records) hasPutOverride(s *slot) bool {
+	return r.areOverrides() && s.Unsent != nil && s.Origin == put
 }
 
-// dropUnsent drops a change that has lost against that of another director. It warns if that undoes an order.
+// dropUnsent drops a change that has lost against that of another director. It warns if that undoes an override.
 func (r *Records) dropUnsent(k Key, s *slot) {
 	wasOfferedAlone := s.Origin == offered && !r.g.isConnected()
 	wasMeantToHold := s.Origin == put || wasOfferedAlone
-	if r.areOrders() && wasMeantToHold && !bytes.Equal(s.Unsent.Value, s.Stored.Value) {
+	if r.areOverrides() && wasMeantToHold && !bytes.Equal(s.Unsent.Value, s.Stored.Value) {
 		r.g.Log.Warn("order given without etcd is dropped; another director has changed the same",
 			"service", k.Topic, "order", k.Name)
 	}
 	s.Unsent = nil
 }
 
-// takeBackPause is how long after an outage an order waits that takes another back. By then the other
+// takeBackPause is how long after an outage an override waits that takes another back. By then the other
 // directors have written theirs, so that a server in maintenance does not return even for a moment.
 const takeBackPause = lastRetry + time.Second
 

@@ -97,7 +97,7 @@ func (g *Group) newListing(all []etcd.Entry, revision int64) listing {
 	switch {
 	case !hasID || string(id.Value) != g.id:
 		l.history = replaced
-	case l.sentinelRevision < g.restoreSentinel.revision, l.isBehind(g.Orders), l.isBehind(g.Values):
+	case l.sentinelRevision < g.restoreSentinel.revision, l.isBehind(g.Overrides), l.isBehind(g.Values):
 		l.history = restored
 	}
 	return l

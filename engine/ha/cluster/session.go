@@ -223,7 +223,7 @@ func (s *session) keepWriting(ctx context.Context, store keys) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		s.g.Orders.settle()
+		s.g.Overrides.settle()
 		if err := s.write(ctx, store); err != nil {
 			return err
 		}

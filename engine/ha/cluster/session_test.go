@@ -64,7 +64,7 @@ func TestADirectorIsAloneBeforeTheOthersGiveItUp(t *testing.T) {
 func TestNothingIsWrittenWhileNothingChanges(t *testing.T) {
 	withEither(t, func(c *testCluster) {
 		lb1, _ := c.joinTwo()
-		put(lb1.Orders, 0, "1")
+		put(lb1.Overrides, 0, "1")
 		time.Sleep(lease)
 		before := lb1.Status().Writes
 

@@ -24,18 +24,18 @@ type State struct {
 	Sequence uint64 `json:"sequence"`
 	Stopping bool   `json:"stopping,omitempty"`
 
-	// Seen covers both orders and values. SeenOrders is ahead of it while values are on their way.
-	Seen       Seen     `json:"seen,omitempty"`
-	SeenOrders Seen     `json:"seen_orders,omitempty"`
-	Orders     []Record `json:"orders,omitempty"`
-	Values     []Record `json:"values,omitempty"`
+	// Seen covers both overrides and values. SeenOverrides is ahead of it while values are on their way.
+	Seen          Seen     `json:"seen,omitempty"`
+	SeenOverrides Seen     `json:"seen_orders,omitempty"`
+	Overrides     []Record `json:"orders,omitempty"`
+	Values        []Record `json:"values,omitempty"`
 
 	// Withheld takes the place of Seen in a state that leaves out the values, so that nobody takes them for deleted.
 	// A director whose values have the same Digest has seen as much.
 	Withheld Seen   `json:"withheld,omitempty"`
 	Digest   Digest `json:"digest,omitempty"`
 
-	// Drained has, for each topic, the servers that the director has drained as the orders in this state demand.
+	// Drained has, for each topic, the servers that the director has drained as the overrides in this state demand.
 	Drained map[string][]string `json:"drained,omitempty"`
 
 	// VIPs is empty if the director declares none, and nil if it does not say.
@@ -82,10 +82,10 @@ type Rank uint8
 
 // The ranks.
 const (
-	Ended    Rank = iota // LuaVS has ended an order by itself.
+	Ended    Rank = iota // LuaVS has ended an override by itself.
 	Offered              // LuaVS has repeated what it knew.
-	Given                // Somebody has stored a value or taken an order back.
-	Override             // Somebody has given an order.
+	Given                // Somebody has stored a value or taken an override back.
+	Override             // Somebody has given an override.
 )
 
 // Seen is a version vector: a director knows each writer's changes up to this number. A version that it has seen and
@@ -169,7 +169,7 @@ func parseState(text []byte) (State, bool) {
 		return State{}, false
 	}
 	isInvalid := func(r Record) bool { return r.Version.Number == 0 || r.Value == nil }
-	if slices.ContainsFunc(s.Orders, isInvalid) || slices.ContainsFunc(s.Values, isInvalid) {
+	if slices.ContainsFunc(s.Overrides, isInvalid) || slices.ContainsFunc(s.Values, isInvalid) {
 		return State{}, false
 	}
 	return s, true

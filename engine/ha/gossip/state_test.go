@@ -63,7 +63,7 @@ func TestTheFormatOfAStateStays(t *testing.T) {
 		t.Fatal("the state is refused, want it accepted")
 	}
 	expect(t, "encoded again", string(s.encode()), firstFormat)
-	expect(t, "rank", s.Orders[0].Version.Rank, Given)
+	expect(t, "rank", s.Overrides[0].Version.Rank, Given)
 }
 
 func TestInvalidStatesAreRefused(t *testing.T) {
@@ -96,6 +96,6 @@ func FuzzParseState(f *testing.F) {
 
 		expect(t, "error of encoding", err, nil)
 		again, _ := parseState(passed)
-		expect(t, "orders after passing it on", len(again.Orders), len(s.Orders))
+		expect(t, "overrides after passing it on", len(again.Overrides), len(s.Overrides))
 	})
 }

@@ -74,8 +74,8 @@ func (r *Roll) changeLease(ctx context.Context, do override.LeaseVerb) {
 
 func (r *Roll) send(ctx context.Context, do override.LeaseVerb, service string) error {
 	switch {
-	case r.Order != nil:
-		return r.Order(ctx, string(do), service)
+	case r.SendCommand != nil:
+		return r.SendCommand(ctx, string(do), service)
 	case r.loop == nil:
 		return r.noLoop()
 	}

@@ -35,11 +35,11 @@ func TestARollRenewsItsLeaseOnlyWhileItHasNoDrain(t *testing.T) {
 			{"its update", func() { d.EndUpdate(t.Context()) }, acquires},
 			{"the end", func() { d.Close(t.Context()) }, releases},
 		} {
-			d.orders = nil
+			d.commands = nil
 
 			step.do()
 
-			expect(t, "orders at "+step.name, strings.Join(d.orders, ", "), step.want)
+			expect(t, "commands at "+step.name, strings.Join(d.commands, ", "), step.want)
 		}
 	})
 }

@@ -33,9 +33,9 @@ type Roll struct {
 	Keep string
 
 	// The roll takes its lease through one of these. A job sets Policy, and observes results of [status.OfService] for
-	// the same virtual servers throughout. The command sets Order, which sends an order on behalf of Owner.
-	Policy *model.Handle
-	Order  func(ctx context.Context, verb, service string) error
+	// the same virtual servers throughout. "luavs roll" sets SendCommand, which acts on behalf of Owner.
+	Policy      *model.Handle
+	SendCommand func(ctx context.Context, verb, service string) error
 
 	snapshot snapshot
 	// initialSizes has the number of servers that each virtual server had at the start.

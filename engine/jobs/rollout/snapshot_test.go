@@ -77,18 +77,18 @@ func names(machines ...[]history.Subject) string {
 	return strings.Join(all, " ")
 }
 
-// A driver records the batches, skipped servers and orders of a roll.
+// A driver records the batches, skipped servers and commands of a roll.
 type driver struct {
 	Roll
-	steps, orders []string
+	steps, commands []string
 }
 
 func begin(r Roll, snapshot []*status.ServiceStatus) *driver {
 	d := &driver{Roll: r}
 	d.Owner = cmp.Or(d.Owner, command)
 	d.Batch = cmp.Or(d.Batch, 1)
-	d.Order = func(_ context.Context, verb, service string) error {
-		d.orders = append(d.orders, verb+" "+service)
+	d.SendCommand = func(_ context.Context, verb, service string) error {
+		d.commands = append(d.commands, verb+" "+service)
 		return nil
 	}
 	d.Observe(context.Background(), snapshot)

@@ -16,6 +16,7 @@ import (
 
 	"luavs/engine/config"
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/store"
 	"luavs/internal/testkit/luatest"
@@ -239,9 +240,9 @@ func (l *Live) PassChecks(servers ...string) {
 }
 
 // Order sends an operator's command, such as a drain, to the engine. An error ends the test.
-func (l *Live) Order(o control.Order) {
+func (l *Live) Order(o request.Command) {
 	l.Helper()
-	_, err := l.Engine.Order(l.Context(), o)
+	_, err := l.Engine.Command(l.Context(), o)
 	if err != nil {
 		l.Fatal(err)
 	}
@@ -262,7 +263,7 @@ func (l *Live) SetConnections(server string, active uint32) {
 // CancelWork cancels the named work as the operator maria, and returns it. An error ends the test.
 func (l *Live) CancelWork(name string) model.Work {
 	l.Helper()
-	work, err := l.Engine.CancelWork(l.Context(), control.JobRequest{Name: name, By: "maria"})
+	work, err := l.Engine.CancelWork(l.Context(), request.Job{Name: name, By: "maria"})
 	if err != nil {
 		l.Fatalf("cancelling %s: %v", name, err)
 	}

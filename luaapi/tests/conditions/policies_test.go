@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/policytest"
 )
 
@@ -42,7 +42,7 @@ func TestTheCanaryExampleCountsNoMinutesOfADeadForcedServer(t *testing.T) {
 
 	policytest.WithActivePolicy(t, prelude+example, func(l *policytest.Live) {
 		l.Advance(20 * time.Second)
-		l.Order(control.Order{Do: control.DoForce, Server: "canary", For: "1h"})
+		l.Order(request.Command{Do: request.DoForce, Server: "canary", For: "1h"})
 		l.Advance(3 * time.Minute)
 		l.ExpectLua("while it is dead", hasAdvanced, "false")
 
@@ -65,7 +65,7 @@ has_fired = false
 	alert := regexp.MustCompile(`(?ms)^alert "farm" .*?^end }`).FindString(example)
 
 	policytest.WithActivePolicy(t, prelude+alert, func(l *policytest.Live) {
-		l.Order(control.Order{Do: control.DoForce, Server: "192.168.0.2:80", For: "1h"})
+		l.Order(request.Command{Do: request.DoForce, Server: "192.168.0.2:80", For: "1h"})
 		l.Advance(7 * time.Minute)
 		l.ExpectLua("while it responds", "return has_fired", "false")
 

@@ -18,6 +18,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/jobs/rollout"
 	"luavs/engine/model"
@@ -258,9 +259,9 @@ func (s *site) step(verb string, args []string) {
 	case "connections":
 		s.must(s.kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), uint32(ipvstest.Number(args[0])), 0))
 	case "luavs":
-		s.must(s.order(control.Order{Do: args[0], Server: args[1]}))
+		s.must(s.order(request.Command{Do: args[0], Server: args[1]}))
 	case "force":
-		o := control.Order{Do: control.DoForce, Server: args[0], For: "1h"}
+		o := request.Command{Do: request.DoForce, Server: args[0], For: "1h"}
 		if o.Server == "all" {
 			o.Server, o.Tags = "", &map[string]string{"farm": "web"}
 		}
@@ -274,8 +275,8 @@ func (s *site) step(verb string, args []string) {
 	}
 }
 
-func (s *site) order(o control.Order) error {
-	_, err := s.engine.Order(s.Context(), o)
+func (s *site) order(o request.Command) error {
+	_, err := s.engine.Command(s.Context(), o)
 	return err
 }
 
@@ -319,7 +320,7 @@ func (s *site) satisfiesRoll() answer {
 }
 
 func (s *site) mayDrainOther() answer {
-	err := s.order(control.Order{Do: control.DoDrain, Server: "2", Keep: "1"})
+	err := s.order(request.Command{Do: request.DoDrain, Server: "2", Keep: "1"})
 	if errors.Is(err, model.ErrKeep) {
 		return no
 	}

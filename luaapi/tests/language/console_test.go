@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/internal/testkit/policytest"
@@ -35,7 +35,7 @@ func eval(l *policytest.Live, ctx context.Context, code string) string {
 	var printed strings.Builder
 	printLine := func(line string) { fmt.Fprintln(&printed, line) }
 
-	result, err := l.Engine.Eval(ctx, control.EvalRequest{Code: code, By: "maria"}, printLine)
+	result, err := l.Engine.Eval(ctx, request.Eval{Code: code, By: "maria"}, printLine)
 	if err != nil {
 		l.Fatal(err)
 	}
@@ -193,7 +193,7 @@ func TestEvalIsCancelledByAReload(t *testing.T) {
 // an operator who runs it.
 func TestAPlainResumeInEvalEndsTheDrainOfAnOperator(t *testing.T) {
 	policytest.WithActivePolicy(t, evalPolicy, func(l *policytest.Live) {
-		l.Order(control.Order{Do: control.DoDrain, Server: "a", By: "maria"})
+		l.Order(request.Command{Do: request.DoDrain, Server: "a", By: "maria"})
 
 		eval(l, l.Context(), `services.web:find("a"):resume()`)
 
@@ -219,7 +219,7 @@ func TestTheConsoleCompletesVariablesFieldsAndMethods(t *testing.T) {
 		eval(l, l.Context(), `counted = services.web:find "a"`)
 
 		for _, tt := range tests {
-			names, err := l.Engine.Complete(l.Context(), control.EvalRequest{Code: tt.typed})
+			names, err := l.Engine.Complete(l.Context(), request.Eval{Code: tt.typed})
 
 			if err != nil {
 				l.Errorf("%s: %v", tt.typed, err)

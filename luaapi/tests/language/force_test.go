@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/policytest"
 )
 
@@ -21,7 +21,7 @@ end } }`
 		l.Advance(10 * time.Second)
 		l.ExpectLua("serving at first", serving, "false true")
 
-		l.Order(control.Order{Do: control.DoForce, Server: "web1", For: "1h"})
+		l.Order(request.Command{Do: request.DoForce, Server: "web1", For: "1h"})
 		l.Advance(time.Minute)
 
 		l.ExpectLua("serving during the force", serving, "true true")

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/internal/testkit/policytest"
 )
@@ -28,13 +28,13 @@ a = false on("start", function() a = web:find "a" end)
 }
 
 // maintenanceByAlice is the command of an operator who takes server a out of rotation.
-var maintenanceByAlice = control.Order{Do: control.DoMaintenance, Server: "a", Why: "bad disk", By: "alice"}
+var maintenanceByAlice = request.Command{Do: request.DoMaintenance, Server: "a", Why: "bad disk", By: "alice"}
 
 // orderWarning sends an operator's command for server a, and returns the warning that the operator gets.
-func orderWarning(l *policytest.Live, order control.Order) string {
+func orderWarning(l *policytest.Live, order request.Command) string {
 	l.Helper()
 	order.Server = "a"
-	changed, err := l.Engine.Order(l.Context(), order)
+	changed, err := l.Engine.Command(l.Context(), order)
 	if err != nil {
 		l.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func TestAHandlerEndsTheDrainOfAnOperator(t *testing.T) {
 				l.RunLua(`a:drain "nightly"`)
 				l.Advance(5 * time.Second)
 
-				l.Order(control.Order{Do: control.DoDrain, Server: "a"})
+				l.Order(request.Command{Do: request.DoDrain, Server: "a"})
 				l.Advance(5 * time.Second)
 
 				l.ExpectLua("state", `return a.state`, "up")
@@ -206,16 +206,16 @@ func TestACommandWarnsWhenItUndoesTheMaintenanceOfAnotherOperator(t *testing.T) 
 	)
 	tests := []struct {
 		name        string
-		order       control.Order
+		order       request.Command
 		wantWarning string
 	}{
-		{"a colleague's drain", control.Order{Do: control.DoDrain, By: "bob"}, replaces},
-		{"a colleague's resume", control.Order{Do: control.DoResume, By: "bob"}, ends},
-		{"her own timed drain", control.Order{Do: control.DoDrain, By: "alice", For: "3s"}, replaces},
-		{"her own drain", control.Order{Do: control.DoDrain, By: "alice"}, ""},
-		{"her own resume", control.Order{Do: control.DoResume, By: "alice"}, ""},
-		{"a drain with an owner", control.Order{Do: control.DoDrain, By: "bob", Owner: "deploy", For: "3s"}, ""},
-		{"the same command again", control.Order{Do: control.DoMaintenance, By: "bob", Why: "bad disk"}, ""},
+		{"a colleague's drain", request.Command{Do: request.DoDrain, By: "bob"}, replaces},
+		{"a colleague's resume", request.Command{Do: request.DoResume, By: "bob"}, ends},
+		{"her own timed drain", request.Command{Do: request.DoDrain, By: "alice", For: "3s"}, replaces},
+		{"her own drain", request.Command{Do: request.DoDrain, By: "alice"}, ""},
+		{"her own resume", request.Command{Do: request.DoResume, By: "alice"}, ""},
+		{"a drain with an owner", request.Command{Do: request.DoDrain, By: "bob", Owner: "deploy", For: "3s"}, ""},
+		{"the same command again", request.Command{Do: request.DoMaintenance, By: "bob", Why: "bad disk"}, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -242,10 +242,10 @@ func TestTheCommandThatRestoresAResumedDrainHasItsDeadline(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withServerA(t, "", func(l *policytest.Live) {
-				l.Order(control.Order{Do: control.DoDrain, Server: "a", By: "alice", Deadline: "10s"})
+				l.Order(request.Command{Do: request.DoDrain, Server: "a", By: "alice", Deadline: "10s"})
 				l.Advance(tt.elapsed)
 
-				warning := orderWarning(l, control.Order{Do: control.DoResume, By: "bob"})
+				warning := orderWarning(l, request.Command{Do: request.DoResume, By: "bob"})
 
 				_, command, _ := strings.Cut(warning, "run: ")
 				want := "luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --deadline " + tt.wantDeadline
@@ -259,7 +259,7 @@ func TestAResumeWarnsThatNoCommandRestoresADrainOfThePolicy(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
 		l.RunLua(`a:drain("backup")`)
 
-		warning := orderWarning(l, control.Order{Do: control.DoResume, By: "bob"})
+		warning := orderWarning(l, request.Command{Do: request.DoResume, By: "bob"})
 
 		const want = "this ends the drain by the policy (backup) on 192.168.0.1:80 (a); " +
 			"only its owner can restore it; " +
@@ -271,9 +271,9 @@ func TestAResumeWarnsThatNoCommandRestoresADrainOfThePolicy(t *testing.T) {
 func TestAResumeThatLeavesAServerOutSaysWhoKeepsIt(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
 		l.Order(maintenanceByAlice)
-		l.Order(control.Order{Do: control.DoDrain, Server: "a", Owner: "deploy"})
+		l.Order(request.Command{Do: request.DoDrain, Server: "a", Owner: "deploy"})
 
-		warning := orderWarning(l, control.Order{Do: control.DoResume, Owner: "deploy"})
+		warning := orderWarning(l, request.Command{Do: request.DoResume, Owner: "deploy"})
 
 		const want = "192.168.0.1:80 (a) stays out of rotation because of the maintenance by alice (bad disk)"
 		l.Expect("warning", warning, want)
@@ -283,9 +283,9 @@ func TestAResumeThatLeavesAServerOutSaysWhoKeepsIt(t *testing.T) {
 func TestTheHistorySaysWhoKeepsAResumedServerOut(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
 		l.Order(maintenanceByAlice)
-		l.Order(control.Order{Do: control.DoDrain, Server: "a", Owner: "deploy"})
+		l.Order(request.Command{Do: request.DoDrain, Server: "a", Owner: "deploy"})
 
-		l.Order(control.Order{Do: control.DoResume, Server: "a", Owner: "deploy", Why: "done"})
+		l.Order(request.Command{Do: request.DoResume, Server: "a", Owner: "deploy", Why: "done"})
 
 		const want = "done; it stays out because of the maintenance by alice (bad disk)"
 		l.Expect("reason", onlyResumeEntry(l).Reason, want)

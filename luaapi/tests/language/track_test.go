@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/internal/testkit/luatest"
@@ -154,7 +154,7 @@ on("down", function() events = events + 1 end)
 		l.ExpectLua("server events", "return events", "0")
 		l.ExpectCount("virtual servers in the status", len(l.PolicyStatus().Services), 0)
 
-		_, err := l.Engine.Order(l.Context(), control.Order{Do: control.DoDrain, Server: "127.0.0.1"})
+		_, err := l.Engine.Command(l.Context(), request.Command{Do: request.DoDrain, Server: "127.0.0.1"})
 		l.ExpectIn("the error of an operator's drain", fmt.Sprint(err), `unknown server "127.0.0.1"`)
 
 		health, err := l.Engine.Health(l.Context(), "policy.lua")
@@ -172,7 +172,7 @@ on("down", function() events = events + 1 end)
 func TestATrackedTTLCheckTakesReportsByTheNamesOfItsInstanceAndItem(t *testing.T) {
 	const track = `{ { check.ttl { ttl = "1m" }, name = "a" }, { check.ttl { ttl = "1m" }, name = "b" } }`
 	policytest.WithActivePolicy(t, vrrpTracking(1, track), func(l *policytest.Live) {
-		_, err := l.Engine.Report(l.Context(), control.Report{Server: "a", Service: "v1", Outcome: "pass"})
+		_, err := l.Engine.Report(l.Context(), request.Report{Server: "a", Service: "v1", Outcome: "pass"})
 
 		if err != nil {
 			l.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/policytest"
 )
 
@@ -253,17 +253,17 @@ func TestANewOrResumedServerGetsAMinuteToStartBeforeItIsRepaired(t *testing.T) {
 	policy := remedyPolicy("", "")
 	arrivals := map[string]func(*policytest.Live){
 		"added by an operator": func(l *policytest.Live) {
-			l.Order(control.Order{Do: control.DoAdd, Server: server})
+			l.Order(request.Command{Do: request.DoAdd, Server: server})
 		},
 		"declared by a reload": func(l *policytest.Live) {
 			withServer := strings.Replace(policy, "check = asked,", `check = asked, real_server "`+server+`",`, 1)
 			l.Load(withServer + `health["` + server + `"] = false`)
 		},
 		"resumed after maintenance": func(l *policytest.Live) {
-			l.Order(control.Order{Do: control.DoAdd, Server: server})
-			l.Order(control.Order{Do: control.DoMaintenance, Server: server})
+			l.Order(request.Command{Do: request.DoAdd, Server: server})
+			l.Order(request.Command{Do: request.DoMaintenance, Server: server})
 			l.Advance(5 * time.Minute)
-			l.Order(control.Order{Do: control.DoResume, Server: server})
+			l.Order(request.Command{Do: request.DoResume, Server: server})
 		},
 	}
 	for name, arrive := range arrivals {
@@ -358,13 +358,13 @@ func TestAMachineIsNotRepairedWhileAnOperatorHasDrainedOneOfItsPorts(t *testing.
 	policytest.WithActivePolicy(t, twoPortPolicy(`per = "machine", max = 1,`), func(l *policytest.Live) {
 		l.Advance(3 * time.Second)
 
-		l.Order(control.Order{Do: control.DoDrain, Server: "192.168.0.1:80"})
+		l.Order(request.Command{Do: request.DoDrain, Server: "192.168.0.1:80"})
 		l.FailChecks("192.168.0.1:443")
 		l.Advance(2 * time.Minute)
 		const want = "remedy_skipped: 192.168.0.1:80 is on the same machine, and it is kept out by operator"
 		l.Expect("history during the drain", remedyHistory(l, "192.168.0.1"), want)
 
-		l.Order(control.Order{Do: control.DoResume, Server: "192.168.0.1:80"})
+		l.Order(request.Command{Do: request.DoResume, Server: "192.168.0.1:80"})
 		l.Advance(time.Minute)
 		expectRepairs(l, "by attempt, after the drain", "1")
 	})
@@ -452,7 +452,7 @@ web = virtual_server "10.0.0.1:80" {
 		l.Advance(5 * time.Second)
 		expectRepairs(l, "before the force", "1")
 
-		l.Order(control.Order{Do: control.DoForce, Server: "web1", For: "3m"})
+		l.Order(request.Command{Do: request.DoForce, Server: "web1", For: "3m"})
 		l.Advance(2 * time.Minute)
 		l.ExpectLua("during the force", describe, "true up down")
 		expectRepairs(l, "during the force", "1")

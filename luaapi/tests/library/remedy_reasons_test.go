@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
@@ -81,7 +81,7 @@ func TestAPausedRemedyPromisesNoAttempt(t *testing.T) {
 	policytest.WithActivePolicy(t, remedyPolicy(`name = "restart", backoff = "10m",`, "")+firstFails, func(l *policytest.Live) {
 		const promise = "unless it recovers, attempt 2 of 3 follows at TIME"
 		l.Advance(time.Minute)
-		_, err := l.Engine.Pause(l.Context(), control.PauseRequest{Names: []string{"restart"}, For: "1m"})
+		_, err := l.Engine.Pause(l.Context(), request.Pause{Names: []string{"restart"}, For: "1m"})
 		if err != nil {
 			l.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
 )
@@ -74,7 +74,7 @@ type interruption struct {
 	run         func(l *policytest.Live)
 }
 
-func commands(stop, resume control.Order) interruption {
+func commands(stop, resume request.Command) interruption {
 	return interruption{run: func(l *policytest.Live) {
 		l.Order(stop)
 		l.Advance(interruptedFor)
@@ -96,9 +96,9 @@ func windowWith(field string) interruption {
 
 var (
 	allServers = &[]string{"a", "b", "c"}
-	resumeAll  = control.Order{Do: control.DoResume, Servers: allServers}
-	stopAll    = control.Order{Do: control.DoMaintenance, Servers: allServers}
-	closure    = commands(control.Order{Do: control.DoClose, Service: "web"}, control.Order{Do: control.DoReopen, Service: "web"})
+	resumeAll  = request.Command{Do: request.DoResume, Servers: allServers}
+	stopAll    = request.Command{Do: request.DoMaintenance, Servers: allServers}
+	closure    = commands(request.Command{Do: request.DoClose, Service: "web"}, request.Command{Do: request.DoReopen, Service: "web"})
 )
 
 // serversWithClients returns the names of the real servers that have a weight.
@@ -176,17 +176,17 @@ func TestWhereReopeningDiffersFromAStart(t *testing.T) {
 	)
 	oneByOne := func(l *policytest.Live, verb string, servers ...string) {
 		for _, server := range servers {
-			l.Order(control.Order{Do: verb, Server: server})
+			l.Order(request.Command{Do: verb, Server: server})
 			l.Advance(2 * time.Second)
 		}
 	}
 	stoppedOneByOne := interruption{run: func(l *policytest.Live) {
-		oneByOne(l, control.DoMaintenance, "a", "b", "c")
+		oneByOne(l, request.DoMaintenance, "a", "b", "c")
 		l.Order(resumeAll)
 	}}
 	backupResumedFirst := interruption{run: func(l *policytest.Live) {
 		l.Order(stopAll)
-		oneByOne(l, control.DoResume, "b", "a")
+		oneByOne(l, request.DoResume, "b", "a")
 	}}
 
 	tests := map[string]struct {

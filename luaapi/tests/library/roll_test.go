@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
@@ -242,8 +242,8 @@ func TestARollWaitsOnlyAnHourForACommandThatMayBeDead(t *testing.T) {
 	servertest.Slow(t)
 	const gaveUp = "gave up after waiting for an hour: another roll has drained 192.168.0.3:80"
 	policytest.WithActivePolicy(t, rollOfFour("policy.standard {}", "5m"), func(l *policytest.Live) {
-		l.Order(control.Order{Do: "claim", Service: "10.0.0.1:80", Owner: "roll-1"})
-		l.Order(control.Order{Do: control.DoDrain, Server: "192.168.0.3:80", Owner: "roll-1", Grace: "1h"})
+		l.Order(request.Command{Do: "claim", Service: "10.0.0.1:80", Owner: "roll-1"})
+		l.Order(request.Command{Do: request.DoDrain, Server: "192.168.0.3:80", Owner: "roll-1", Grace: "1h"})
 		l.Advance(time.Hour)
 		l.ExpectLua("the result before the limit", `return result`, "running")
 
@@ -254,7 +254,7 @@ func TestARollWaitsOnlyAnHourForACommandThatMayBeDead(t *testing.T) {
 
 func TestARollRefusesToRunBesideTheCommand(t *testing.T) {
 	policytest.WithActivePolicy(t, hourlyRollPolicy("keep = 0,"), func(l *policytest.Live) {
-		l.Order(control.Order{Do: control.DoDrain, Server: "192.168.0.3:80", Owner: "roll-1", Grace: "1h"})
+		l.Order(request.Command{Do: request.DoDrain, Server: "192.168.0.3:80", Owner: "roll-1", Grace: "1h"})
 		l.Advance(65 * time.Minute)
 
 		expectUpdates(l, "beside luavs roll", "")
@@ -295,7 +295,7 @@ cron("1 * * * *", { name = "nightly", timeout = "30m" }, roll { service = web, f
 				l.ExpectIn("server of the problem", problem, "192.168.0.1:80: ")
 				l.ExpectIn("cause of the problem", problem, tt.wantCause)
 
-				l.Order(control.Order{Do: control.DoResume, Server: "192.168.0.1:80"})
+				l.Order(request.Command{Do: request.DoResume, Server: "192.168.0.1:80"})
 				l.Advance(time.Minute)
 				l.Expect("problem after the resume", stoppedRoll(l), "")
 			})

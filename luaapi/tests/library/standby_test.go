@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
 )
@@ -184,7 +184,7 @@ func TestADrainIsCutShortWhenItsServerLosesThePrimaryRole(t *testing.T) {
 				l.Advance(5 * time.Second)
 				const openConnections = 1
 				l.SetConnections("192.168.0.1:80", openConnections)
-				l.Order(control.Order{Do: control.DoDrain, Server: "a"})
+				l.Order(request.Command{Do: request.DoDrain, Server: "a"})
 				l.Advance(5 * time.Second)
 
 				l.RunLua(`results = { c = "standby", ` + tt.results + ` }`)

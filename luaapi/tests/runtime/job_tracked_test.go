@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/internal/testkit/policytest"
@@ -58,7 +58,7 @@ cron("@yearly", { name = "hangs", timeout = "3s" }, function() pcall(sleep, "1h"
 	}
 	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
 		for _, tt := range tests {
-			run, err := l.Engine.RunJob(l.Context(), control.JobRequest{Name: tt.job})
+			run, err := l.Engine.RunJob(l.Context(), request.Job{Name: tt.job})
 
 			if err != nil {
 				l.Fatalf("running %s: %v", tt.job, err)
@@ -77,7 +77,7 @@ func TestSkippedRunsDoNotFloodTheHistory(t *testing.T) {
 	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
 		l.Advance(time.Hour)
 
-		_, err := l.Engine.RunJob(l.Context(), control.JobRequest{Name: "hung"})
+		_, err := l.Engine.RunJob(l.Context(), request.Job{Name: "hung"})
 		l.ExpectIn("the error of a manual run", fmt.Sprint(err), "job hung has been running for")
 
 		// The reload interrupts the first run.

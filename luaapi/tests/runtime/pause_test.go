@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
 	"luavs/luaapi/policy"
 )
 
-func mustPause(l *policytest.Live, r control.PauseRequest) {
+func mustPause(l *policytest.Live, r request.Pause) {
 	l.Helper()
 	r.By = "maria"
 	if _, err := l.Engine.Pause(l.Context(), r); err != nil {
@@ -23,7 +24,7 @@ func mustPause(l *policytest.Live, r control.PauseRequest) {
 
 func pauseFor(l *policytest.Live, duration string, names ...string) {
 	l.Helper()
-	mustPause(l, control.PauseRequest{Names: names, For: duration})
+	mustPause(l, request.Pause{Names: names, For: duration})
 }
 
 func expectLuaResult(l *policytest.Live, when, code, want string) {
@@ -38,7 +39,7 @@ func TestAPausedJobFinishesItsRunAndSkipsTheNextOnes(t *testing.T) {
 cron("* * * * *", { name = "recycle" }, function() begun = begun + 1 sleep "20s" ended = ended + 1 end)`
 	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
 		l.Advance(70 * time.Second)
-		mustPause(l, control.PauseRequest{Names: []string{"recycle"}, For: "10m", Why: "incident"})
+		mustPause(l, request.Pause{Names: []string{"recycle"}, For: "10m", Why: "incident"})
 
 		l.Advance(10*time.Minute + 30*time.Second)
 		expectLuaResult(l, "just after the pause", "begun, ended", "1 1")
@@ -61,7 +62,7 @@ func TestAPausedJobCanBeRunManually(t *testing.T) {
 	policytest.WithActivePolicy(t, `ran = false every("1h", { name = "recycle" }, function() ran = true end)`, func(l *policytest.Live) {
 		pauseFor(l, "2h", "recycle")
 
-		if _, err := l.Engine.RunJob(l.Context(), control.JobRequest{Name: "recycle"}); err != nil {
+		if _, err := l.Engine.RunJob(l.Context(), request.Job{Name: "recycle"}); err != nil {
 			t.Fatal(err)
 		}
 
@@ -89,7 +90,7 @@ on("down", remedy { name = "other", function() other = true end })`
 			t.Errorf("the event history has %q, want the pause as the reason", got)
 		}
 
-		mustPause(l, control.PauseRequest{Names: []string{"restart"}, Resume: true})
+		mustPause(l, request.Pause{Names: []string{"restart"}, Resume: true})
 		l.Advance(10 * time.Second)
 
 		expectLuaResult(l, "after the resume", "attempts", "1")
@@ -178,7 +179,7 @@ func TestAWrongPauseChangesNothing(t *testing.T) {
 window { name = "backup", cron = "@daily", duration = "1h" }
 on("down", remedy { name = "restart", print })`
 	restart := []string{"restart"}
-	tests := map[string]control.PauseRequest{
+	tests := map[string]request.Pause{
 		`unknown name "x"; known: job backup, remedy restart, window backup`: {Names: []string{"restart", "x"}, For: "1h"},
 		`matches job backup in policy.lua, window backup in policy.lua`:      {Names: []string{"restart", "backup"}, For: "1h"},
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/internal/testkit/policytest"
@@ -86,7 +86,7 @@ func TestAnOperatorCancelsEachKindOfWorkOnce(t *testing.T) {
 			l.CancelWork(name)
 			l.Advance(0)
 
-			_, err := l.Engine.CancelWork(l.Context(), control.JobRequest{Name: name, By: "maria"})
+			_, err := l.Engine.CancelWork(l.Context(), request.Job{Name: name, By: "maria"})
 			want := fmt.Sprintf("nothing named %q is running or pending", name)
 			l.ExpectIn("the error of a second cancellation", fmt.Sprint(err), want)
 		}

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 )
 
@@ -56,8 +56,8 @@ func recordAlerts(t *testing.T, dir string) {
 	write(t, filepath.Join(dir, "site.lua"), alertingSite)
 
 	d := startInVirtualTime(t, dir, folder)
-	_, reportErr := d.admin.Report(t.Context(), control.Report{Server: "web1", Outcome: "pass"})
-	_, pauseErr := d.admin.Pause(t.Context(), control.PauseRequest{Names: []string{"pager"}, For: "1h", Why: "planned work"})
+	_, reportErr := d.admin.Report(t.Context(), request.Report{Server: "web1", Outcome: "pass"})
+	_, pauseErr := d.admin.Pause(t.Context(), request.Pause{Names: []string{"pager"}, For: "1h", Why: "planned work"})
 	time.Sleep(time.Minute)
 	d.stop()
 	if reportErr != nil || pauseErr != nil {

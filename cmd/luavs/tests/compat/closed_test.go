@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 )
 
@@ -52,7 +52,7 @@ func recordClosures(t *testing.T, dir string) {
 	write(t, filepath.Join(dir, "site.lua"), closedSite)
 
 	d := startInVirtualTime(t, dir, folder)
-	_, err := d.admin.Order(t.Context(), control.Order{Do: control.DoClose, Service: "shop", For: "10m", Why: "stocktaking"})
+	_, err := d.admin.Command(t.Context(), request.Command{Do: request.DoClose, Service: "shop", For: "10m", Why: "stocktaking"})
 	time.Sleep(3 * time.Minute)
 	d.stop()
 	if err != nil {

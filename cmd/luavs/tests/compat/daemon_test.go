@@ -69,7 +69,7 @@ func (d *runningDaemon) run(args ...string) string {
 // order sends a command as JSON, for the fields that the command line lacks.
 func (d *runningDaemon) order(body string) {
 	d.t.Helper()
-	status, reply, err := request{addr: d.socket, method: http.MethodPost, path: "/v1/order", body: body}.send()
+	status, reply, err := apiRequest{addr: d.socket, method: http.MethodPost, path: "/v1/order", body: body}.send()
 	if status != http.StatusOK {
 		d.t.Fatalf("the command %s got status %d, %v: %s", body, status, err, reply)
 	}

@@ -13,7 +13,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/ipvs"
 	"luavs/luaapi/policy"
 )
@@ -74,7 +74,7 @@ func recordDeparted(t *testing.T, dir string) {
 
 	d.eval(`assert(web:add("192.168.0.3:80", { name = "spare", tags = { rack = "east" } }))
 		assert(deleted:add("192.168.0.9:80", { name = "resting", state = "maintenance" }))`)
-	_, forceErr := d.admin.Order(t.Context(), control.Order{Do: control.DoForce, Server: "192.168.0.1", For: "1h"})
+	_, forceErr := d.admin.Command(t.Context(), request.Command{Do: request.DoForce, Server: "192.168.0.1", For: "1h"})
 	time.Sleep(time.Minute)
 
 	write(t, policy, departedSite)
@@ -95,7 +95,7 @@ func recordDeparted(t *testing.T, dir string) {
 // eval runs Lua in the policy, and returns what that prints.
 func (d *virtualDaemon) eval(code string) (printed string) {
 	d.t.Helper()
-	result, err := d.admin.Eval(d.t.Context(), control.EvalRequest{Code: code}, func(line string) { printed += line })
+	result, err := d.admin.Eval(d.t.Context(), request.Eval{Code: code}, func(line string) { printed += line })
 	if err != nil || result.Error != "" {
 		d.t.Fatalf("%s: %v %s", code, err, result.Error)
 	}

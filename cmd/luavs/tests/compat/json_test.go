@@ -10,7 +10,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/engine/alert/notify"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -23,10 +23,10 @@ import (
 func TestJSONKeys(t *testing.T) {
 	var present []string
 	for name, value := range map[string]any{
-		"status": status.Status{}, "order": control.Order{}, "ordered": control.Ordered{}, "report": control.Report{}, "kept": model.SavedService{},
+		"status": status.Status{}, "order": request.Command{}, "ordered": request.Result{}, "report": request.Report{}, "kept": model.SavedService{},
 		"outlook": summary.View{}, "journal": history.Found{}, "key_request": api.KeyRequest{}, "key_reply": api.KeyReply{},
 		"webhook": notify.Message{}, "vote": cluster.Vote{}, "record": cluster.Record{},
-		"job_request": control.JobRequest{}, "job_run": status.JobRun{}, "eval_request": control.EvalRequest{},
+		"job_request": request.Job{}, "job_run": status.JobRun{}, "eval_request": request.Eval{},
 	} {
 		present = append(present, keys(name, reflect.TypeOf(value))...)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/daemon"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/internal/testkit/hosttest"
 	"luavs/ipvs"
@@ -57,8 +57,8 @@ func recordOverrides(t *testing.T, dir string) {
 	write(t, filepath.Join(dir, "site.lua"), overriddenSite)
 
 	d := startInVirtualTime(t, dir, folder)
-	_, forceErr := d.admin.Order(t.Context(), control.Order{Do: control.DoForce, Server: "broken", For: "10m", Why: "only its page"})
-	_, pauseErr := d.admin.Pause(t.Context(), control.PauseRequest{Names: pausedNames, For: "10m", Why: "incident 42"})
+	_, forceErr := d.admin.Command(t.Context(), request.Command{Do: request.DoForce, Server: "broken", For: "10m", Why: "only its page"})
+	_, pauseErr := d.admin.Pause(t.Context(), request.Pause{Names: pausedNames, For: "10m", Why: "incident 42"})
 	d.stop()
 	if forceErr != nil || pauseErr != nil {
 		t.Fatal(forceErr, pauseErr)

@@ -93,7 +93,7 @@ func scriptCapture(ts *testscript.TestScript, _ bool, args []string) {
 // scriptHTTP is "http STATUS ADDR METHOD PATH [BODY]". It sends $KEY as the key of the dashboard or the API, and prints
 // the reply.
 func scriptHTTP(ts *testscript.TestScript, _ bool, args []string) {
-	r := request{addr: args[1], method: args[2], path: args[3], body: strings.Join(args[4:], " "), key: ts.Getenv("KEY")}
+	r := apiRequest{addr: args[1], method: args[2], path: args[3], body: strings.Join(args[4:], " "), key: ts.Getenv("KEY")}
 	status, reply, err := r.send()
 	ts.Check(err)
 	fmt.Fprint(ts.Stdout(), reply)
@@ -102,14 +102,14 @@ func scriptHTTP(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// A request is sent without package api, whose client would follow a change of the server.
-type request struct {
+// An apiRequest is sent without package api, whose client would follow a change of the server.
+type apiRequest struct {
 	addr                    string // IP and port, or the absolute path of a socket
 	method, path, body, key string
 }
 
 // send returns the reply; of a stream of events, its first line.
-func (r request) send() (status int, reply string, err error) {
+func (r apiRequest) send() (status int, reply string, err error) {
 	network := "tcp"
 	if filepath.IsAbs(r.addr) {
 		network = "unix"

@@ -86,7 +86,7 @@ func TestVersionsAndRecordsAreUsed(t *testing.T) {
 			}
 		}
 		key := readLines(t, filepath.Join(dir, "dashboard-key.txt"))[0]
-		status, _, err := request{addr: dashboard, method: http.MethodGet, path: "/v1/outlook", key: key}.send()
+		status, _, err := apiRequest{addr: dashboard, method: http.MethodGet, path: "/v1/outlook", key: key}.send()
 		if status != http.StatusOK {
 			t.Errorf("the dashboard answers the saved key with status %d, %v", status, err)
 		}
@@ -104,7 +104,7 @@ func TestOwnersTagsAndAPIKeysAreUsed(t *testing.T) {
 		d.untilComplete()
 		d.until(`"rack": "b"`)
 		key := readLines(t, filepath.Join(dir, "api-key.txt"))[0]
-		order := request{addr: api, method: http.MethodPost, path: "/v1/order", key: key, body: `{"do": "weight", "server": "down", "weight": 2}`}
+		order := apiRequest{addr: api, method: http.MethodPost, path: "/v1/order", key: key, body: `{"do": "weight", "server": "down", "weight": 2}`}
 		if status, reply, err := order.send(); status != http.StatusOK {
 			t.Errorf("the API responds to the saved key with status %d, %v: %s", status, err, reply)
 		}

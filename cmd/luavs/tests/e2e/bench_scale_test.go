@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 	"luavs/luaapi/lua/compile"
@@ -132,7 +132,7 @@ func (s *site) watch(name string, args ...string) {
 	go func() { done <- s.command(args...).Run() }()
 	for tick := time.Tick(20 * time.Millisecond); len(done) == 0; <-tick {
 		began := time.Now()
-		if _, err := api.NewClient(s.socket).Order(s.Context(), control.Order{Do: "weight", Server: "127.1.0.1:8080", Service: "10.0.0.1:80", Weight: new(1)}); err != nil {
+		if _, err := api.NewClient(s.socket).Command(s.Context(), request.Command{Do: "weight", Server: "127.1.0.1:8080", Service: "10.0.0.1:80", Weight: new(1)}); err != nil {
 			s.Fatal(err)
 		}
 		longest = max(longest, time.Since(began))

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -37,9 +37,9 @@ func (b *browser) dismissWarnings() {
 	b.eval(`$("order").close()`)
 }
 
-func mustOrder(t *testing.T, daemon *api.Client, o control.Order) {
+func mustOrder(t *testing.T, daemon *api.Client, o request.Command) {
 	t.Helper()
-	if _, err := daemon.Order(t.Context(), o); err != nil {
+	if _, err := daemon.Command(t.Context(), o); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -90,7 +90,7 @@ func TestDashboardGivesADrainADurationAndADeadline(t *testing.T) {
 
 	site.openFor("change", addrs["web1"])
 	b.toggle("[name=do][value=maintenance]")
-	site.compare(control.Order{Do: control.DoMaintenance}, "web2")
+	site.compare(request.Command{Do: request.DoMaintenance}, "web2")
 	b.showsTexts(fmt.Sprintf("[data-key=%q] .state", addrs["web1"]), "maintenance")
 }
 
@@ -101,7 +101,7 @@ func TestADialogIsRefusedOnlyIfItsForecastChanges(t *testing.T) {
 
 	b.enter(web1Port80, "")
 	b.forecast()
-	mustOrder(t, daemon, control.Order{Do: control.DoDrain, Server: "pg1", Keep: "0"})
+	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "pg1", Keep: "0"})
 	b.confirm("another site has changed")
 	b.shows("services", "by maria: another site has changed")
 
@@ -110,7 +110,7 @@ func TestADialogIsRefusedOnlyIfItsForecastChanges(t *testing.T) {
 	b.enter(web2Port80, "")
 	b.fill("[name=lasts]", "2h")
 	b.forecast()
-	mustOrder(t, daemon, control.Order{Do: control.DoDrain, Server: "web2", Why: "bad disk"})
+	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web2", Why: "bad disk"})
 	b.shows("services", "bad disk")
 	b.fill("[name=why]", "new kernel")
 	b.enter(".go", "") // This scrolls to the end of the dialog.
@@ -201,8 +201,8 @@ func TestAScreenOnAWallKeepsItsOwnKey(t *testing.T) {
 
 func TestOnlyAnOperatorsOwnDrainCanBeChanged(t *testing.T) {
 	daemon := startSmallSite(t)
-	mustOrder(t, daemon, control.Order{Do: control.DoDrain, Server: "web1", Owner: "ansible"})
-	mustOrder(t, daemon, control.Order{Do: control.DoDrain, Server: "web2", Keep: "0"})
+	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web1", Owner: "ansible"})
+	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web2", Keep: "0"})
 	b := newBrowser(t)
 	b.openDashboard(daemon, api.Key{Name: "maria"})
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -33,7 +33,7 @@ func TestGreenIsOnlyForWhatIsWell(t *testing.T) {
 	b.openDashboard(daemon, api.Key{Name: "maria"})
 	reportHealth(t, daemon, "fail", "status 503", "web1", "web2", "web3")
 	b.showsTexts(".state b", "down down down")
-	mustOrder(t, daemon, control.Order{Do: control.DoForce, Server: "web1", For: "1h"})
+	mustOrder(t, daemon, request.Command{Do: request.DoForce, Server: "web1", For: "1h"})
 	b.showsTexts(".state b", "forced down down")
 
 	b.enter("[data-details=history]", "")
@@ -43,7 +43,7 @@ func TestGreenIsOnlyForWhatIsWell(t *testing.T) {
 	b.until(`[...document.querySelectorAll(".event:has(.up)")].every((event) => !event.textContent.includes("quorum = 3"))`)
 
 	reportHealth(t, daemon, "pass", "", "web2")
-	mustOrder(t, daemon, control.Order{Do: control.DoWeight, Server: "web2", Weight: new(0)})
+	mustOrder(t, daemon, request.Command{Do: request.DoWeight, Server: "web2", Weight: new(0)})
 	b.enter(".pool h2 a", "")
 	b.showsTexts("#servers td.state", "down forced weight 0")
 	b.showsNoGreen("#servers")
@@ -69,7 +69,7 @@ func TestAllTimesAreInTheZoneOfTheDirector(t *testing.T) {
 	b := newBrowser(t)
 	b.call("Emulation.setTimezoneOverride", object{"timezoneId": "America/New_York"})
 	b.openDashboard(daemon, api.Key{Name: "maria"})
-	mustOrder(t, daemon, control.Order{Do: control.DoClose, Service: "http", For: "2h"})
+	mustOrder(t, daemon, request.Command{Do: request.DoClose, Service: "http", For: "2h"})
 
 	b.enter(httpCard+"h2 a", "")
 	b.enter("#servers .discloser", "")
@@ -96,7 +96,7 @@ func TestSortedRowsHoldStillUnderThePointer(t *testing.T) {
 	b.openDashboard(daemon, api.Key{Name: "maria"})
 	b.enter(httpCard+"h2 a", "")
 	setWeight := func(server string, weight int) {
-		mustOrder(t, daemon, control.Order{Do: control.DoWeight, Server: server, Service: "http", Weight: &weight})
+		mustOrder(t, daemon, request.Command{Do: request.DoWeight, Server: server, Service: "http", Weight: &weight})
 	}
 	setWeight("web2", 5)
 	b.enter("[data-column=Weight]", "")
@@ -123,7 +123,7 @@ func TestLongNamesFitAPhone(t *testing.T) {
 		for i = 1, 12 do shop[i] = real_server("127.77.1." .. i .. ":80") { name = "shop-frontend-production-eu-central-1a-" .. i } end
 		virtual_server %q (shop)`, servertest.Port(t)))
 	daemon, _, _ := startProxy(t, policy, 12, "--dashboard", servertest.Port(t).String())
-	mustOrder(t, daemon, control.Order{Do: control.DoDrain, Server: "127.77.1.1"})
+	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "127.77.1.1"})
 	b := newBrowser(t)
 	b.openDashboard(daemon, api.Key{Name: "maria"})
 	b.fitsAPhone()

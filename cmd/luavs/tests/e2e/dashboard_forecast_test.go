@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/rotation/drain"
 	"luavs/engine/status/summary"
 	"luavs/internal/testkit/servertest"
@@ -104,25 +104,25 @@ func TestDashboardForecastsWhatClientsGet(t *testing.T) {
 			b.showsTexts(fmt.Sprintf(`[data-key=%q] .state`, addrs["broken"]), "down")
 			site.awaitClients(c.normal)
 
-			for _, verb := range []string{control.DoDrain, control.DoMaintenance} {
+			for _, verb := range []string{request.DoDrain, request.DoMaintenance} {
 				site.openFor("takeOut", addrs["web1"])
 				b.toggle(fmt.Sprintf("[name=do][value=%s]", verb))
-				site.compare(control.Order{Do: verb, Server: "web1"}, c.withoutWeb1)
+				site.compare(request.Command{Do: verb, Server: "web1"}, c.withoutWeb1)
 				site.openFor("resume", addrs["web1"])
-				site.compare(control.Order{Do: control.DoResume, Server: "web1"}, c.normal)
+				site.compare(request.Command{Do: request.DoResume, Server: "web1"}, c.normal)
 			}
 			site.awaitEndOfDrains()
 			b.enter(`[aria-label="Close `+c.name+`"]`, "")
-			site.compare(control.Order{Do: control.DoClose}, c.closed)
+			site.compare(request.Command{Do: request.DoClose}, c.closed)
 			b.enter(`[aria-label="Reopen `+c.name+`"]`, "")
-			site.compare(control.Order{Do: control.DoReopen}, c.normal)
+			site.compare(request.Command{Do: request.DoReopen}, c.normal)
 
 			b.toggle(fmt.Sprintf(`[data-select=%q]`, addrs["broken"]))
 			b.enter("#selection [data-command=force]", "")
-			site.compare(control.Order{Do: control.DoForce, Server: "broken", For: "1h"}, c.forced)
+			site.compare(request.Command{Do: request.DoForce, Server: "broken", For: "1h"}, c.forced)
 			if c.forced != notForcible {
 				site.openFor("resume", addrs["broken"])
-				site.compare(control.Order{Do: control.DoResume, Server: "broken"}, c.normal)
+				site.compare(request.Command{Do: request.DoResume, Server: "broken"}, c.normal)
 			}
 		})
 	}
@@ -160,7 +160,7 @@ func (s *forecastSite) awaitEndOfDrains() {
 }
 
 // compare reads the forecast in the open dialog of an order, confirms it, and compares it with what clients then get.
-func (s *forecastSite) compare(o control.Order, want string) {
+func (s *forecastSite) compare(o request.Command, want string) {
 	s.t.Helper()
 	o.Service = s.name
 	takesLast := s.name == "keep" && want == nobody
@@ -169,7 +169,7 @@ func (s *forecastSite) compare(o control.Order, want string) {
 		s.t.Fatalf("%s: the forecast is %q", o.Do, s.forecast())
 	}
 	if mustBeRefused {
-		_, err := s.daemon.Order(s.t.Context(), o)
+		_, err := s.daemon.Command(s.t.Context(), o)
 		refusal := strings.TrimPrefix(s.forecast(), "LuaVS would refuse this: ")
 		if err == nil || !strings.Contains(err.Error(), refusal) {
 			s.t.Fatalf("%s: the forecast is %q, but the daemon says: %v", o.Do, refusal, err)
@@ -191,7 +191,7 @@ func (s *forecastSite) compare(o control.Order, want string) {
 	}
 }
 
-func (s *forecastSite) checkNewClients(o control.Order, forecast, want string) {
+func (s *forecastSite) checkNewClients(o request.Command, forecast, want string) {
 	s.t.Helper()
 	sentence, _, _ := strings.Cut(forecast, "\n")
 	isRight := strings.HasPrefix(sentence, "New clients") && namesIn(sentence) == want
@@ -207,7 +207,7 @@ func (s *forecastSite) checkNewClients(o control.Order, forecast, want string) {
 }
 
 // checkConnection compares the forecast with what has become of a connection from before the order.
-func (s *forecastSite) checkConnection(o control.Order, forecast, server string, connection *keptConnection, began time.Time) {
+func (s *forecastSite) checkConnection(o request.Command, forecast, server string, connection *keptConnection, began time.Time) {
 	s.t.Helper()
 	defer connection.Close()
 	sentence := regexp.MustCompile(`Open connections .*` + server + `.*`).FindString(forecast)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -45,7 +45,7 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	reportHealth(t, daemon, "pass", "", "web10", "web1")
 	reportHealth(t, daemon, "degraded", "the queue is long", "web9")
 	reportHealth(t, daemon, "fail", "status 503", "web2")
-	if _, err := daemon.Order(t.Context(), control.Order{Do: control.DoDrain, Server: "web1", Why: "new kernel"}); err != nil {
+	if _, err := daemon.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "web1", Why: "new kernel"}); err != nil {
 		t.Fatal(err)
 	}
 	key, err := daemon.Keys(t.Context(), api.KeyRequest{New: &api.Key{Name: "maria", Until: time.Now().Add(time.Hour)}})

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/internal/testkit/servertest"
 )
@@ -28,7 +28,7 @@ const reportedShop = `virtual_server "127.77.0.2:7020" {
 func reportHealth(t *testing.T, daemon *api.Client, outcome, text string, servers ...string) {
 	t.Helper()
 	for _, server := range servers {
-		if _, err := daemon.Report(t.Context(), control.Report{Server: server, Outcome: outcome, Text: text}); err != nil {
+		if _, err := daemon.Report(t.Context(), request.Report{Server: server, Outcome: outcome, Text: text}); err != nil {
 			t.Fatal(err)
 		}
 	}

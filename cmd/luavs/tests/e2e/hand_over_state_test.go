@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/internal/testkit/servertest"
@@ -32,7 +32,7 @@ var upgradeSchedulings = map[string]string{
 // An upgradePast is what has happened to a virtual server with the servers a, b and c.
 type upgradePast struct {
 	failing string
-	command control.Order
+	command request.Command
 	fields  string
 }
 
@@ -42,10 +42,10 @@ var upgradePasts = map[string]upgradePast{
 	"failed":     {failing: "a"},
 	"empty":      {failing: "abc"},
 	"sorry":      {failing: "abc", fields: `sorry_page = "sorry.html",`},
-	"drained":    {command: control.Order{Do: "drain", Server: "a"}},
-	"maintained": {command: control.Order{Do: "maintenance", Server: "a"}},
-	"weighted":   {command: control.Order{Do: "weight", Server: "b", Weight: new(5)}},
-	"forced":     {failing: "a", command: control.Order{Do: "force", Server: "a", For: "1h"}},
+	"drained":    {command: request.Command{Do: "drain", Server: "a"}},
+	"maintained": {command: request.Command{Do: "maintenance", Server: "a"}},
+	"weighted":   {command: request.Command{Do: "weight", Server: "b", Weight: new(5)}},
+	"forced":     {failing: "a", command: request.Command{Do: "force", Server: "a", For: "1h"}},
 }
 
 // An upgrade changes neither the status nor the server of any client, even before the successor has a check result.
@@ -101,7 +101,7 @@ func startUpgradeSite(t *testing.T, state string) *upgradeSite {
 			continue
 		}
 		past.command.Service = name
-		if _, err := daemon.Order(t.Context(), past.command); err != nil {
+		if _, err := daemon.Command(t.Context(), past.command); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -24,14 +24,14 @@ window { name = "leap", cron = "0 0 29 2 *", duration = "1s" }`)
 	b.shows("side", "no result yet · next run in")
 	b.shows("jobs", "waiting at policy.lua:")
 	b.shows("jobs", "next start in")
-	if _, err := daemon.RunJob(t.Context(), control.JobRequest{Name: markup}); err != nil {
+	if _, err := daemon.RunJob(t.Context(), request.Job{Name: markup}); err != nil {
 		t.Fatal(err)
 	}
 	b.shows("jobs", "failed")
 	b.shows("jobs", markup+" · next run in")
 	b.enter("[data-details=history]", "")
 	b.shows("side", "job "+markup+" started manually")
-	if _, err := daemon.Pause(t.Context(), control.PauseRequest{Names: []string{markup}, For: "24h"}); err != nil {
+	if _, err := daemon.Pause(t.Context(), request.Pause{Names: []string{markup}, For: "24h"}); err != nil {
 		t.Fatal(err)
 	}
 	b.shows("verdict", "job "+markup+" is paused for another")

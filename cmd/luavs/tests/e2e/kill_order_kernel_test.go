@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 // drainFor is the deadline of the drains.
@@ -16,7 +16,7 @@ const drainFor = time.Hour
 // A killOrder is an order that was sent. The daemon may not have answered it.
 type killOrder struct {
 	server *killServer
-	control.Order
+	request.Command
 	sent   time.Time
 	answer chan error
 }
@@ -28,14 +28,14 @@ func (k *killings) send(s *killServer) *killOrder {
 	s.touched = true
 	o := &killOrder{
 		server: s, sent: time.Now(), answer: make(chan error, 1),
-		Order: control.Order{Do: "drain", Server: "192.168.31." + web[s.name] + ":80", Why: "told so", Deadline: drainFor.String()},
+		Command: request.Command{Do: "drain", Server: "192.168.31." + web[s.name] + ":80", Why: "told so", Deadline: drainFor.String()},
 	}
 	if s.mark != nil {
-		o.Order = control.Order{Do: "resume", Server: o.Server}
+		o.Command = request.Command{Do: "resume", Server: o.Server}
 	}
 	client := api.NewClient(k.d.socket)
 	go func() {
-		_, err := client.Order(context.Background(), o.Order)
+		_, err := client.Command(context.Background(), o.Command)
 		o.answer <- err
 	}()
 	return o

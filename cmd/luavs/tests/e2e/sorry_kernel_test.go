@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// request is a request of a client.
-type request struct {
+// clientRequest is a request of a client.
+type clientRequest struct {
 	began, ended time.Time
 	server       string
 	err          error
@@ -22,7 +22,7 @@ type request struct {
 type clients struct {
 	stop func()
 	mu   sync.Mutex
-	sent []request
+	sent []clientRequest
 }
 
 // pauseBetweenRequests keeps a client from taking all of the CPU.
@@ -35,7 +35,7 @@ func (l *lab) clients(n int) *clients {
 	for range n {
 		running.Go(func() {
 			for ; ctx.Err() == nil; pauseBetweenRequests() {
-				r := request{began: time.Now()}
+				r := clientRequest{began: time.Now()}
 				r.server, r.err = l.ask()
 				r.ended = time.Now()
 				c.mu.Lock()
@@ -72,7 +72,7 @@ func (c *clients) hear(t *testing.T, server string, n int) {
 type deaths []struct{ from, to time.Time }
 
 // explain reports whether a request ran during one of them.
-func (d deaths) explain(r request) bool {
+func (d deaths) explain(r clientRequest) bool {
 	return slices.ContainsFunc(d, func(one struct{ from, to time.Time }) bool {
 		return !r.ended.Before(one.from) && !r.began.After(one.to)
 	})

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 // The master handler runs until the director yields. The events of a vrrp are handled in order, so one that
@@ -34,8 +34,8 @@ func TestAReloadRepeatsAMasterHandlerOnlyIfItCancelsIt(t *testing.T) {
 	}
 	write("web.lua", fmt.Sprintf(slowHandlerPolicy, 1))
 	daemon, _, logFile := startProxy(t, dir, 1, "--dataplane", "memory")
-	send := func(o control.Order) {
-		if _, err := daemon.Order(t.Context(), o); err != nil {
+	send := func(o request.Command) {
+		if _, err := daemon.Command(t.Context(), o); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -54,14 +54,14 @@ func TestAReloadRepeatsAMasterHandlerOnlyIfItCancelsIt(t *testing.T) {
 
 	write("other.lua", `on("start", function() log.info "another file has started" end)`)
 	await("another file has started")
-	send(control.Order{Do: control.DoYield, Server: "web"})
+	send(request.Command{Do: request.DoYield, Server: "web"})
 	await("handled unfit in version 2")
 
 	write("web.lua", fmt.Sprintf(slowHandlerPolicy, 3))
 	if err := daemon.Reload(t.Context()); err != nil { // a handler of "reload" may run before the vrrp has the new version
 		t.Fatal(err)
 	}
-	send(control.Order{Do: control.DoResume, Server: "web"})
+	send(request.Command{Do: request.DoResume, Server: "web"})
 	// The handler of unfit may have stopped something, so master follows fit. The reload itself must not repeat it.
 	await("handled master in version 3")
 

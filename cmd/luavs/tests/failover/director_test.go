@@ -21,7 +21,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/daemon"
 	"luavs/engine/config"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model"
@@ -102,8 +102,8 @@ func (d *director) start() {
 	d.stop = hosttest.StartDaemon(d.t, run)
 }
 
-func (d *director) order(o control.Order) {
-	_, err := d.admin.Order(d.t.Context(), o)
+func (d *director) order(o request.Command) {
+	_, err := d.admin.Command(d.t.Context(), o)
 	must(d.t, err)
 }
 

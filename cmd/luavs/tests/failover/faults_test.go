@@ -2,7 +2,7 @@
 
 package failover
 
-import "luavs/engine/control"
+import "luavs/engine/control/request"
 
 // A fault is a sequence of steps. At its beginning, lb1 is the master.
 type fault struct {
@@ -56,23 +56,23 @@ func restart(d *director) {
 
 func yield(d *director) {
 	d.hasYielded = true
-	d.order(control.Order{Do: control.DoYield, Server: "pair"})
+	d.order(request.Command{Do: request.DoYield, Server: "pair"})
 }
 
 func forceA(d *director) {
 	for _, addr := range []string{farmA + "1:80", farmA + "2:80"} {
-		d.order(control.Order{Do: control.DoForce, Server: addr, For: "1h"})
+		d.order(request.Command{Do: request.DoForce, Server: addr, For: "1h"})
 	}
 }
 
-func closeWeb(d *director)  { d.orderWeb(control.DoClose) }
-func reopenWeb(d *director) { d.orderWeb(control.DoReopen) }
+func closeWeb(d *director)  { d.orderWeb(request.DoClose) }
+func reopenWeb(d *director) { d.orderWeb(request.DoReopen) }
 
 // orderWeb gives a command to each port of the site web.
 func (d *director) orderWeb(verb string) {
-	d.order(control.Order{Do: verb, Service: "web"})
+	d.order(request.Command{Do: verb, Service: "web"})
 	if d.layout.has("web_tls") {
-		d.order(control.Order{Do: verb, Service: "web_tls"})
+		d.order(request.Command{Do: verb, Service: "web_tls"})
 	}
 }
 

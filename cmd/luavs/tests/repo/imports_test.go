@@ -176,6 +176,13 @@ var apart = map[string][]string{
 	// What decides on problems and failover stands below what words the displays.
 	"luavs/engine/control": {"luavs/engine/status/summary"},
 
+	// The API and its clients need only the requests, and not the loop that carries them out.
+	"luavs/cmd/luavs/api":       {"luavs/engine/control"},
+	"luavs/cmd/luavs/await":     {"luavs/engine/control"},
+	"luavs/cmd/luavs/dashboard": {"luavs/engine/control"},
+	"luavs/cmd/luavs/roll":      {"luavs/engine/control"},
+	"luavs/cmd/luavs/top":       {"luavs/engine/control"},
+
 	// The vocabulary and the interpreter know nothing of a cluster.
 	"luavs/engine/model":  {"luavs/engine/ha/cluster", "go.etcd.io/etcd/client/v3"},
 	"luavs/luaapi/lua/vm": {"luavs/engine/model", "go.etcd.io/etcd/client/v3"},

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
@@ -31,31 +31,31 @@ const commandDeadline, commandExpiry = 20 * time.Second, 40 * time.Second
 
 // giveCommand takes a step of an operator.
 func (w *world) giveCommand(s step, d *director) {
-	give := func(n server, h holder, o control.Order) { w.order(d, setting{n, h}, o, s.options...) }
+	give := func(n server, h holder, o request.Command) { w.order(d, setting{n, h}, o, s.options...) }
 	switch s.action {
 	case drain:
-		give(s.server, s.owner, control.Order{Do: control.DoDrain})
+		give(s.server, s.owner, request.Command{Do: request.DoDrain})
 	case maintain:
-		give(s.server, s.owner, control.Order{Do: control.DoMaintenance})
+		give(s.server, s.owner, request.Command{Do: request.DoMaintenance})
 	case resume:
-		give(s.server, s.owner, control.Order{Do: control.DoResume})
+		give(s.server, s.owner, request.Command{Do: request.DoResume})
 	case zeroWeight:
-		give(s.server, weight, control.Order{Do: control.DoWeight, Weight: new(0)})
+		give(s.server, weight, request.Command{Do: request.DoWeight, Weight: new(0)})
 	case halveWeight:
-		give(s.server, weight, control.Order{Do: control.DoWeight, Percent: new(50.0)})
+		give(s.server, weight, request.Command{Do: request.DoWeight, Percent: new(50.0)})
 	case resetWeight:
-		give(s.server, weight, control.Order{Do: control.DoWeight, Weight: new(defaultWeight)})
+		give(s.server, weight, request.Command{Do: request.DoWeight, Weight: new(defaultWeight)})
 	case forceUp:
-		give(s.server, force, control.Order{Do: control.DoForce, For: "24h"})
+		give(s.server, force, request.Command{Do: request.DoForce, For: "24h"})
 	case endForce:
-		give(s.server, force, control.Order{Do: control.DoResume})
+		give(s.server, force, request.Command{Do: request.DoResume})
 	case addSpare:
-		give(spare, absence, control.Order{Do: control.DoAdd, Name: fmt.Sprint(spare)})
+		give(spare, absence, request.Command{Do: request.DoAdd, Name: fmt.Sprint(spare)})
 	case removeSpare:
-		give(spare, absence, control.Order{Do: control.DoRemove})
+		give(spare, absence, request.Command{Do: request.DoRemove})
 	case drainNeighbour:
 		// The rules only require that this changes nothing in the first virtual server.
-		client{d}.Order(w.ctx, control.Order{Do: control.DoDrain, Server: "192.168.2.1:81", For: "1h"})
+		client{d}.Command(w.ctx, request.Command{Do: request.DoDrain, Server: "192.168.2.1:81", For: "1h"})
 	case runRoll:
 		w.startRoll(d)
 	case runJob:
@@ -64,14 +64,14 @@ func (w *world) giveCommand(s step, d *director) {
 }
 
 // complete fills in an order, and returns the servers that it is for.
-func (w *world) complete(o *control.Order, s setting, options []option) []server {
+func (w *world) complete(o *request.Command, s setting, options []option) []server {
 	o.Server, o.Service, o.By = w.site.addr(s.server).String(), w.site.key().String(), "operator"
 	o.Why = fmt.Sprintf("ticket %d.", w.edits)
 	w.edits++
 	if s.holder == deployTool {
 		o.Owner = "deploy"
 	}
-	o.OwnOnly = s.holder == operator && o.Do == control.DoResume
+	o.OwnOnly = s.holder == operator && o.Do == request.DoResume
 
 	targets := []server{s.server}
 	for _, option := range options {
@@ -101,18 +101,18 @@ func (w *world) complete(o *control.Order, s setting, options []option) []server
 }
 
 // order sends a command to a director, and records it if that acknowledges it.
-func (w *world) order(d *director, s setting, o control.Order, options ...option) {
+func (w *world) order(d *director, s setting, o request.Command, options ...option) {
 	targets := w.complete(&o, s, options)
 	var steady []server
 	w.locked(func() {
 		steady = those(d.serving(), func(n server) bool { return !w.isTouched[n] })
-		w.isOrdering, w.isForcing = true, o.Do == control.DoForce
+		w.isOrdering, w.isForcing = true, o.Do == request.DoForce
 		for _, n := range targets {
 			w.isTouched[n] = true
 		}
 	})
 	before, given := d.serving(), time.Now()
-	_, err := client{d}.Order(w.ctx, o)
+	_, err := client{d}.Command(w.ctx, o)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -127,11 +127,11 @@ func (w *world) order(d *director, s setting, o control.Order, options ...option
 	w.judgeReserve(d, o, before, targets)
 	w.outcome.reached.addOptions(o)
 	for _, n := range targets {
-		c := &command{Order: o, given: given}
+		c := &command{Command: o, given: given}
 		w.commands.record(d, setting{n, s.holder}, c)
 		w.noteCommand(n, c)
 		// If the server has entered before the reply, the rules did not know the command then.
-		if d.rotation()[n] > 0 && !slices.Contains(before, n) && o.Do == control.DoResume {
+		if d.rotation()[n] > 0 && !slices.Contains(before, n) && o.Do == request.DoResume {
 			w.judgeEntry(d, n)
 		}
 	}
@@ -140,7 +140,7 @@ func (w *world) order(d *director, s setting, o control.Order, options ...option
 // orderVIP begins or ends a yield.
 func (d *director) orderVIP(verb string) {
 	w := d.world
-	_, err := client{d}.Order(w.ctx, control.Order{Do: verb, Server: "vip"})
+	_, err := client{d}.Command(w.ctx, request.Command{Do: verb, Server: "vip"})
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err != nil {
@@ -148,20 +148,20 @@ func (d *director) orderVIP(verb string) {
 		return
 	}
 	w.outcome.reached.add(commandVerb, verb)
-	d.hasYielded = verb == control.DoYield
+	d.hasYielded = verb == request.DoYield
 }
 
-func (s site) reserveFor(o control.Order) int {
+func (s site) reserveFor(o request.Command) int {
 	if s.has(keepTwo) && o.Keep == "" && isMark(o) {
 		return reserve
 	}
 	return 0
 }
 
-func isMark(o control.Order) bool { return o.Do == control.DoDrain || o.Do == control.DoMaintenance }
+func isMark(o request.Command) bool { return o.Do == request.DoDrain || o.Do == request.DoMaintenance }
 
 // judgeReserve applies the rule Harmless to keep: an accepted command leaves enough servers, if it takes out a good one.
-func (w *world) judgeReserve(d *director, o control.Order, before, targets []server) {
+func (w *world) judgeReserve(d *director, o request.Command, before, targets []server) {
 	counted := those(common(before, targets), func(n server) bool {
 		return w.hasBeen(n, healthy) && !w.seemsFailed(n) && d.lists(n) && w.commands.leavesIn(d, n)
 	})

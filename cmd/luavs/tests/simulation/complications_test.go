@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 // A complication makes the steps after it harder for LuaVS. Complications have their own random numbers, so that a new
@@ -77,9 +77,9 @@ func (w *world) complicate(s step, d *director) {
 	case breakRelease:
 		w.locked(func() { w.workshop.isReleaseBroken = true })
 	case yield:
-		d.orderVIP(control.DoYield)
+		d.orderVIP(request.DoYield)
 	case endYield:
-		d.orderVIP(control.DoResume)
+		d.orderVIP(request.DoResume)
 	case leaveToRemedy:
 		w.judgeRemedy(s.server)
 	}

@@ -21,7 +21,7 @@ import (
 	"luavs/checks/check"
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/daemon"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/datapath"
 	"luavs/engine/status"
@@ -360,12 +360,12 @@ func (c client) Status(ctx context.Context) (status.Status, error) {
 	return stream.Collect()
 }
 
-func (c client) Order(ctx context.Context, o control.Order) ([]control.Ordered, error) {
+func (c client) Command(ctx context.Context, o request.Command) ([]request.Result, error) {
 	server, err := c.server()
 	if err != nil {
 		return nil, err
 	}
-	return server.Order(ctx, o)
+	return server.Command(ctx, o)
 }
 
 // A display is what luavs status says. It is empty if the daemon does not respond.

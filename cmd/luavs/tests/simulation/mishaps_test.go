@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 )
 
@@ -291,7 +291,7 @@ func slowDownServers(d *director) func() {
 
 // addMisfit adds a server with another port to the neighbour, and then switches that to direct routing.
 func addMisfit(d *director) func() {
-	_, err := client{d}.Order(d.ctx, control.Order{Do: control.DoAdd, Service: "10.0.0.1:81", Server: "192.168.2.2:8081"})
+	_, err := client{d}.Command(d.ctx, request.Command{Do: request.DoAdd, Service: "10.0.0.1:81", Server: "192.168.2.2:8081"})
 	must(err)
 	d.world.appendToPolicies(neighbour + `forward = "dr" }`)
 	return func() {}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
@@ -122,9 +122,9 @@ func (w *world) noteCommand(n server, c *command) {
 	for _, d := range w.directors {
 		p := &d.passages[n]
 		p.cause = unclear
-		p.isCold = p.isCold && c.Do == control.DoResume
+		p.isCold = p.isCold && c.Do == request.DoResume
 		hasCompany := slices.ContainsFunc(d.serving(), func(other server) bool { return !w.isTouched[other] })
-		if c.Do == control.DoAdd && c.knownBy[d] && !c.isRepeated {
+		if c.Do == request.DoAdd && c.knownBy[d] && !c.isRepeated {
 			p.isCold = p.weight == 0 && hasCompany && d.isSteady()
 		}
 		if n == spare {
@@ -143,7 +143,7 @@ func (w *world) noteDeparture(d *director, n server, shown display) {
 	case p.command != nil && w.excuses(commandOnItsWay, !p.command.knownBy[d] && w.seemsFailed(n) && !w.commands.mayForce(n)):
 		return
 	case p.command != nil && time.Since(p.command.given) < slack:
-		p.cause, p.isCold = byCommand, p.command.Do == control.DoMaintenance
+		p.cause, p.isCold = byCommand, p.command.Do == request.DoMaintenance
 		return
 	case !w.commands.leavesIn(d, n), s.AdminState != nil:
 		return
@@ -265,7 +265,7 @@ func (w *world) deadlineOf(p *passage, n server) (deadline time.Time, isPromised
 		if c.Deadline != "" {
 			limit = commandDeadline
 		}
-		if c.Do == control.DoDrain || c.Sessions {
+		if c.Do == request.DoDrain || c.Sessions {
 			limit = cmp.Or(limit, never)
 		}
 		if w.excuses(stickyClients, w.site.has(persistent) && w.seemsFailed(n) && !w.is(n, hasBrokenPage)) {
@@ -273,7 +273,7 @@ func (w *world) deadlineOf(p *passage, n server) (deadline time.Time, isPromised
 		}
 		// A database that has lost its role loses its connections.
 		hasRole := !w.site.isDatabase || w.canServe(n)
-		return c.given.Add(limit), isMark(c.Order) && !c.hasExpired() && hasRole
+		return c.given.Add(limit), isMark(c.Command) && !c.hasExpired() && hasRole
 	}
 	return time.Time{}, false
 }

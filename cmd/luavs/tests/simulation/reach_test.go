@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
 	"luavs/ipvs"
@@ -61,8 +61,8 @@ var unreached = map[goal]string{
 	{field, "virtual_server.proxy_protocol"}:  "It moves no client, and only the built-in proxy has it.",
 	{field, "virtual_server.log_connections"}: "It moves no client, and only the built-in proxy has it.",
 
-	{commandVerb, control.DoClose}:  "It is a maintenance of every server, whose sharing and saving the verb maintenance reaches.",
-	{commandVerb, control.DoReopen}: "It only ends what close begins.",
+	{commandVerb, request.DoClose}:  "It is a maintenance of every server, whose sharing and saving the verb maintenance reaches.",
+	{commandVerb, request.DoReopen}: "It only ends what close begins.",
 
 	{commandOption, "All"}:    "It only accepts an ambiguous name.",
 	{commandOption, "Within"}: "It only refuses commands.",
@@ -149,8 +149,8 @@ func allGoals(t *testing.T) (all []goal) {
 		parameter := submatches(`@param fields\?? (\{.*\}|[\w.]+).*\n(?:---.*\n)*function `+name+`\(`, stubs)
 		add(field, fieldsOf(name, parameter[0], stubs)...)
 	}
-	add(commandVerb, append(control.Verbs(), control.DoYield)...)
-	for f := range reflect.TypeFor[control.Order]().Fields() {
+	add(commandVerb, append(request.Verbs(), request.DoYield)...)
+	for f := range reflect.TypeFor[request.Command]().Fields() {
 		add(commandOption, f.Name)
 	}
 	// The package of the rules is private to the engine.
@@ -210,7 +210,7 @@ func (t tally) addFields(policy string) {
 	}
 }
 
-func (t tally) addOptions(o control.Order) {
+func (t tally) addOptions(o request.Command) {
 	t.add(commandVerb, o.Do)
 	for f, value := range reflect.ValueOf(o).Fields() {
 		if !value.IsZero() {

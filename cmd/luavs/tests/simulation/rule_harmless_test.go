@@ -13,7 +13,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/cmd/luavs/roll"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -201,7 +201,7 @@ func (w *world) startJob(d *director, job feature) {
 	}
 	server, ctx := d.admin, d.ctx
 	w.inBackground(func() {
-		run, err := server.RunJob(ctx, control.JobRequest{Name: string(job)})
+		run, err := server.RunJob(ctx, request.Job{Name: string(job)})
 		w.locked(func() {
 			w.tell("    %s ends: %s %s %v", job, run.Result, run.Error, err)
 			if job.isRoll() && run.Result != status.JobOK {
@@ -286,7 +286,7 @@ func (w *world) resumeAfterRolls(d *director) {
 			// This ends the commands of all owners.
 			w.locked(func() { w.commands.doubt(n) })
 			// If this fails, the rule Obeyed finds the server drained.
-			client{d}.Order(w.ctx, control.Order{Do: control.DoResume, Server: w.site.addr(n).String()})
+			client{d}.Command(w.ctx, request.Command{Do: request.DoResume, Server: w.site.addr(n).String()})
 		}
 	}
 }

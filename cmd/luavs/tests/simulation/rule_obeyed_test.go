@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 )
@@ -33,7 +33,7 @@ type setting struct {
 
 // A command is the last acknowledged change of a setting.
 type command struct {
-	control.Order
+	request.Command
 	given time.Time // It is zero for the state before any command.
 
 	// isRepeated is true if it replaces a command with the same effect, whose deadline may then stay.
@@ -52,7 +52,7 @@ func (c *command) hasExpired() bool { return c.For != "" && time.Since(c.given) 
 
 func (c *command) takesOut() bool {
 	isZero := c.Weight != nil && *c.Weight == 0
-	isExcluding := isZero || isMark(c.Order) || c.Do == control.DoRemove
+	isExcluding := isZero || isMark(c.Command) || c.Do == request.DoRemove
 	return isExcluding && !c.hasExpired()
 }
 
@@ -65,7 +65,7 @@ func newLedger(s site, directors []*director) ledger {
 		for _, h := range holders {
 			c := &command{knownBy: map[*director]bool{}}
 			if s.hasSpare() && n == spare && h == absence {
-				c.Do = control.DoRemove
+				c.Do = request.DoRemove
 			}
 			for _, d := range directors {
 				c.knownBy[d] = true
@@ -80,7 +80,7 @@ func (l ledger) record(d *director, s setting, c *command) {
 	previous := l[s]
 	c.hasRival = previous.hasRival || !previous.knownBy[d]
 	// Of two rival commands, only a drain or maintenance is sure to leave the server out.
-	winsAnyway := isMark(c.Order)
+	winsAnyway := isMark(c.Command)
 	c.isRepeated = c.hasRival || previous.takesOut() == c.takesOut()
 	c.knownBy = map[*director]bool{}
 	if winsAnyway || !c.hasRival {
@@ -90,7 +90,7 @@ func (l ledger) record(d *director, s setting, c *command) {
 
 	// The end of a force spreads together with the drain or maintenance that causes it.
 	forced := setting{s.server, force}
-	if isMark(c.Order) && l[forced].Do == control.DoForce {
+	if isMark(c.Command) && l[forced].Do == request.DoForce {
 		l[forced] = &command{given: c.given, knownBy: l[forced].knownBy}
 	}
 }
@@ -117,7 +117,7 @@ func (l ledger) soleReason(d *director, n server) *command {
 func (l ledger) wasResumedSince(d *director, n server, t time.Time) bool {
 	return slices.ContainsFunc(holders, func(h holder) bool {
 		c := l[setting{n, h}]
-		return c.Do == control.DoResume && !c.isRepeated && c.knownBy[d] && !c.given.Before(t)
+		return c.Do == request.DoResume && !c.isRepeated && c.knownBy[d] && !c.given.Before(t)
 	})
 }
 
@@ -179,14 +179,14 @@ func (l ledger) keepsOut(d *director, n server) (holder, bool) {
 // forces reports whether a director must count a server as up.
 func (l ledger) forces(d *director, n server) bool {
 	c := l[setting{n, force}]
-	return c.Do == control.DoForce && c.knownBy[d]
+	return c.Do == request.DoForce && c.knownBy[d]
 }
 
 // mayForce reports whether any director may count a server as up, whatever its checks say. The end of a force takes a
 // moment to reach them all.
 func (l ledger) mayForce(n server) bool {
 	c := l[setting{n, force}]
-	return c.Do == control.DoForce || time.Since(c.given) < slack
+	return c.Do == request.DoForce || time.Since(c.given) < slack
 }
 
 // leavesIn reports whether certainly no command keeps a server out of rotation on a director.
@@ -344,10 +344,10 @@ func (w *world) endCommands() {
 		w.resumeAfterRolls(d)
 		for _, n := range listedServers {
 			for _, h := range []holder{operator, deployTool} {
-				w.endIfGiven(d, setting{n, h}, control.Order{Do: control.DoResume})
+				w.endIfGiven(d, setting{n, h}, request.Command{Do: request.DoResume})
 			}
-			w.endIfGiven(d, setting{n, force}, control.Order{Do: control.DoResume})
-			w.endIfGiven(d, setting{n, weight}, control.Order{Do: control.DoWeight, Weight: new(defaultWeight)})
+			w.endIfGiven(d, setting{n, force}, request.Command{Do: request.DoResume})
+			w.endIfGiven(d, setting{n, weight}, request.Command{Do: request.DoWeight, Weight: new(defaultWeight)})
 		}
 	}
 	w.mu.Lock()
@@ -358,13 +358,13 @@ func (w *world) endCommands() {
 	maps.Copy(w.commands, fresh)
 }
 
-func (w *world) endIfGiven(d *director, s setting, o control.Order) {
+func (w *world) endIfGiven(d *director, s setting, o request.Command) {
 	var mayHold bool
 	if int(s.server) > len(w.site.addrs) {
 		return
 	}
 	w.locked(func() {
-		mayHold = w.commands[s].takesOut() || w.commands[s].Percent != nil || w.commands[s].Do == control.DoForce || !w.commands[s].knownBy[d]
+		mayHold = w.commands[s].takesOut() || w.commands[s].Percent != nil || w.commands[s].Do == request.DoForce || !w.commands[s].knownBy[d]
 	})
 	if mayHold {
 		w.order(d, s, o)

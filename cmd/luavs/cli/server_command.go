@@ -12,7 +12,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -20,63 +20,65 @@ import (
 // requestTimeout is how long a command waits for the daemon to apply a change.
 const requestTimeout = time.Minute
 
-// orderOptions are the options of the commands that change a real server.
-type orderOptions struct {
-	socket string
-	order  control.Order
-	asJSON bool
-	lasts  time.Duration
+// commandOptions are the options of the commands that change a real server.
+type commandOptions struct {
+	socket  string
+	command request.Command
+	asJSON  bool
+	lasts   time.Duration
 }
 
-func newOrder(verb string) *orderOptions { return &orderOptions{order: control.Order{Do: verb}} }
+func newCommandOptions(verb string) *commandOptions {
+	return &commandOptions{command: request.Command{Do: verb}}
+}
 
 // flags returns the flags that all of those commands have, followed by others.
-func (o *orderOptions) flags(others ...cli.Flag) []cli.Flag {
+func (o *commandOptions) flags(others ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		listenFlag(&o.socket),
-		stringFlag("service", &o.order.Service, "act only in this `SERVICE`, such as 10.0.0.1:80 or its name (default: all that have the server)"),
-		whyFlag(&o.order.Why),
+		stringFlag("service", &o.command.Service, "act only in this `SERVICE`, such as 10.0.0.1:80 or its name (default: all that have the server)"),
+		whyFlag(&o.command.Why),
 		boolFlag("json", &o.asJSON, "print the servers as JSON, and whether the command changed anything"),
 	}, others...)
 }
 
-func (o *orderOptions) allFlag() cli.Flag {
-	return boolFlag("all", &o.order.All, "act on all servers that a name or an IP matches; only weight and remove require it")
+func (o *commandOptions) allFlag() cli.Flag {
+	return boolFlag("all", &o.command.All, "act on all servers that a name or an IP matches; only weight and remove require it")
 }
 
-func (o *orderOptions) forFlag(usage string) cli.Flag {
+func (o *commandOptions) forFlag(usage string) cli.Flag {
 	return durationFlag("for", &o.lasts, positiveDuration, usage)
 }
 
 // expiryText says when a command that is given now expires. It is empty without --for, and for a force, whose
 // end is a part of the server's reason.
-func (o *orderOptions) expiryText(now time.Time) string {
-	if o.lasts == 0 || o.order.Do == control.DoForce {
+func (o *commandOptions) expiryText(now time.Time) string {
+	if o.lasts == 0 || o.command.Do == request.DoForce {
 		return ""
 	}
-	return "; this " + o.order.Do + " lasts until " + now.Add(o.lasts).Format(time.DateTime)
+	return "; this " + o.command.Do + " lasts until " + now.Add(o.lasts).Format(time.DateTime)
 }
 
 func whyFlag(reason *string) cli.Flag {
 	return optionalStringFlag("why", reason, "`REASON` to show in the status and the event history")
 }
 
-// send sends the order for a server, and prints each server that it has changed.
-func (o *orderOptions) send(server string, env Env, describe func(control.Ordered) string) (api.OrderReply, error) {
-	o.order.Server = server
+// send sends the command for a server, and prints each server that it has changed.
+func (o *commandOptions) send(server string, env Env, describe func(request.Result) string) (api.CommandReply, error) {
+	o.command.Server = server
 	if o.lasts > 0 {
-		o.order.For = o.lasts.String()
+		o.command.For = o.lasts.String()
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	client, err := newClient(o.socket)
 	if err != nil {
-		return api.OrderReply{}, err
+		return api.CommandReply{}, err
 	}
 	if o.asJSON {
-		return sendForJSON(ctx, client, o.order, env.Out)
+		return sendForJSON(ctx, client, o.command, env.Out)
 	}
-	reply, err := client.Submit(ctx, o.order)
+	reply, err := client.Submit(ctx, o.command)
 	var hints, warnings []string
 	for _, server := range reply.Servers {
 		fmt.Fprintln(env.Out, describe(server))
@@ -95,7 +97,7 @@ func (o *orderOptions) send(server string, env Env, describe func(control.Ordere
 }
 
 // textOut returns where a command reports its progress to people. With --json, that must not mix with the result.
-func (o *orderOptions) textOut(env Env) io.Writer {
+func (o *commandOptions) textOut(env Env) io.Writer {
 	if o.asJSON {
 		return env.Err
 	}
@@ -110,50 +112,50 @@ func withNew(all []string, text string) []string {
 	return append(all, text)
 }
 
-func describeState(o control.Ordered) string { return ordered(o, time.Now()) }
+func describeState(r request.Result) string { return describeResult(r, time.Now()) }
 
-// orderedLabel names a server as the status does, and its virtual server.
-func orderedLabel(o control.Ordered) string {
-	return label(status.ServerStatus{Name: o.Name, Addr: o.Server}) + " in " + orderedService(o)
+// resultLabel names a server as the status does, and its virtual server.
+func resultLabel(r request.Result) string {
+	return label(status.ServerStatus{Name: r.Name, Addr: r.Server}) + " in " + resultService(r)
 }
 
-// orderedService names the virtual server or the monitor of a server.
-func orderedService(o control.Ordered) string {
-	if o.Monitor != "" {
-		return "monitor " + terminal.Line(o.Monitor)
+// resultService names the virtual server or the monitor of a server.
+func resultService(r request.Result) string {
+	if r.Monitor != "" {
+		return "monitor " + terminal.Line(r.Monitor)
 	}
-	return o.Service
+	return r.Service
 }
 
-// ordered describes a server after an order.
-func ordered(o control.Ordered, now time.Time) string {
-	text := fmt.Sprintf("%s: %s", orderedLabel(o), o.State)
-	if o.State == model.StateUnknown && o.Reason == "" {
+// describeResult describes a server after a command.
+func describeResult(r request.Result, now time.Time) string {
+	text := fmt.Sprintf("%s: %s", resultLabel(r), r.State)
+	if r.State == model.StateUnknown && r.Reason == "" {
 		return text + ", its checks have to pass first"
 	}
-	if !o.State.IsTakenOut() {
-		if o.Reason == "" {
+	if !r.State.IsTakenOut() {
+		if r.Reason == "" {
 			return text
 		}
-		return text + ", " + terminal.Line(o.Reason)
+		return text + ", " + terminal.Line(r.Reason)
 	}
-	if o.CutOff > 0 {
-		return text + cutOffText(o)
+	if r.CutOff > 0 {
+		return text + cutOffText(r)
 	}
-	text += ", " + clientsText(o.Active, o.Sessions)
-	if o.Active+o.Sessions > 0 && !o.Until.IsZero() {
-		text += ", " + cutOff(o.Until, now)
+	text += ", " + clientsText(r.Active, r.Sessions)
+	if r.Active+r.Sessions > 0 && !r.Until.IsZero() {
+		text += ", " + cutOff(r.Until, now)
 	}
 	return text
 }
 
 // cutOffText says how many connections a command has cut off, to follow its result. It is empty if there were none.
 // The count is a limit: the proxy moves unused connections to another server, and IPVS also counts abandoned ones.
-func cutOffText(o control.Ordered) string {
-	if o.CutOff == 0 {
+func cutOffText(r request.Result) string {
+	if r.CutOff == 0 {
 		return ""
 	}
-	return ", cut off up to " + count(int(o.CutOff), "active connection")
+	return ", cut off up to " + count(int(r.CutOff), "active connection")
 }
 
 // clientsText counts what a drain waits for.

@@ -9,12 +9,12 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 )
 
 // markOptions are the options of drain, maintenance, force and resume.
 type markOptions struct {
-	*orderOptions
+	*commandOptions
 	tags    map[string]string
 	wait    bool
 	timeout time.Duration
@@ -22,7 +22,9 @@ type markOptions struct {
 	waitCluster bool
 }
 
-func newMarkOptions(verb string) *markOptions { return &markOptions{orderOptions: newOrder(verb)} }
+func newMarkOptions(verb string) *markOptions {
+	return &markOptions{commandOptions: newCommandOptions(verb)}
+}
 
 // tagFlag leaves tags nil unless it is given.
 func tagFlag(tags *map[string]string) cli.Flag {
@@ -43,27 +45,27 @@ func tagFlag(tags *map[string]string) cli.Flag {
 }
 
 func (o *markOptions) ownerFlag(usage string) cli.Flag {
-	return stringFlag("owner", &o.order.Owner, usage)
+	return stringFlag("owner", &o.command.Owner, usage)
 }
 
 func (o *markOptions) timeoutFlag() cli.Flag {
 	return durationFlag("timeout", &o.timeout, positiveDuration, "fail after waiting for this `DURATION`; implies --wait (default: no limit)")
 }
 
-// sendFor sends the order for some servers, and prints the result and its warnings.
-func (o *markOptions) sendFor(names []string, env Env) (api.OrderReply, error) {
+// sendFor sends the command for some servers, and prints the result and its warnings.
+func (o *markOptions) sendFor(names []string, env Env) (api.CommandReply, error) {
 	single := ""
 	switch {
 	case len(names) == 0 && o.tags == nil:
-		return api.OrderReply{}, usagef("%s: no server given; usage: luavs %[1]s SERVER..., or luavs %[1]s --tag KEY=VALUE", o.order.Do)
+		return api.CommandReply{}, usagef("%s: no server given; usage: luavs %[1]s SERVER..., or luavs %[1]s --tag KEY=VALUE", o.command.Do)
 	case len(names) == 1:
 		single = names[0] // Only a single name can also stand for a VIP or a director.
 	case len(names) > 0:
-		o.order.Servers = &names
+		o.command.Servers = &names
 	}
 	if o.tags != nil {
-		o.order.Tags = &o.tags
+		o.command.Tags = &o.tags
 	}
 	now := time.Now()
-	return o.send(single, env, func(s control.Ordered) string { return describeState(s) + o.expiryText(now) })
+	return o.send(single, env, func(s request.Result) string { return describeState(s) + o.expiryText(now) })
 }

@@ -11,48 +11,49 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/await"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
-// An orderResult is what --json prints.
-type orderResult struct {
+// A commandResult is what --json prints.
+type commandResult struct {
 	Changed bool           `json:"changed"`
 	Servers []serverResult `json:"servers"`
 }
 
 type serverResult struct {
-	control.Ordered
+	request.Result
 	Changed bool `json:"changed"`
 }
 
-// sendForJSON sends an order, and prints its result if it was carried out, even in part. It compares the status before
-// and after the order, which works with a daemon of any version.
-func sendForJSON(ctx context.Context, client *api.Client, o control.Order, w io.Writer) (api.OrderReply, error) {
+// sendForJSON sends a command, and prints its result if it was carried out, even in part. It compares the status before
+// and after the command, which works with a daemon of any version.
+func sendForJSON(ctx context.Context, client *api.Client, cmd request.Command, w io.Writer) (api.CommandReply, error) {
 	before, err := readSettings(ctx, client)
 	if err != nil {
-		return api.OrderReply{}, err
+		return api.CommandReply{}, err
 	}
-	reply, orderErr := client.Submit(ctx, o)
-	if orderErr != nil && len(reply.Servers) == 0 {
-		return reply, orderErr
+	reply, commandErr := client.Submit(ctx, cmd)
+	if commandErr != nil && len(reply.Servers) == 0 {
+		return reply, commandErr
 	}
 	after, err := readSettings(ctx, client)
 	if err != nil {
-		return reply, fmt.Errorf("%s was carried out, but its effect is unknown: %w", o.Do, err)
+		return reply, fmt.Errorf("%s was carried out, but its effect is unknown: %w", cmd.Do, err)
 	}
 
-	// An order without servers has resumed a VIP, a director or pauses, and would have failed if there was nothing to resume.
+	// A command without servers has resumed a VIP, a director or pauses, and would have failed if there was nothing to
+	// resume.
 	hasResumedOthers := len(reply.Servers) == 0 || len(reply.Pauses) > 0
-	result := orderResult{Changed: hasResumedOthers, Servers: []serverResult{}}
+	result := commandResult{Changed: hasResumedOthers, Servers: []serverResult{}}
 	for _, s := range reply.Servers {
 		key := await.Key{Service: s.Service, Addr: s.Server}
 		changed := !before[key].equal(after[key])
 		result.Servers = append(result.Servers, serverResult{s, changed})
 		result.Changed = result.Changed || changed
 	}
-	return reply, cmp.Or(orderErr, json.NewEncoder(w).Encode(result))
+	return reply, cmp.Or(commandErr, json.NewEncoder(w).Encode(result))
 }
 
 // serverSettings are what commands can set for a server. They are zero for a server that does not exist.
@@ -94,7 +95,7 @@ func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
 	}
 	if c := s.Closure; c != nil {
 		closure := model.AdminState{Owner: c.Owner, Why: c.Why, Expires: c.Expires}
-		all[await.Key{Service: s.Service, Addr: await.AllServers}] = serverSettings{adminStates: []model.AdminState{closure}}
+		all[await.Key{Service: s.Service, Addr: request.AllServers}] = serverSettings{adminStates: []model.AdminState{closure}}
 	}
 	for _, absent := range s.Absent {
 		key := await.Key{Service: s.Service, Addr: absent.Addr.String()}

@@ -1,4 +1,4 @@
-package control
+package request
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 func TestAPolicyIsSelectedByItsPathOrFileName(t *testing.T) {
 	const path = "/etc/luavs/web.lua"
 	for given, want := range map[string]bool{"": true, path: true, "web.lua": true, "mail.lua": false} {
-		if got := selectsPolicy(given, path); got != want {
+		if got := SelectsPolicy(given, path); got != want {
 			t.Errorf("%q: got %v, want %v", given, got, want)
 		}
 	}

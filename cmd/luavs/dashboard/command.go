@@ -10,48 +10,51 @@ import (
 	"strings"
 
 	"luavs/cmd/luavs/api"
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status/summary"
 )
 
-var offeredVerbs = []string{control.DoDrain, control.DoMaintenance, control.DoForce, control.DoResume, control.DoClose, control.DoReopen}
+var offeredVerbs = []string{
+	request.DoDrain, request.DoMaintenance, request.DoForce, request.DoResume, request.DoClose, request.DoReopen,
+}
 
-// An order is a command, with what the operator saw before confirming it.
-type order struct {
-	control.Order
+// A command is a [request.Command] with what the operator saw before confirming it.
+type command struct {
+	request.Command
 
-	// Forecast is an [control.Forecast.Fingerprint].
+	// Forecast is a [request.Forecast.Fingerprint].
 	Forecast string `json:"forecast"`
 
 	// Seen is an [summary.View.Seen], which a page of release 0.18.0 sends instead.
 	Seen string `json:"seen"`
 }
 
-// readOrder returns the order in a request, limited to what a key may see. If there is none, it responds with an error.
-func readOrder(w http.ResponseWriter, r *http.Request, key api.Key) (o order, ok bool) {
+// readCommand returns the command in a request, limited to what a key may see. If there is none, it responds with an
+// error.
+func readCommand(w http.ResponseWriter, r *http.Request, key api.Key) (cmd command, ok bool) {
 	if r.Header.Get("Content-Type") != "application/json" {
 		http.Error(w, "the Content-Type must be application/json", http.StatusUnsupportedMediaType)
-		return order{}, false
+		return command{}, false
 	}
-	err := json.NewDecoder(r.Body).Decode(&o)
-	lacksTarget := o.Service == "" && o.Servers == nil
-	if err != nil || lacksTarget || !slices.Contains(offeredVerbs, o.Do) {
+	err := json.NewDecoder(r.Body).Decode(&cmd)
+	lacksTarget := cmd.Service == "" && cmd.Servers == nil
+	if err != nil || lacksTarget || !slices.Contains(offeredVerbs, cmd.Do) {
 		http.Error(w, "expected JSON with the keys do (drain, maintenance, force, resume, close or reopen), and servers or service",
 			http.StatusBadRequest)
-		return order{}, false
+		return command{}, false
 	}
-	o.By, o.Within = key.Name, key.Services
-	return o, true
+	cmd.By, cmd.Within = key.Name, key.Services
+	return cmd, true
 }
 
 // forecast responds to a read-only key too, because it changes nothing, and tells only of what the key may see.
 func (s *Server) forecast(w http.ResponseWriter, r *http.Request, key api.Key) {
-	o, ok := readOrder(w, r, key)
+	cmd, ok := readCommand(w, r, key)
 	if !ok {
 		return
 	}
-	f, err := s.Forecast(r.Context(), o.Order)
+	f, err := s.Forecast(r.Context(), cmd.Command)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -60,29 +63,29 @@ func (s *Server) forecast(w http.ResponseWriter, r *http.Request, key api.Key) {
 	json.NewEncoder(w).Encode(f)
 }
 
-func (s *Server) order(w http.ResponseWriter, r *http.Request, key api.Key) {
+func (s *Server) command(w http.ResponseWriter, r *http.Request, key api.Key) {
 	if key.SeeOnly {
 		http.Error(w, "this key is read-only", http.StatusForbidden)
 		return
 	}
-	o, ok := readOrder(w, r, key)
+	cmd, ok := readCommand(w, r, key)
 	if !ok {
 		return
 	}
-	isBlind := o.Forecast == "" && o.Seen == ""
-	if isBlind || strings.TrimSpace(o.Why) == "" {
+	isBlind := cmd.Forecast == "" && cmd.Seen == ""
+	if isBlind || strings.TrimSpace(cmd.Why) == "" {
 		http.Error(w, "expected a reason in why, and the fingerprint from /v1/forecast in forecast", http.StatusBadRequest)
 		return
 	}
-	s.carryOut(r.Context(), w, o)
+	s.carryOut(r.Context(), w, cmd)
 }
 
 // carryOut responds with the warnings of the command, one in each line.
-func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, o order) {
-	s.orders <- struct{}{}
-	defer func() { <-s.orders }()
+func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, cmd command) {
+	s.commands <- struct{}{}
+	defer func() { <-s.commands }()
 	defer s.views.clear()
-	isCurrent, err := s.isCurrent(ctx, o)
+	isCurrent, err := s.isCurrent(ctx, cmd)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -92,7 +95,7 @@ func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, o order) {
 		return
 	}
 
-	servers, err := s.Order(ctx, o.Order)
+	servers, err := s.Command(ctx, cmd.Command)
 	switch {
 	case errors.Is(err, model.ErrKeep):
 		http.Error(w, err.Error(), http.StatusConflict)
@@ -105,7 +108,7 @@ func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, o order) {
 }
 
 // warningsOf returns each warning and hint once, as the command line prints them.
-func warningsOf(servers []control.Ordered) (all []string) {
+func warningsOf(servers []request.Result) (all []string) {
 	for _, srv := range servers {
 		for _, line := range append(strings.Split(srv.Warning, "\n"), srv.Hint) {
 			if line != "" && !slices.Contains(all, line) {
@@ -117,18 +120,18 @@ func warningsOf(servers []control.Ordered) (all []string) {
 }
 
 // isCurrent reports whether what the operator saw still holds.
-func (s *Server) isCurrent(ctx context.Context, o order) (bool, error) {
-	if o.Forecast != "" {
-		now, err := s.Forecast(ctx, o.Order)
-		return now.Fingerprint == o.Forecast, err
+func (s *Server) isCurrent(ctx context.Context, cmd command) (bool, error) {
+	if cmd.Forecast != "" {
+		now, err := s.Forecast(ctx, cmd.Command)
+		return now.Fingerprint == cmd.Forecast, err
 	}
-	// The operator saw the order's virtual server, or a whole small site.
-	for _, service := range slices.Compact([]string{o.Service, ""}) {
-		now, err := s.View(ctx, summary.Query{Service: service, Within: o.Within})
+	// The operator saw the command's virtual server, or a whole small site.
+	for _, service := range slices.Compact([]string{cmd.Service, ""}) {
+		now, err := s.View(ctx, summary.Query{Service: service, Within: cmd.Within})
 		if err != nil {
 			return false, err
 		}
-		if now.Seen == o.Seen {
+		if now.Seen == cmd.Seen {
 			return true, nil
 		}
 	}

@@ -3,12 +3,12 @@ package cli
 import (
 	"testing"
 
-	"luavs/engine/control"
+	"luavs/engine/control/request"
 	"luavs/engine/model"
 )
 
 func TestEveryVerbHasACommand(t *testing.T) {
-	for _, verb := range control.Verbs() {
+	for _, verb := range request.Verbs() {
 		if _, err := findCommand(verb); err != nil {
 			t.Error(err)
 		}
@@ -16,7 +16,7 @@ func TestEveryVerbHasACommand(t *testing.T) {
 }
 
 func TestAServerWithoutAReasonEndsWithItsState(t *testing.T) {
-	got := describeState(control.Ordered{Server: "web1", Service: "shop", State: model.StateUp})
+	got := describeState(request.Result{Server: "web1", Service: "shop", State: model.StateUp})
 	if want := "web1 in shop: up"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

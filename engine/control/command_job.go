@@ -4,40 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/jobs"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
 )
 
-// A JobRequest names a job to run outside its schedule, or work to cancel. Its JSON form is what the admin socket
-// accepts.
-type JobRequest struct {
-	Name string `json:"name"`
-	// Policy is the path or file name of the policy. If it is empty, all policies are searched.
-	Policy string `json:"policy,omitempty"`
-	// By names the operator in the event history.
-	By string `json:"-"`
-}
-
-// SelectsPolicy reports whether the request applies to the policy with a path.
-func (r JobRequest) SelectsPolicy(path string) bool { return selectsPolicy(r.Policy, path) }
-
-// selectsPolicy reports whether the path or file name that an operator has given selects the policy with a path. An
-// empty one selects all policies.
-func selectsPolicy(given, path string) bool {
-	return given == "" || given == path || given == filepath.Base(path)
-}
-
 // RunJob runs a job now, and waits for the result. If ctx ends first, the run continues.
-func (e *Engine) RunJob(ctx context.Context, r JobRequest) (status.JobRun, error) {
+func (e *Engine) RunJob(ctx context.Context, r request.Job) (status.JobRun, error) {
 	var result <-chan status.JobRun
 	err := e.do(ctx, func(loops loopSet) error {
-		l, err := r.findLoop(ctx, loops)
+		l, err := loopWithJob(ctx, loops, r)
 		if err != nil {
 			return err
 		}
@@ -47,7 +28,7 @@ func (e *Engine) RunJob(ctx context.Context, r JobRequest) (status.JobRun, error
 		})
 	})
 	if errors.Is(err, jobs.ErrNotFound) {
-		return status.JobRun{}, r.notFound()
+		return status.JobRun{}, jobNotFound(r)
 	}
 	if err != nil {
 		return status.JobRun{}, err
@@ -60,12 +41,12 @@ func (e *Engine) RunJob(ctx context.Context, r JobRequest) (status.JobRun, error
 	}
 }
 
-// findLoop returns the loop whose policy has the job. It is an error if none has, or several.
-func (r JobRequest) findLoop(ctx context.Context, loops loopSet) (*policyLoop, error) {
+// loopWithJob returns the loop whose policy has the job. It is an error if none has, or several.
+func loopWithJob(ctx context.Context, loops loopSet, r request.Job) (*policyLoop, error) {
 	var policies []string
 	for name, l := range loops {
 		err := l.read(ctx, func() {
-			if r.SelectsPolicy(name) && l.jobs.Has(r.Name) {
+			if request.SelectsPolicy(r.Policy, name) && l.jobs.Has(r.Name) {
 				policies = append(policies, name)
 			}
 		})
@@ -84,7 +65,7 @@ func (r JobRequest) findLoop(ctx context.Context, loops loopSet) (*policyLoop, e
 		r.Name, strings.Join(policies, ", "))
 }
 
-func (r JobRequest) notFound() error {
+func jobNotFound(r request.Job) error {
 	if r.Policy != "" {
 		return fmt.Errorf("there is no job %q in %s; luavs jobs lists them", r.Name, r.Policy)
 	}

@@ -1,0 +1,76 @@
+package request
+
+import "luavs/engine/pool/override"
+
+// A Command is what an operator asks for one or more servers, such as a drain. Its JSON form is what the admin socket
+// accepts.
+//
+// Lists and maps are behind pointers, so that programs that compare a Command with == or use it as a map key continue
+// to compile. Such a comparison does not look at their contents.
+type Command struct {
+	// Do is the verb, such as [DoDrain].
+	Do string `json:"do"`
+	// Server is the name of a server, or its address with or without the port.
+	Server string `json:"server"`
+	// Service is the name of a service, or an address such as "10.0.0.1:80" or "tcp 10.0.0.1:80". If it is empty, the
+	// command applies to all services that have the server. The verbs close and reopen need it instead of Server, and
+	// also accept a VIP.
+	Service string `json:"service,omitempty"`
+	// Why is the reason that is shown to other operators. Only its first line is kept.
+	Why string `json:"why,omitempty"`
+	// Deadline is a duration such as "5m", after which a drain or maintenance cuts off the remaining connections. If it
+	// is empty, an earlier deadline stays.
+	Deadline string `json:"deadline,omitempty"`
+	// Weight is the weight for the verbs weight and add.
+	Weight *int `json:"weight,omitempty"`
+	// Name is the name of the server that add creates.
+	Name string `json:"name,omitempty"`
+	// All allows weight and remove to change several addresses that Server matches.
+	All bool `json:"all,omitempty"`
+	// By names the operator in the event history.
+	By string `json:"-"`
+
+	// Servers names several servers for drain, maintenance, force or resume. They change together or not at all.
+	Servers *[]string `json:"servers,omitempty"`
+	// Services replaces Service to name several virtual servers for close or reopen, which also change together.
+	Services *[]string `json:"services,omitempty"`
+	// Tags restricts the commands of Servers to the servers that have all of these tags. If no server is named,
+	// it selects all such servers.
+	Tags *map[string]string `json:"tags,omitempty"`
+	// Keep says how many servers a drain or maintenance must leave in rotation, such as "2" or "50%"; see
+	// [model.Reserve]. If it is empty, the setting of the service applies.
+	Keep string `json:"keep,omitempty"`
+	// For is a duration such as "2h", after which a drain, maintenance, weight or force expires.
+	For string `json:"for,omitempty"`
+	// Owner is a name under which a drain or maintenance is set, so that it is independent of those of other operators.
+	// A resume with an Owner ends only the one that was set under that name.
+	Owner string `json:"owner,omitempty"`
+	// Grace is a duration such as "5m" for a drain or maintenance; see [model.AdminState.Grace].
+	Grace string `json:"grace,omitempty"`
+	// Repeat makes a resume idempotent: it also succeeds for servers that were resumed already, and returns them too.
+	Repeat bool `json:"repeat,omitempty"`
+	// Sessions makes a drain or maintenance wait for sticky clients; see [model.AdminState.Sessions].
+	Sessions bool `json:"sessions,omitempty"`
+	// Percent and Reset replace Weight for the verb weight. They set a percentage of the declared weight, or return to
+	// it.
+	Percent *float64 `json:"percent,omitempty"`
+	Reset   bool     `json:"reset,omitempty"`
+
+	// OwnOnly makes a resume without Owner end only the drain or maintenance that an operator has set without Owner.
+	OwnOnly bool `json:"-"`
+
+	// Within restricts the command to some services, which are named as in Service. The servers of other services are
+	// treated as unknown. If it is nil, there is no restriction.
+	Within *[]string `json:"-"`
+}
+
+// TakesOut reports whether the command takes servers out of rotation until they are resumed.
+func (c Command) TakesOut() bool {
+	return c.Do == DoDrain || c.Do == DoMaintenance
+}
+
+// ServerNames returns the names in Server and Servers.
+func (c Command) ServerNames() []string { return override.Names(c.Server, c.Servers) }
+
+// ServiceNames returns the names in Service and Services.
+func (c Command) ServiceNames() []string { return override.Names(c.Service, c.Services) }
