@@ -41,7 +41,7 @@ func (c command) wholeServiceResults(applied []commandTarget) (changed []request
 
 // wholeServiceResult describes one virtual server, and reports whether its rotation is final.
 func (c command) wholeServiceResult(t commandTarget) (result request.Result, isDecided bool) {
-	result = request.Result{Service: t.Service, Name: t.Name, Server: request.AllServers}
+	result = request.Result{Service: t.Service, Name: t.Name, Server: status.AllServers}
 	var current *status.ServiceStatus
 	var guests []string
 	// The command has been carried out, so its result is read even if the caller has given up. With this context, read

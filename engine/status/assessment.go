@@ -98,3 +98,11 @@ func (s ServerStatus) IsWeightless() bool {
 }
 
 func (c CheckStatus) hasAdvice() bool { return c.Advice != "" }
+
+// AdminStates returns the drains and maintenance of all owners, beginning with the one in effect.
+func (s ServerStatus) AdminStates() []model.AdminState {
+	if s.AdminState == nil {
+		return nil
+	}
+	return append([]model.AdminState{*s.AdminState}, s.OtherAdminStates...)
+}

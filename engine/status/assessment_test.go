@@ -86,3 +86,18 @@ func TestTheEffectiveWeightIsThatInRotation(t *testing.T) {
 		expect(t, "the effective weight", OfService(v).Servers[0].Serves, weight)
 	}
 }
+
+func TestAllMarksOfAServerAreListed(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		server ServerStatus
+		want   int
+	}{
+		{"no mark", ServerStatus{}, 0},
+		{"two owners", ServerStatus{AdminState: &model.AdminState{Owner: "a"}, OtherAdminStates: []model.AdminState{{Owner: "b"}}}, 2},
+	} {
+		if got := tt.server.AdminStates(); len(got) != tt.want {
+			t.Errorf("%s: got %v, want %d marks", tt.name, got, tt.want)
+		}
+	}
+}

@@ -13,11 +13,10 @@ import (
 
 var errServiceGone = errors.New("the virtual server was removed from the policy")
 
-// AddWholeService is the [Completion] for close and reopen. It adds an entry for [request.AllServers].
-func (r Reading) AddWholeService(service *status.ServiceStatus, _ []request.Result, inCluster bool) {
-	whole := status.ServerStatus{Name: service.Name, Addr: request.AllServers, ClusterDrain: service.ClusterDrain}
-	all := Server{ServerStatus: &whole, Service: service, InCluster: inCluster}
-	r[all.Key()] = all
+// AddWholeService is the [Completion] for close and reopen. It adds an entry for [status.AllServers].
+func (r Reading) AddWholeService(service *status.ServiceStatus, _ []request.Result) {
+	whole := status.ServerStatus{Name: service.Name, Addr: status.AllServers, ClusterDrain: service.ClusterDrain}
+	r.Servers.Add(service, &whole)
 }
 
 // Closed is the goal of close: all real servers are out of the IPVS table.
@@ -35,7 +34,8 @@ func Closed(all Server) (pending string, err error) {
 			return srv.Name + " is still being removed", nil
 		}
 		// Only a server without an admin state is an error.
-		pending, _ := Removed(Server{ServerStatus: &servers[i], Service: all.Service})
+		one := status.IndexedServer{ServerStatus: &servers[i], Service: all.Service}
+		pending, _ := Removed(Server{IndexedServer: one})
 		if pending != "" {
 			return srv.Name + ": " + pending, nil
 		}

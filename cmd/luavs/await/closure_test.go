@@ -3,7 +3,6 @@ package await
 import (
 	"testing"
 
-	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/status"
@@ -21,10 +20,10 @@ func TestAVirtualServerWithoutRealServersIsReopenedOnceItServes(t *testing.T) {
 		"nothing is in rotation":                      {status.ServiceStatus{}, true},
 		"it has a real server, which is out":          {status.ServiceStatus{Members: guests, Servers: []status.ServerStatus{{}}}, true},
 	} {
-		reading := Reading{}
-		reading.AddWholeService(&c.service, nil, false)
+		reading := NewReading(status.Status{})
+		reading.AddWholeService(&c.service, nil)
 
-		pending, err := Reopened(reading[Key{Addr: request.AllServers}])
+		pending, err := Reopened(reading.server(status.ServerKey{Addr: status.AllServers}))
 
 		if err != nil || (pending != "") != c.isPending {
 			t.Errorf("%s: got %q, %v", name, pending, err)
@@ -45,10 +44,11 @@ func TestWhatAClosureWaitsForOnAllDirectors(t *testing.T) {
 		{true, &cluster.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
 		{true, nil, unknown + "the daemon does not report its progress"},
 	} {
-		reading := Reading{}
-		reading.AddWholeService(&status.ServiceStatus{Closure: &model.Closure{}, ClusterDrain: tt.progress}, nil, tt.inCluster)
+		reading := NewReading(status.Status{})
+		reading.AddWholeService(&status.ServiceStatus{Closure: &model.Closure{}, ClusterDrain: tt.progress}, nil)
+		reading.InCluster = tt.inCluster
 
-		got := resultText(ClosedEverywhere(reading[Key{Addr: request.AllServers}]))
+		got := resultText(ClosedEverywhere(reading.server(status.ServerKey{Addr: status.AllServers})))
 
 		if got != tt.want {
 			t.Errorf("%+v: got %q, want %q", tt.progress, got, tt.want)

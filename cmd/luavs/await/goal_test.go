@@ -39,7 +39,7 @@ func TestWhatADrainWaitsFor(t *testing.T) {
 	} {
 		// Without a cluster, both goals are the same.
 		for name, goal := range map[string]Goal{"Removed": Removed, "RemovedEverywhere": RemovedEverywhere} {
-			got := resultText(goal(Server{ServerStatus: tt.server}))
+			got := resultText(goal(Server{IndexedServer: status.IndexedServer{ServerStatus: tt.server}}))
 
 			if got != tt.want {
 				t.Errorf("%s: got %q, want %q", name, got, tt.want)
@@ -61,7 +61,8 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 		{finishedDrain, &cluster.DrainProgress{Pending: []string{"lb2", "lb3"}}, "the removal continues on lb2, lb3"},
 		{finishedDrain, &cluster.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
 	} {
-		server := Server{ServerStatus: &status.ServerStatus{AdminState: tt.adminState, ClusterDrain: tt.progress}, InCluster: true}
+		server := Server{InCluster: true}
+		server.ServerStatus = &status.ServerStatus{AdminState: tt.adminState, ClusterDrain: tt.progress}
 
 		got := resultText(RemovedEverywhere(server))
 
@@ -71,25 +72,10 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 	}
 }
 
-func TestAllMarksOfAServerAreListed(t *testing.T) {
-	for _, tt := range []struct {
-		name   string
-		server status.ServerStatus
-		want   int
-	}{
-		{"no mark", status.ServerStatus{}, 0},
-		{"two owners", status.ServerStatus{AdminState: &model.AdminState{Owner: "a"}, OtherAdminStates: []model.AdminState{{Owner: "b"}}}, 2},
-	} {
-		if got := OwnedAdminStates(tt.server); len(got) != tt.want {
-			t.Errorf("%s: got %v, want %d marks", tt.name, got, tt.want)
-		}
-	}
-}
-
 func TestAWaitThatCannotReadTheStatusReturnsTheCause(t *testing.T) {
 	cause := errors.New("permission denied")
 
-	err := stopped(t.Context(), Key{}, "the removal continues", cause)
+	err := stopped(t.Context(), status.ServerKey{}, "the removal continues", cause)
 
 	if !errors.Is(err, cause) {
 		t.Errorf("got %v, want %v as its cause", err, cause)

@@ -10,18 +10,10 @@ import (
 	"luavs/engine/status"
 )
 
-// OwnedAdminStates returns all admin states of a server.
-func OwnedAdminStates(srv status.ServerStatus) []model.AdminState {
-	if srv.AdminState == nil {
-		return nil
-	}
-	return append([]model.AdminState{*srv.AdminState}, srv.OtherAdminStates...)
-}
-
 // DescribeOwners names the owners of a server, with their reasons.
 func DescribeOwners(srv status.ServerStatus) string {
 	var owners []string
-	for _, m := range OwnedAdminStates(srv) {
+	for _, m := range srv.AdminStates() {
 		owners = append(owners, fmt.Sprintf("%s (%s)%s", m.Owner, m.WhyText(), Expiry(m)))
 	}
 	return terminal.Line(strings.Join(owners, ", "))

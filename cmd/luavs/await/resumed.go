@@ -14,17 +14,17 @@ const maxAbsence = time.Hour
 // FollowResumed returns the [Completion] for a resume. A server that is no longer listed stands for the one that now has
 // its name. Without one, it may still return if it has a source, because registries drop servers that restart.
 func FollowResumed(hasTimeout bool) Completion {
-	missingSince := map[Key]time.Time{}
-	return func(r Reading, service *status.ServiceStatus, changed []request.Result, _ bool) {
+	missingSince := map[status.ServerKey]time.Time{}
+	return func(r Reading, service *status.ServiceStatus, changed []request.Result) {
 		for _, result := range changed {
 			if result.Service != service.Service {
 				continue
 			}
-			key := Key{result.Service, result.Server}
-			if !r[key].IsListed() {
-				r[key] = r.onlyServerNamed(service, result.Name)
+			key := keyOf(result)
+			if !r.Servers[key].IsListed() {
+				r.Servers[key] = onlyServerNamed(service, result.Name)
 			}
-			if r[key].IsListed() {
+			if r.Servers[key].IsListed() {
 				delete(missingSince, key)
 				continue
 			}
@@ -32,21 +32,21 @@ func FollowResumed(hasTimeout bool) Completion {
 				missingSince[key] = time.Now()
 			}
 			hasTimeLeft := hasTimeout || time.Since(missingSince[key]) < maxAbsence
-			r[key] = Server{mayReturn: len(service.Sources) > 0 && hasTimeLeft}
+			r.mayReturn[key] = len(service.Sources) > 0 && hasTimeLeft
 		}
 	}
 }
 
-// onlyServerNamed returns the zero Server unless exactly one has the name.
-func (r Reading) onlyServerNamed(service *status.ServiceStatus, name string) (found Server) {
+// onlyServerNamed returns the zero value unless exactly one has the name.
+func onlyServerNamed(service *status.ServiceStatus, name string) (found status.IndexedServer) {
 	for i := range service.Servers {
 		if service.Servers[i].Name != name {
 			continue
 		}
 		if found.IsListed() {
-			return Server{}
+			return status.IndexedServer{}
 		}
-		found = r[Key{service.Service, service.Servers[i].Addr}]
+		found = status.IndexedServer{ServerStatus: &service.Servers[i], Service: service}
 	}
 	return found
 }

@@ -39,8 +39,8 @@ func TestAResumeWaitsOnlyForAServerThatMayReturn(t *testing.T) {
 						s.Servers = append(s.Servers, status.ServerStatus{Name: "web4", Addr: addr, State: model.StateUp, Serving: true})
 					}
 				}
-				reading := Index(statusOf(s, s.Servers...))
-				complete(reading, &s, changed, false)
+				reading := NewReading(statusOf(s, s.Servers...))
+				complete(reading, &s, changed)
 				return reading, nil
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 3*maxAbsence)

@@ -10,6 +10,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/terminal"
+	"luavs/engine/status"
 )
 
 // pollEvery is how often a wait reads the status.
@@ -24,10 +25,10 @@ type Wait struct {
 }
 
 // Failures say for some servers why they have not reached the goal.
-type Failures map[Key]error
+type Failures map[status.ServerKey]error
 
 // Of returns the failures of some servers as one error, or nil.
-func (f Failures) Of(servers []Key) error {
+func (f Failures) Of(servers []status.ServerKey) error {
 	var all []error
 	for _, k := range servers {
 		all = append(all, f[k])
@@ -36,10 +37,10 @@ func (f Failures) Of(servers []Key) error {
 }
 
 // For waits until each server has reached the goal or cannot, or ctx ends. It outlasts a restart of the daemon.
-func (w Wait) For(ctx context.Context, servers []Key) (failures Failures) {
+func (w Wait) For(ctx context.Context, servers []status.ServerKey) (failures Failures) {
 	_ = w.Daemon.Persist(ctx, func() error { // its error is among the failures
 		failures = w.poll(ctx, servers)
-		var unfinished []Key
+		var unfinished []status.ServerKey
 		for _, k := range servers {
 			if failures[k] != nil {
 				unfinished = append(unfinished, k)
@@ -52,8 +53,8 @@ func (w Wait) For(ctx context.Context, servers []Key) (failures Failures) {
 }
 
 // poll is For without retries. It reads the status once even if ctx has ended, so that it always says what is missing.
-func (w Wait) poll(ctx context.Context, servers []Key) Failures {
-	failures, missing := Failures{}, map[Key]string{}
+func (w Wait) poll(ctx context.Context, servers []status.ServerKey) Failures {
+	failures, missing := Failures{}, map[status.ServerKey]string{}
 	reading := context.WithoutCancel(ctx)
 	err := api.PollUntil(ctx, pollEvery, func() (bool, error) {
 		now, err := w.Read(reading)
@@ -61,15 +62,15 @@ func (w Wait) poll(ctx context.Context, servers []Key) Failures {
 		if err != nil {
 			return false, err
 		}
-		var pending []Key
+		var pending []status.ServerKey
 		for _, k := range servers {
-			switch what, err := w.Goal(now[k]); {
+			switch what, err := w.Goal(now.server(k)); {
 			case err != nil:
 				failures[k] = fmt.Errorf("%v: %w", k, err)
 			case what != "":
 				pending, missing[k] = append(pending, k), what
 			case w.Reached != nil:
-				w.Reached(now[k])
+				w.Reached(now.server(k))
 			}
 		}
 		servers = pending
@@ -83,14 +84,14 @@ func (w Wait) poll(ctx context.Context, servers []Key) Failures {
 
 // A Timeout is the failure of a server that has not reached its goal in time.
 type Timeout struct {
-	Key
+	status.ServerKey
 	Pending string // the last result of the [Goal]
 }
 
-func (t Timeout) Error() string { return fmt.Sprintf("%v: timed out; %s", t.Key, t.Pending) }
+func (t Timeout) Error() string { return fmt.Sprintf("%v: timed out; %s", t.ServerKey, t.Pending) }
 
 // stopped tells a failed wait from a refused command, which would otherwise have the same error.
-func stopped(ctx context.Context, k Key, missing string, err error) error {
+func stopped(ctx context.Context, k status.ServerKey, missing string, err error) error {
 	switch {
 	case missing == "" || ctx.Err() == nil:
 		return fmt.Errorf("%v: stopped waiting: %w", k, err)

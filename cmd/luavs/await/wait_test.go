@@ -25,11 +25,11 @@ func statusOf(s status.ServiceStatus, servers ...status.ServerStatus) status.Sta
 }
 
 // drained returns so many servers that have left the table.
-func drained(count int) (servers []status.ServerStatus, keys []Key) {
+func drained(count int) (servers []status.ServerStatus, keys []status.ServerKey) {
 	for n := range count {
 		addr := fmt.Sprintf("10.1.%d.%d:80", n/250, n%250+1)
 		servers = append(servers, status.ServerStatus{Addr: addr, AdminState: &model.AdminState{Kind: model.AdminDrain, Out: time.Now()}})
-		keys = append(keys, Key{service, addr})
+		keys = append(keys, status.ServerKey{Service: service, Addr: addr})
 	}
 	return servers, keys
 }
@@ -41,7 +41,7 @@ func TestEachLookReadsTheStatusOnceForAllServers(t *testing.T) {
 		reads, reached := 0, 0
 		wait := Wait{Goal: Removed, Daemon: readyDaemon, Reached: func(Server) { reached++ }, Read: func(context.Context) (Reading, error) {
 			reads++
-			return Index(statusOf(status.ServiceStatus{}, servers...)), nil
+			return NewReading(statusOf(status.ServiceStatus{}, servers...)), nil
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 3*pollEvery-time.Millisecond)
 		defer cancel()
@@ -74,7 +74,7 @@ func TestWhatAResumeWaitsFor(t *testing.T) {
 		{status.ServiceStatus{}, up, "it is up, but has no weight in the IPVS table"},
 		{rejected, up, "it is up, but the data plane has rejected the change: no memory"},
 	} {
-		if got, err := InRotation(Index(statusOf(tt.service, tt.server))[Key{service, addr}]); got != tt.want || err != nil {
+		if got, err := InRotation(NewReading(statusOf(tt.service, tt.server)).server(status.ServerKey{Service: service, Addr: addr})); got != tt.want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, tt.want)
 		}
 	}
@@ -92,7 +92,7 @@ func BenchmarkWait(b *testing.B) {
 			}
 			wait := Wait{Goal: Removed, Daemon: readyDaemon, Read: func(context.Context) (Reading, error) {
 				all, err := status.ReadJSON(strings.NewReader(string(text)))
-				return Index(all), err
+				return NewReading(all), err
 			}}
 			b.ReportAllocs()
 			for b.Loop() {
@@ -115,10 +115,10 @@ func TestTheDrainOfARemovedServerEndsWhenItDisappears(t *testing.T) {
 		"resumed":  {service: status.ServiceStatus{Draining: []status.DrainStatus{{Addr: addr}}}, fails: true},
 		"gone":     {},
 	} {
-		reading := Reading{}
-		reading.AddRemoved(&tt.service, []request.Result{{Server: addr, Removed: true}}, false)
+		reading := NewReading(status.Status{})
+		reading.AddRemoved(&tt.service, []request.Result{{Server: addr, Removed: true}})
 
-		pending, err := Removed(reading[Key{Addr: addr}])
+		pending, err := Removed(reading.server(status.ServerKey{Addr: addr}))
 
 		if (pending != "") != tt.isPending || (err != nil) != tt.fails {
 			t.Errorf("%s: got %q, %v", name, pending, err)

@@ -157,7 +157,7 @@ func (d *directorState) separateProxied() {
 		return
 	}
 	isOfDaemon := map[string]bool{}
-	for _, s := range servicesOf(d.status) {
+	for _, s := range d.status.AllServices() {
 		isOfDaemon[s.Service] = true
 	}
 	var others []doctor.Service

@@ -14,7 +14,7 @@ import (
 // printOwners lists who keeps servers of a service out of rotation, for luavs status.
 func printOwners(w io.Writer, s status.ServiceStatus) {
 	for _, srv := range s.AllServers() {
-		if len(await.OwnedAdminStates(srv)) > 0 {
+		if len(srv.AdminStates()) > 0 {
 			terminal.Fprintf(w, "  kept out: %s by %s\n", label(srv), await.DescribeOwners(srv))
 		}
 	}
@@ -22,7 +22,7 @@ func printOwners(w io.Writer, s status.ServiceStatus) {
 
 // explainOwners describes each drain or maintenance of a server, for luavs why.
 func explainOwners(w io.Writer, srv status.ServerStatus, now time.Time) {
-	for _, m := range await.OwnedAdminStates(srv) {
+	for _, m := range srv.AdminStates() {
 		owner := string(m.Owner)
 		switch {
 		case m.Owner == model.OwnerClosure && m.By != "":

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/api"
-	"luavs/cmd/luavs/await"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
@@ -48,7 +47,7 @@ func sendForJSON(ctx context.Context, client *api.Client, cmd request.Command, w
 	hasResumedOthers := len(reply.Servers) == 0 || len(reply.Pauses) > 0
 	result := commandResult{Changed: hasResumedOthers, Servers: []serverResult{}}
 	for _, s := range reply.Servers {
-		key := await.Key{Service: s.Service, Addr: s.Server}
+		key := status.ServerKey{Service: s.Service, Addr: s.Server}
 		changed := !before[key].equal(after[key])
 		result.Servers = append(result.Servers, serverResult{s, changed})
 		result.Changed = result.Changed || changed
@@ -67,19 +66,19 @@ type serverSettings struct {
 }
 
 // readSettings returns the settings of all servers, including those that a source has dropped while they had a mark.
-func readSettings(ctx context.Context, client *api.Client) (map[await.Key]serverSettings, error) {
-	status, err := client.Status(ctx)
+func readSettings(ctx context.Context, client *api.Client) (map[status.ServerKey]serverSettings, error) {
+	current, err := client.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all := map[await.Key]serverSettings{}
-	for _, s := range servicesOf(status) {
-		addSettings(all, &s)
+	all := map[status.ServerKey]serverSettings{}
+	for _, s := range current.AllServices() {
+		addSettings(all, s)
 	}
 	return all, nil
 }
 
-func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
+func addSettings(all map[status.ServerKey]serverSettings, s *status.ServiceStatus) {
 	for _, srv := range s.AllServers() {
 		settings := serverSettings{name: srv.Name, origin: srv.Origin, weight: srv.Weight}
 		if set := srv.WeightOverride; set != nil {
@@ -91,14 +90,15 @@ func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
 		if srv.AdminState != nil {
 			settings.adminStates = append(srv.OtherAdminStates, *srv.AdminState)
 		}
-		all[await.Key{Service: s.Service, Addr: srv.Addr}] = settings
+		all[status.ServerKey{Service: s.Service, Addr: srv.Addr}] = settings
 	}
 	if c := s.Closure; c != nil {
 		closure := model.AdminState{Owner: c.Owner, Why: c.Why, Expires: c.Expires}
-		all[await.Key{Service: s.Service, Addr: request.AllServers}] = serverSettings{adminStates: []model.AdminState{closure}}
+		whole := status.ServerKey{Service: s.Service, Addr: status.AllServers}
+		all[whole] = serverSettings{adminStates: []model.AdminState{closure}}
 	}
 	for _, absent := range s.Absent {
-		key := await.Key{Service: s.Service, Addr: absent.Addr.String()}
+		key := status.ServerKey{Service: s.Service, Addr: absent.Addr.String()}
 		settings := all[key]
 		settings.adminStates = append(settings.adminStates, absent.AdminState)
 		all[key] = settings

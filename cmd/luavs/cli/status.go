@@ -176,7 +176,7 @@ func (o *statusOptions) printSelected(ctx context.Context, w *page, client *api.
 	var shown summary.View
 	if w.isTerminal() {
 		shown = viewOf(found)
-		w.glance = glanceAt(w, shown, servicesOf(found))
+		w.glance = glanceAt(w, shown, found.AllServices())
 	}
 	printVerdict(w, health)
 	fmt.Fprintln(w)
@@ -203,20 +203,12 @@ func printReminder(w *page, health summary.Summary, shown summary.View) {
 	printVerdict(w, health)
 }
 
-// servicesOf returns the virtual servers of all policies.
-func servicesOf(s status.Status) (all []status.ServiceStatus) {
-	for _, p := range s.Policies {
-		all = append(all, p.Services...)
-	}
-	return all
-}
-
 func countUnhealthy(o summary.Summary) int { return o.Services[assess.Bad] + o.Services[assess.Warn] }
 
 // withoutOtherFindings drops the diagnosed problems that are only about virtual servers which a status omits.
 func withoutOtherFindings(s status.Status) status.Status {
 	isShown := map[status.FindingName]bool{}
-	for _, service := range servicesOf(s) {
+	for _, service := range s.AllServices() {
 		isShown[status.FindingName(service.VIPProblem)] = true
 		for _, name := range service.Findings {
 			isShown[name] = true

@@ -27,7 +27,7 @@ type problemPlace struct {
 }
 
 // glanceAt lays out some virtual servers for a terminal. The view has at least the rows of those that have problems.
-func glanceAt(w *page, v summary.View, services []status.ServiceStatus) glance {
+func glanceAt(w *page, v summary.View, services []*status.ServiceStatus) glance {
 	g := glance{table: newServerTable(w, services, v.Now)}
 	if w.showsDetails {
 		return g

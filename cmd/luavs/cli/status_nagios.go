@@ -176,8 +176,8 @@ func matchOf(s status.ServiceStatus, name string) nameMatch {
 // onlyNamed limits a status to the virtual servers that a name fits best. It modifies the policies of its argument.
 func onlyNamed(s status.Status, name string) (status.Status, error) {
 	best := noMatch
-	for _, service := range servicesOf(s) {
-		best = max(best, matchOf(service, name))
+	for _, service := range s.AllServices() {
+		best = max(best, matchOf(*service, name))
 	}
 	if best == noMatch {
 		return s, fmt.Errorf("status: no virtual server matches %q by name or address", name)
@@ -193,7 +193,7 @@ func onlyNamed(s status.Status, name string) (status.Status, error) {
 // servers still has the findings about all others, and the alerts of policies, which belong to no virtual server.
 func withOwnProblems(s status.Status) status.Status {
 	selected := map[string]bool{}
-	for _, service := range servicesOf(s) {
+	for _, service := range s.AllServices() {
 		selected[service.Name], selected[service.Service] = true, true
 	}
 	own := []problem.Problem{} // with nil, the problems would be derived from the findings again

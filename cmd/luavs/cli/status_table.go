@@ -52,11 +52,10 @@ const (
 	longPool = 10
 )
 
-func newServerTable(w *page, services []status.ServiceStatus, now time.Time) *serverTable {
+func newServerTable(w *page, services []*status.ServiceStatus, now time.Time) *serverTable {
 	t := &serverTable{w: w, now: now, stateWidth: len("drained")}
 	withAddresses, withoutAddresses := len("SERVER"), len("SERVER")
-	for i := range services {
-		s := &services[i]
+	for _, s := range services {
 		name, address := serviceLabel(s)
 		withoutAddresses = max(withoutAddresses, terminal.Width(name)+terminal.Width(address))
 		t.stateWidth = max(t.stateWidth, len(upText(len(s.Servers), len(s.Servers))))

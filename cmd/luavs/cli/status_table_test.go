@@ -62,7 +62,7 @@ func statusOn(w *page, s status.Status) string {
 	var out strings.Builder
 	w.out = terminal.Writer{Writer: &out}
 	v := viewOf(s)
-	w.glance = glanceAt(w, v, servicesOf(s))
+	w.glance = glanceAt(w, v, s.AllServices())
 	printVerdict(w, v.Summary)
 	printStatus(w, s, s.Now, countManyMembers)
 	return out.String()

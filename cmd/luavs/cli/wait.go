@@ -9,6 +9,7 @@ import (
 	"luavs/cmd/luavs/await"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/control/request"
+	"luavs/engine/status"
 	"luavs/engine/status/summary"
 )
 
@@ -67,24 +68,24 @@ func readerFor(client *api.Client, servers []request.Result, complete await.Comp
 		q.Find = ""
 	}
 	return func(ctx context.Context) (await.Reading, error) {
-		status, err := client.StatusOf(ctx, q)
-		reading := await.Index(status)
-		for _, s := range servicesOf(status) {
-			complete(reading, &s, servers, status.Share != nil)
+		current, err := client.StatusOf(ctx, q)
+		reading := await.NewReading(current)
+		for _, s := range current.AllServices() {
+			complete(reading, s, servers)
 		}
 		return reading, err
 	}
 }
 
 // areSettled reports whether the daemon responds, and has made a decision for the virtual server of each server.
-func areSettled(ctx context.Context, client *api.Client, servers []await.Key) bool {
-	status, err := client.Status(ctx)
+func areSettled(ctx context.Context, client *api.Client, servers []status.ServerKey) bool {
+	current, err := client.Status(ctx)
 	if err != nil {
 		return false
 	}
 	settled := map[string]bool{}
-	for _, s := range servicesOf(status) {
+	for _, s := range current.AllServices() {
 		settled[s.Service] = s.Settled
 	}
-	return !slices.ContainsFunc(servers, func(k await.Key) bool { return !settled[k.Service] })
+	return !slices.ContainsFunc(servers, func(k status.ServerKey) bool { return !settled[k.Service] })
 }

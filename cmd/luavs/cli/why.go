@@ -162,7 +162,7 @@ func storyOfServer(s *status.ServiceStatus, srv status.ServerStatus, c storyCont
 // stays as it is, and has no candidates.
 func fullName(current status.Status, name string) (full string, candidates []string) {
 	var names []string
-	for _, s := range servicesOf(current) {
+	for _, s := range current.AllServices() {
 		for _, srv := range s.AllServers() {
 			it := history.Subject{Server: srv.Name, Addr: srv.Addr}
 			if it.IsServer(name) {

@@ -10,7 +10,6 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/api"
-	"luavs/cmd/luavs/await"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
@@ -112,10 +111,11 @@ func warnOfLosses(losses []string, w io.Writer) {
 
 // warnOfLocalDrains names the servers that the next master may send clients to, although they are out of rotation here.
 func warnOfLocalDrains(current status.Status, w io.Writer) {
+	isSetByCommand := func(m model.AdminState) bool { return !m.Owner.IsDerived() }
 	var servers []string
-	for _, s := range servicesOf(current) {
+	for _, s := range current.AllServices() {
 		for _, srv := range s.Servers {
-			isCommanded := slices.ContainsFunc(await.OwnedAdminStates(srv), func(m model.AdminState) bool { return !m.Owner.IsDerived() })
+			isCommanded := slices.ContainsFunc(srv.AdminStates(), isSetByCommand)
 			if isShared := srv.ClusterDrain != nil && len(srv.ClusterDrain.Unknown) == 0; isCommanded && !isShared {
 				servers = append(servers, srv.Name+" in "+s.Name)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"luavs/cmd/luavs/await"
 	"luavs/engine/control/request"
+	"luavs/engine/status"
 )
 
 // cleanupTimeout limits how long a roll that has stopped tries to record that in the daemon.
@@ -64,7 +65,7 @@ func (r *roll) drainCommand() request.Command {
 }
 
 // targetErrors has the errors of the targets of a batch that have failed.
-type targetErrors map[await.Key]error
+type targetErrors map[status.ServerKey]error
 
 // addWaits adds an error for each target that has a server that did not recover.
 func (errs targetErrors) addWaits(targets []target, failures await.Failures) {
@@ -120,7 +121,7 @@ func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Du
 	read := func(ctx context.Context) (await.Reading, error) {
 		now, err := r.observe(ctx)
 		if err != nil {
-			return nil, err
+			return await.Reading{}, err
 		}
 		snap = now
 		halt = r.checkMayContinue(now)
@@ -219,7 +220,7 @@ func (r *roll) leaveOut(ctx context.Context, failed []target) error {
 		return r.unknownState(failed, err)
 	}
 	owners := snap.owners()
-	isForgotten := func(s Server) bool { return !snap.reading[s.Key()].IsListed() && len(owners[s.Key()]) == 0 }
+	isForgotten := func(s Server) bool { return !snap.reading.Servers[s.Key()].IsListed() && len(owners[s.Key()]) == 0 }
 	servers := slices.DeleteFunc(serversOf(failed), isForgotten)
 	if len(servers) == 0 {
 		return nil

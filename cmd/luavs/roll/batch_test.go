@@ -229,7 +229,7 @@ func TestRollsThatDoNotBegin(t *testing.T) {
 }
 
 func TestATimeoutIsOneSentence(t *testing.T) {
-	timeout := await.Timeout{Key: await.Key{Service: "tcp 10.0.0.1:80"}, Pending: "it is down: connection refused"}
+	timeout := await.Timeout{ServerKey: status.ServerKey{Service: "tcp 10.0.0.1:80"}, Pending: "it is down: connection refused"}
 
 	got := explainWait(timeout).Error()
 

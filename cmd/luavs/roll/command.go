@@ -46,8 +46,8 @@ func (c Command) run(ctx context.Context, s Server, grace time.Duration) error {
 		"LUAVS_SERVICE="+s.Service.Name,
 		"LUAVS_SERVER="+s.Addr,
 		"LUAVS_SERVER_NAME="+s.Name,
-		"LUAVS_SERVER_IP="+s.AddrPort().Addr().String(),
-		"LUAVS_SERVER_PORT="+strconv.Itoa(int(s.AddrPort().Port())),
+		"LUAVS_SERVER_IP="+s.Key().IP().String(),
+		"LUAVS_SERVER_PORT="+strconv.Itoa(int(s.Key().AddrPort().Port())),
 		"LUAVS_SERVER_PRIMARY="+strconv.FormatBool(s.Primary),
 	)
 

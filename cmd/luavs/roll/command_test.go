@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/cmd/luavs/await"
 	"luavs/engine/status"
 )
 
@@ -23,7 +22,7 @@ func TestCancelledCommandLeavesNoChildRunning(t *testing.T) {
 	go func() {
 		defer input.Close()
 		command := Command{Args: []string{"sh", "-c", `(trap "" TERM; echo started; exec sleep 60) & wait`}, Out: input}
-		if err := command.run(ctx, Server{await.Server{Service: &status.ServiceStatus{}, ServerStatus: &status.ServerStatus{}}}, 100*time.Millisecond); err == nil {
+		if err := command.run(ctx, Server{status.IndexedServer{Service: &status.ServiceStatus{}, ServerStatus: &status.ServerStatus{}}}, 100*time.Millisecond); err == nil {
 			t.Error("the cancelled command succeeded")
 		}
 	}()

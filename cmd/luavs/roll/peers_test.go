@@ -3,7 +3,6 @@ package roll
 import (
 	"testing"
 
-	"luavs/cmd/luavs/await"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/status"
@@ -32,7 +31,7 @@ func TestAPairWithoutItsPeerRollsOnlyOnTheMaster(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = at.checkHasClients(map[string]bool{service: true})
-		waits := at.reading[await.Key{Service: service, Addr: "10.1.0.1:80"}].InCluster
+		waits := at.reading.InCluster
 		if waits != c.waits || (err != nil) != c.isRefused {
 			t.Errorf("%s: it waits for the peer: %v; the error is %v", name, waits, err)
 		}

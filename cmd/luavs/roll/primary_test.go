@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/cmd/luavs/await"
 	"luavs/engine/status"
 )
 
@@ -29,7 +28,7 @@ func TestTheProgramIsToldOfThePrimary(t *testing.T) {
 	for isPrimary, want := range map[bool]string{true: "true", false: "false"} {
 		var out strings.Builder
 		command := Command{Args: []string{"sh", "-c", `printf %s "$LUAVS_SERVER_PRIMARY"`}, Out: &out}
-		server := await.Server{Service: &status.ServiceStatus{}, ServerStatus: &status.ServerStatus{Primary: isPrimary}}
+		server := status.IndexedServer{Service: &status.ServiceStatus{}, ServerStatus: &status.ServerStatus{Primary: isPrimary}}
 
 		err := command.Run(t.Context(), Server{server})
 

@@ -7,34 +7,35 @@ import (
 
 	"luavs/cmd/luavs/await"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // A recovery is the wait for some updated servers.
 type recovery struct {
 	*roll
 	updated    []Server
-	mustReturn map[await.Key]bool
+	mustReturn map[status.ServerKey]bool
 
 	// hasRestoredDrains is true once restoreDrains has succeeded. From then on, the roll itself ends the drains.
 	hasRestoredDrains bool
 }
 
 // recover resumes updated servers, and waits until they and their replicas are healthy.
-func (r *roll) recover(ctx context.Context, updated []target) (unhealthy await.Failures, replicas []await.Key) {
+func (r *roll) recover(ctx context.Context, updated []target) (unhealthy await.Failures, replicas []status.ServerKey) {
 	if len(updated) == 0 {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	rec := recovery{roll: r, updated: serversOf(updated), mustReturn: map[await.Key]bool{}}
+	rec := recovery{roll: r, updated: serversOf(updated), mustReturn: map[status.ServerKey]bool{}}
 	expected, expectedReplicas := r.rules.EndUpdate(ctx)
 	for _, s := range expected {
-		rec.mustReturn[keyOf(s)] = true
+		rec.mustReturn[status.KeyOf(s)] = true
 	}
 	for _, s := range expectedReplicas {
-		replicas = append(replicas, keyOf(s))
+		replicas = append(replicas, status.KeyOf(s))
 	}
-	awaited := slices.DeleteFunc(keysOf(rec.updated), func(k await.Key) bool { return !rec.mustReturn[k] })
+	awaited := slices.DeleteFunc(keysOf(rec.updated), func(k status.ServerKey) bool { return !rec.mustReturn[k] })
 	wait := await.Wait{Read: rec.resumeAndRead, Goal: rec.goal, Daemon: r.reconnector()}
 	return wait.For(ctx, append(awaited, replicas...)), replicas
 }
@@ -44,17 +45,17 @@ func (r *roll) recover(ctx context.Context, updated []target) (unhealthy await.F
 func (r *recovery) resumeAndRead(ctx context.Context) (await.Reading, error) {
 	if !r.hasRestoredDrains {
 		if err := r.restoreDrains(ctx); err != nil {
-			return nil, err
+			return await.Reading{}, err
 		}
 		r.hasRestoredDrains = true
 	}
 	snap, err := r.observe(ctx)
 	if err != nil {
-		return nil, err
+		return await.Reading{}, err
 	}
 	var due []Server
 	for _, s := range r.updated {
-		now := Server{snap.reading[s.Key()]}
+		now := Server{snap.reading.Servers[s.Key()]}
 		isActive := now.IsListed() && !slices.Contains(now.owners(), model.OwnerSource)
 		if isActive || !r.mustReturn[s.Key()] {
 			due = append(due, s)
@@ -62,7 +63,7 @@ func (r *recovery) resumeAndRead(ctx context.Context) (await.Reading, error) {
 	}
 	for _, owner := range []string{Stopped, r.owner} {
 		if err := r.resume(ctx, snap, owner, due); err != nil {
-			return nil, err
+			return await.Reading{}, err
 		}
 	}
 	return snap.reading, nil
@@ -77,7 +78,7 @@ func (r *recovery) restoreDrains(ctx context.Context) error {
 	}
 	var undrained []Server
 	for _, s := range r.updated {
-		now := snap.reading[s.Key()]
+		now := snap.reading.Servers[s.Key()]
 		if now.IsListed() && now.AdminState == nil {
 			undrained = append(undrained, s)
 		}
@@ -93,13 +94,13 @@ func (r *recovery) goal(s await.Server) (pending string, err error) {
 	if !s.IsListed() {
 		return "its source does not list it", nil
 	}
-	if r.rules.HasRecovered(Server{s}.subject()) {
+	if r.rules.HasRecovered(s.Subject()) {
 		return "", nil
 	}
 	isOthers := func(o model.Owner) bool {
 		return o != model.OwnerSource && o != ownerNamed(Stopped) && o != ownerNamed(r.owner)
 	}
-	if s.AdminState != nil && !slices.ContainsFunc(Server{s}.owners(), isOthers) {
+	if s.AdminState != nil && !slices.ContainsFunc(Server{s.IndexedServer}.owners(), isOthers) {
 		return "it is kept out by " + await.DescribeOwners(*s.ServerStatus), nil
 	}
 	pending, err = await.InRotation(s)

@@ -16,11 +16,10 @@ import (
 
 // A snapshot is one reading of the status.
 type snapshot struct {
-	service   *status.ServiceStatus // the virtual server that is rolled
-	services  []*status.ServiceStatus
-	reading   await.Reading
-	inCluster bool
-	group     *cluster.Status
+	service  *status.ServiceStatus // the virtual server that is rolled
+	services []*status.ServiceStatus
+	reading  await.Reading
+	group    *cluster.Status
 }
 
 // snapshotOf finds the virtual server with a name or an address.
@@ -29,16 +28,12 @@ func snapshotOf(current status.Status, name string) (snapshot, error) {
 	if isPairWithoutPeer(current) {
 		current.Share = nil
 	}
-	snap := snapshot{reading: await.Index(current), inCluster: current.Share != nil, group: group}
+	snap := snapshot{reading: await.NewReading(current), services: current.AllServices(), group: group}
 	var matches []string
-	for _, p := range current.Policies {
-		for i := range p.Services {
-			s := &p.Services[i]
-			snap.services = append(snap.services, s)
-			if (history.Subject{Service: s.Service, Name: s.Name}).IsService(name) {
-				snap.service = s
-				matches = append(matches, fmt.Sprintf("%q", s.Service))
-			}
+	for _, s := range snap.services {
+		if (history.Subject{Service: s.Service, Name: s.Name}).IsService(name) {
+			snap.service = s
+			matches = append(matches, fmt.Sprintf("%q", s.Service))
 		}
 	}
 	switch {
@@ -73,9 +68,9 @@ func (snap snapshot) drainable(o Options) []*status.ServiceStatus {
 // targets looks up machines that the rules have found in this reading.
 func (snap snapshot) targets(machines ...[]history.Subject) (all []target) {
 	for _, machine := range machines {
-		t := target{Server: Server{snap.reading[keyOf(machine[0])]}}
+		t := target{Server: Server{snap.reading.Servers[status.KeyOf(machine[0])]}}
 		for _, s := range machine[1:] {
-			t.elsewhere = append(t.elsewhere, Server{snap.reading[keyOf(s)]})
+			t.elsewhere = append(t.elsewhere, Server{snap.reading.Servers[status.KeyOf(s)]})
 		}
 		all = append(all, t)
 	}
@@ -83,16 +78,16 @@ func (snap snapshot) targets(machines ...[]history.Subject) (all []target) {
 }
 
 // owners returns who keeps each server out of rotation, including the servers that their source has dropped.
-func (snap snapshot) owners() map[await.Key][]model.Owner {
-	all := map[await.Key][]model.Owner{}
-	for key, s := range snap.reading {
+func (snap snapshot) owners() map[status.ServerKey][]model.Owner {
+	all := map[status.ServerKey][]model.Owner{}
+	for key, s := range snap.reading.Servers {
 		if s.AdminState != nil {
 			all[key] = Server{s}.owners()
 		}
 	}
 	for _, service := range snap.services {
 		for _, a := range service.Absent {
-			key := await.Key{Service: service.Service, Addr: a.Addr.String()}
+			key := status.ServerKey{Service: service.Service, Addr: a.Addr.String()}
 			all[key] = append(all[key], a.AdminState.Owner)
 		}
 	}
@@ -115,7 +110,7 @@ func (snap snapshot) checkNoneLost() error {
 // servers. In a cluster, they apply to all directors.
 func (snap snapshot) checkHasClients(services map[string]bool) error {
 	for _, s := range snap.services {
-		if s.BackupOf != "" && services[s.Service] && !snap.inCluster {
+		if s.BackupOf != "" && services[s.Service] && !snap.reading.InCluster {
 			return fmt.Errorf("this director is a backup of %s, "+
 				"so another one has the clients of %s and would not drain its servers\n"+
 				"run the roll on the master, connect the directors with share, or pass --local to roll here anyway",

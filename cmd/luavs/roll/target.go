@@ -1,13 +1,12 @@
 package roll
 
 import (
-	"net/netip"
 	"slices"
 	"strings"
 
-	"luavs/cmd/luavs/await"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/engine/status"
 )
 
 // Stopped is the name of the owner that has the servers that a roll has left out of rotation.
@@ -16,20 +15,9 @@ const Stopped = model.StoppedRoll
 func ownerNamed(name string) model.Owner { return model.OwnerOperator.Named(name) }
 
 // A Server is a real server in one virtual server.
-type Server struct{ await.Server }
+type Server struct{ status.IndexedServer }
 
-// AddrPort returns the server's address.
-func (s Server) AddrPort() netip.AddrPort {
-	addr, _ := netip.ParseAddrPort(s.Addr) // the daemon has formatted it
-	return addr
-}
-
-func (s Server) String() string { return labelOf(s.subject()) }
-
-// subject names the server for the rules.
-func (s Server) subject() history.Subject {
-	return history.Subject{Service: s.Service.Service, Name: s.Service.Name, Server: s.Name, Addr: s.Addr}
-}
+func (s Server) String() string { return labelOf(s.Subject()) }
 
 func labelOf(s history.Subject) string {
 	if s.Server == s.Addr {
@@ -38,11 +26,9 @@ func labelOf(s history.Subject) string {
 	return s.Server + " (" + s.Addr + ")"
 }
 
-func keyOf(s history.Subject) await.Key { return await.Key{Service: s.Service, Addr: s.Addr} }
-
 // owners returns who keeps the server out of rotation.
 func (s Server) owners() (all []model.Owner) {
-	for _, m := range await.OwnedAdminStates(*s.ServerStatus) {
+	for _, m := range s.AdminStates() {
 		all = append(all, m.Owner)
 	}
 	return all
@@ -59,7 +45,7 @@ func (t target) servers() []Server { return append([]Server{t.Server}, t.elsewhe
 // hasPrimary reports whether the target is the primary of a database in any of its virtual servers.
 func (t target) hasPrimary(snap snapshot) bool {
 	return slices.ContainsFunc(t.servers(), func(s Server) bool {
-		now := snap.reading[s.Key()]
+		now := snap.reading.Servers[s.Key()]
 		return now.IsListed() && now.Primary
 	})
 }
@@ -96,7 +82,7 @@ func byService(servers []Server) (groups [][]Server) {
 	return groups
 }
 
-func keysOf(servers []Server) (keys []await.Key) {
+func keysOf(servers []Server) (keys []status.ServerKey) {
 	for _, s := range servers {
 		keys = append(keys, s.Key())
 	}

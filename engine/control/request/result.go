@@ -7,7 +7,7 @@ import (
 )
 
 // A Result describes one server after a [Command] has changed it. The verbs close and reopen have one result for each
-// virtual server, with its Name, [AllServers], and a whole sentence as the Reason.
+// virtual server, with its Name, [status.AllServers], and a whole sentence as the Reason.
 type Result struct {
 	Service string `json:"service"`
 	// Monitor is the name of the monitor, if the server is an entry of one. Service then has only its number.
@@ -37,6 +37,3 @@ type Result struct {
 	// Removed is true for one of [status.ServiceStatus.Removed], which disappears once it has left the IPVS table.
 	Removed bool `json:"removed,omitempty"`
 }
-
-// AllServers is the Server of a result that describes a whole virtual server.
-const AllServers = "*"

@@ -18,7 +18,7 @@ const standbyAfter = 3 * time.Second
 
 // A batchUpdate is the update of one batch, from its drain to its recovery.
 type batchUpdate struct {
-	leaving map[key]bool
+	leaving map[status.ServerKey]bool
 	// isUpdating is true once the update has begun.
 	isUpdating bool
 	// reserves has an entry for each virtual server in which the batch had clients. Only there can it reduce capacity.
@@ -29,18 +29,18 @@ type batchUpdate struct {
 
 	// recovering has the expected servers and the replicas, once the update has ended.
 	recovering []history.Subject
-	idleSince  map[key]time.Time
+	idleSince  map[status.ServerKey]time.Time
 }
 
 func (r *Roll) newBatchUpdate(batch []machine) batchUpdate {
-	u := batchUpdate{leaving: map[key]bool{}, idleSince: map[key]time.Time{}}
+	u := batchUpdate{leaving: map[status.ServerKey]bool{}, idleSince: map[status.ServerKey]time.Time{}}
 	for _, s := range serversOf(batch) {
-		u.leaving[s.key()] = true
+		u.leaving[s.Key()] = true
 		if r.mustReturn(s) {
-			u.expected = append(u.expected, s.subject())
+			u.expected = append(u.expected, s.Subject())
 		}
-		if s.isInRotation() && !u.hadClientsIn(s.service.Service) {
-			u.reserves = append(u.reserves, r.reserveOf(s.service.Service))
+		if s.isInRotation() && !u.hadClientsIn(s.Service.Service) {
+			u.reserves = append(u.reserves, r.reserveOf(s.Service.Service))
 		}
 	}
 	return u
@@ -52,7 +52,7 @@ func (u batchUpdate) hadClientsIn(service string) bool {
 
 // mustReturn is false for a server of another virtual server that is already down, or kept out by another owner.
 func (r *Roll) mustReturn(s server) bool {
-	if s.service == r.snapshot.rolled {
+	if s.Service == r.snapshot.rolled {
 		return true
 	}
 	isDead := s.Health == model.StateDown && !s.Standby && !r.isLeftOut(s)
@@ -75,14 +75,14 @@ func (r *Roll) BeginUpdate() error {
 func (r *Roll) takeReplicas() (replicas []history.Subject) {
 	isReplica := map[netip.Addr]bool{}
 	for k := range r.baselines {
-		s := r.snapshot.servers[k]
-		hasOtherRole := s.isListed() && s.Standby && s.State == model.StateDown
-		if hasOtherRole && r.current.hadClientsIn(k.service) {
-			isReplica[k.ip()] = true
+		s := r.snapshot.server(k)
+		hasOtherRole := s.IsListed() && s.Standby && s.State == model.StateDown
+		if hasOtherRole && r.current.hadClientsIn(k.Service) {
+			isReplica[k.IP()] = true
 		}
 	}
 	for k, b := range r.baselines {
-		if isReplica[k.ip()] {
+		if isReplica[k.IP()] {
 			replicas = append(replicas, b.server)
 			delete(r.baselines, k)
 		}
@@ -107,9 +107,9 @@ func (r *Roll) EndUpdate(ctx context.Context) (expected, replicas []history.Subj
 // HasRecovered reports whether a server that [Roll.EndUpdate] has named gets clients, or has settled as a healthy
 // standby. From then on, [Roll.Lapse] watches it if it belongs to the batch.
 func (r *Roll) HasRecovered(which history.Subject) bool {
-	k := keyOf(which)
-	s := r.snapshot.servers[k]
-	if !s.isListed() || s.isUndecided() {
+	k := status.KeyOf(which)
+	s := r.snapshot.server(k)
+	if !s.IsListed() || s.isUndecided() {
 		return false
 	}
 	// A slow check may still be counting the failures of the restart. If it went down later, that would stop the roll.
@@ -117,11 +117,11 @@ func (r *Roll) HasRecovered(which history.Subject) bool {
 	if slices.ContainsFunc(s.Checks, isFalling) {
 		return false
 	}
-	isUsed := s.Serving || s.service.Monitor
+	isUsed := s.Serving || s.Service.Monitor
 	isBack := s.isUp() && isUsed
 	hasRecovered := isBack || r.current.hasSettled(s)
 	if hasRecovered && r.current.leaving[k] {
-		r.baselines[k] = baseline{server: s.subject(), wasServing: s.Serving, returned: s.Returned}
+		r.baselines[k] = baseline{server: s.Subject(), wasServing: s.Serving, returned: s.Returned}
 	}
 	return hasRecovered
 }
@@ -130,8 +130,8 @@ func (r *Roll) HasRecovered(which history.Subject) bool {
 // after the other.
 func (u batchUpdate) noteIdleServers(snap snapshot) {
 	for _, which := range u.recovering {
-		k := keyOf(which)
-		if snap.servers[k].isIdle() {
+		k := status.KeyOf(which)
+		if snap.server(k).isIdle() {
 			u.idleSince[k] = cmp.Or(u.idleSince[k], time.Now())
 		} else {
 			delete(u.idleSince, k)
@@ -142,11 +142,11 @@ func (u batchUpdate) noteIdleServers(snap snapshot) {
 // hasSettled reports whether an idle server is known to be meant as a standby. A job can tell that the policy function
 // has decided, so it need not wait for a server that is up.
 func (u batchUpdate) hasSettled(s server) bool {
-	since, isIdle := u.idleSince[s.key()]
+	since, isIdle := u.idleSince[s.Key()]
 	if !isIdle {
 		return false
 	}
-	isDecided := s.service.View != nil && s.isUp()
+	isDecided := s.Service.View != nil && s.isUp()
 	return isDecided || time.Since(since) >= standbyAfter
 }
 
@@ -156,7 +156,7 @@ func (s server) isUp() bool {
 
 // isIdle reports whether the server is healthy and without clients.
 func (s server) isIdle() bool {
-	if !s.isListed() || s.isUndecided() {
+	if !s.IsListed() || s.isUndecided() {
 		return false
 	}
 	isConfirmedStandby := s.Standby && !s.Starting
@@ -167,6 +167,6 @@ func (s server) isIdle() bool {
 // isUndecided reports whether the policy function has yet to see the server's state. A status that was read from JSON
 // does not tell.
 func (s server) isUndecided() bool {
-	view := s.service.View
+	view := s.Service.View
 	return view != nil && view.Assess(netip.MustParseAddrPort(s.Addr)).Undecided
 }

@@ -29,7 +29,7 @@ func TestAServerHasNotRecoveredWhileACheckIsFalling(t *testing.T) {
 	d := begin(Roll{}, services("up"))
 	d.Next(d.skip)
 	d.EndUpdate(t.Context())
-	d.snapshot.servers[keyOf(a1)].ServerStatus.Checks = []status.CheckStatus{{}, {Falling: true}}
+	d.snapshot.server(status.KeyOf(a1)).ServerStatus.Checks = []status.CheckStatus{{}, {Falling: true}}
 
 	if d.HasRecovered(a1) {
 		t.Error("the server counts as recovered")

@@ -9,6 +9,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
+	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
@@ -87,7 +88,7 @@ func (r *Roll) describeEnd(interruption error) model.RunEnd {
 	}
 	end := model.RunEnd{Failure: interruption.Error(), IsInterrupted: errors.Is(interruption, model.ErrNotInForce)}
 	if len(r.current.expected) > 0 && !r.current.isUpdating {
-		end.Untouched = keyOf(r.current.expected[0]).ip()
+		end.Untouched = status.KeyOf(r.current.expected[0]).IP()
 	}
 	return end
 }

@@ -92,7 +92,7 @@ func (r *Roll) CheckAlone(group *cluster.Status) (err error) {
 		}
 	}
 	for _, s := range serversIn(r.snapshot.rolled) {
-		for _, m := range s.adminStates() {
+		for _, m := range s.AdminStates() {
 			check(m, s.String(), s.ip())
 		}
 	}

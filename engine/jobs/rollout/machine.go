@@ -20,7 +20,7 @@ func (m machine) servers() []server { return append([]server{m.server}, m.elsewh
 
 func (m machine) subjects() (all []history.Subject) {
 	for _, s := range m.servers() {
-		all = append(all, s.subject())
+		all = append(all, s.Subject())
 	}
 	return all
 }
@@ -80,7 +80,7 @@ func subjectsOf(machines []machine) (all [][]history.Subject) {
 // servicesOf returns the addresses of the virtual servers that use some machines, sorted.
 func servicesOf(machines []machine) (all []string) {
 	for _, s := range serversOf(machines) {
-		all = append(all, s.service.Service)
+		all = append(all, s.Service.Service)
 	}
 	slices.Sort(all)
 	return slices.Compact(all)

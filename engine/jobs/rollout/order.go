@@ -6,6 +6,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
+	"luavs/engine/status"
 )
 
 // A rank says when a machine is updated. Those that serve no clients come first, because a failure there costs no
@@ -21,8 +22,8 @@ const (
 	rankSoleServing
 )
 
-func (r *Roll) rankOf(m machine, sole map[key]bool) rank {
-	isSole := slices.ContainsFunc(m.servers(), func(s server) bool { return sole[s.key()] })
+func (r *Roll) rankOf(m machine, sole map[status.ServerKey]bool) rank {
+	isSole := slices.ContainsFunc(m.servers(), func(s server) bool { return sole[s.Key()] })
 	switch {
 	case r.isLeftOut(m.server):
 		return rankLeftOut
@@ -39,12 +40,12 @@ func (r *Roll) rankOf(m machine, sole map[key]bool) rank {
 }
 
 // soleServers returns the servers that are the only ones in rotation in their virtual servers.
-func (snap snapshot) soleServers() map[key]bool {
-	sole := map[key]bool{}
+func (snap snapshot) soleServers() map[status.ServerKey]bool {
+	sole := map[status.ServerKey]bool{}
 	for _, service := range snap.services {
 		serving := slices.DeleteFunc(serversIn(service), func(s server) bool { return !s.isInRotation() })
 		if len(serving) == 1 {
-			sole[serving[0].key()] = true
+			sole[serving[0].Key()] = true
 		}
 	}
 	return sole
@@ -58,11 +59,11 @@ func (r *Roll) isLeftover(m model.AdminState) bool {
 	return m.Owner == model.OwnerOperator.Named(model.StoppedRoll)
 }
 
-func (r *Roll) isLeftOut(s server) bool { return slices.ContainsFunc(s.adminStates(), r.isLeftover) }
+func (r *Roll) isLeftOut(s server) bool { return slices.ContainsFunc(s.AdminStates(), r.isLeftover) }
 
 // otherOwner returns who keeps a server out of rotation apart from an earlier roll, or "".
 func (r *Roll) otherOwner(s server) model.Owner {
-	for _, m := range s.adminStates() {
+	for _, m := range s.AdminStates() {
 		if !r.isLeftover(m) {
 			return m.Owner
 		}
@@ -78,18 +79,18 @@ func (r *Roll) currentQueue(skip skipFunc) []machine {
 	present := r.machines()
 	isPresent := keysOf(present)
 	for _, m := range r.queue {
-		if !isPresent[m.key()] {
+		if !isPresent[m.Key()] {
 			skip(m.subjects(), "")
 		}
 	}
 	isQueued := keysOf(r.queue)
-	return slices.DeleteFunc(present, func(m machine) bool { return !isQueued[m.key()] })
+	return slices.DeleteFunc(present, func(m machine) bool { return !isQueued[m.Key()] })
 }
 
-func keysOf(machines []machine) map[key]bool {
-	keys := make(map[key]bool, len(machines))
+func keysOf(machines []machine) map[status.ServerKey]bool {
+	keys := make(map[status.ServerKey]bool, len(machines))
 	for _, m := range machines {
-		keys[m.key()] = true
+		keys[m.Key()] = true
 	}
 	return keys
 }

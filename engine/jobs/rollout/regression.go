@@ -20,7 +20,7 @@ type baseline struct {
 // The text follows the server's name, as in "went down after its update", and is empty if there is no such server.
 func (r *Roll) Lapse() (server history.Subject, what string) {
 	for k, b := range r.baselines {
-		text := b.regression(r.snapshot.servers[k])
+		text := b.regression(r.snapshot.server(k))
 		sortsFirst := what == "" || compareServers(b.server, server) < 0
 		if text != "" && sortsFirst {
 			server, what = b.server, text
@@ -31,9 +31,9 @@ func (r *Roll) Lapse() (server history.Subject, what string) {
 
 func (b baseline) regression(now server) string {
 	switch {
-	case !now.isListed():
+	case !now.IsListed():
 		return "was dropped by its source after its update"
-	case !now.service.Settled:
+	case !now.Service.Settled:
 		// The daemon has just restarted, and knows nothing yet.
 		return ""
 	case now.AdminState != nil:
@@ -50,7 +50,7 @@ func (b baseline) regression(now server) string {
 
 func (s server) describeOwners() string {
 	var owners []string
-	for _, m := range s.adminStates() {
+	for _, m := range s.AdminStates() {
 		owners = append(owners, fmt.Sprintf("%s (%s)", m.Owner, m.WhyText()))
 	}
 	return strings.Join(owners, ", ")

@@ -54,7 +54,7 @@ func (u batchUpdate) shortages(snap snapshot) (all []shortage) {
 		}
 		left := shortage{reserve: wanted}
 		for _, s := range serversIn(service) {
-			if u.leaving[s.key()] || !s.isInRotation() {
+			if u.leaving[s.Key()] || !s.isInRotation() {
 				continue
 			}
 			if s.InSlowStart {

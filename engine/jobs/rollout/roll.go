@@ -44,7 +44,7 @@ type Roll struct {
 	queue   []machine
 	current batchUpdate
 	// baselines has the updated servers that must stay healthy.
-	baselines map[key]baseline
+	baselines map[status.ServerKey]baseline
 	lease     lease
 	// loop is the controller of Policy. It is kept because a reload disconnects that before the job has ended.
 	loop    jobController
@@ -65,7 +65,7 @@ func (r *Roll) Observe(ctx context.Context, services []*status.ServiceStatus) {
 
 func (r *Roll) begin() {
 	r.loop, r.loopErr = controllerOf(r.Policy)
-	r.baselines = map[key]baseline{}
+	r.baselines = map[status.ServerKey]baseline{}
 	r.initialSizes = map[string]int{}
 	for _, service := range r.snapshot.services {
 		r.initialSizes[service.Service] = len(service.Servers)
@@ -91,7 +91,7 @@ func (r *Roll) Next(skip func([]history.Subject, model.Owner)) (machines [][]his
 	r.lease.needsRenewal = false
 	// With several ports of one IP, a server of another virtual server can have a second turn.
 	for _, s := range serversOf(batch) {
-		delete(r.baselines, s.key())
+		delete(r.baselines, s.Key())
 	}
 	return subjectsOf(batch), true
 }

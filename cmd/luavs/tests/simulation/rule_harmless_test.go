@@ -169,7 +169,7 @@ func (w *world) startRoll(d *director) {
 		Service: serviceName, Batch: 1, Keep: "0", Timeout: rollTimeout, Progress: io.Discard,
 		Update: func(ctx context.Context, s roll.Server) error {
 			w.locked(func() { w.judgeExclusion(last) })
-			last = &work{task: update, server: w.site.serverAt(s.AddrPort()), director: d}
+			last = &work{task: update, server: w.site.serverAt(s.Key().AddrPort()), director: d}
 			return w.work(ctx, last)
 		},
 	}
