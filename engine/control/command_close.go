@@ -106,7 +106,8 @@ func (c command) closure(now time.Time) model.AdminState {
 
 func (c command) applyClose(s *service, t commandTarget) error {
 	c.addToHistory(t)
-	t.loop.close(s, c.closure(time.Now()))
+	closure := s.continuingClosure(c.closure(time.Now()))
+	t.loop.putCommand(s, override.OfAdminState(override.AllServers, closure))
 	return nil
 }
 
@@ -122,10 +123,10 @@ func (c command) applyReopen(s *service, t commandTarget) error {
 	return nil
 }
 
-// close replaces the closure of m.Owner, whose deadline stays unless m has one.
-func (l *loop) close(s *service, m model.AdminState) {
+// continuingClosure returns a closure as it replaces that of m.Owner, whose deadline stays unless m has one.
+func (s *service) continuingClosure(m model.AdminState) model.AdminState {
 	m.Until = cmp.Or(m.Until, s.commands.Closures().Of(m.Owner).Until)
-	l.putCommand(s, override.OfAdminState(override.AllServers, m))
+	return m
 }
 
 func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.AdminState) error {
@@ -150,7 +151,7 @@ func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.Admi
 		}
 		renewed, isChange := before.Renewed(m, now)
 		if isChange {
-			l.close(s, renewed)
+			l.putCommand(s, override.OfAdminState(override.AllServers, s.continuingClosure(renewed)))
 		}
 		s.commands.Attribute(k, earlier, responsibleForClosure(m, model.RunOf(ctx)))
 		return nil
@@ -182,13 +183,4 @@ func (c *policyAPI) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Clo
 		return nil, err
 	}
 	return remaining, nil
-}
-
-// recordClosure adds a closure that another director has issued, or the end of one, to the event history.
-func (l *loop) recordClosure(s *service, c model.Override) {
-	kind := history.Close
-	if c.Do == "" {
-		kind = history.Reopen
-	}
-	l.events.events.Add(l.name, s.subject(nil), kind, c.Why, c.By)
 }

@@ -108,13 +108,13 @@ func (l *loop) pauseTargets() []jobs.PauseTarget {
 		all = append(all, jobs.PauseTarget{Policy: l.name, Kind: model.PauseRemedy, Name: r.Name, Switch: r.Pause})
 	}
 	all = append(all, l.windows.PauseTargets(l.name)...)
-	for _, name := range l.notifierNames() {
+	for _, name := range l.config.notifierNames() {
 		all = append(all, jobs.PauseTarget{Policy: l.name, Kind: model.PauseNotifier, Name: name, Switch: l.config.notifiers[name]})
 	}
 	return filter(all, func(t jobs.PauseTarget) bool { return t.Switch != nil })
 }
 
-func (l *loop) notifierNames() []string { return slices.Sorted(maps.Keys(l.config.notifiers)) }
+func (c *activeConfig) notifierNames() []string { return slices.Sorted(maps.Keys(c.notifiers)) }
 
 // followPauses acts on the pauses that have begun or ended. Only windows need notice, because all others look at their
 // pause before each run.

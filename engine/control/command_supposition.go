@@ -99,8 +99,7 @@ func (p *supposition) find(addr netip.AddrPort) *server.Server {
 // changeAll applies a close or a reopen.
 func (p *supposition) changeAll(c command) {
 	isClosure := func(owner model.Owner) bool { return owner.Kind() == model.OwnerClosure }
-	closure := c.closure(p.now)
-	closure.Until = cmp.Or(closure.Until, p.service.commands.Closures().Of(closure.Owner).Until)
+	closure := p.service.continuingClosure(c.closure(p.now))
 	for _, srv := range p.service.roster.All() {
 		before := p.service.allAdminStates(srv.Addr())
 		after := before.Without(isClosure)

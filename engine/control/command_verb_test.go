@@ -118,12 +118,12 @@ func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
 func expectKnownKind(t *testing.T, name string) {
 	t.Helper()
 	if !history.Kind(name).IsKnown() {
-		t.Errorf("%q has no row in the table of journal/kind.go", name)
+		t.Errorf("%q has no row in the table of engine/model/history/kind.go", name)
 	}
 }
 
 func TestTheEventHistoryKnowsEachOfItsOwnKinds(t *testing.T) {
-	for _, name := range stringConstants(t, "journal/kind.go") {
+	for _, name := range stringConstants(t, "../model/history/kind.go") {
 		expectKnownKind(t, name)
 	}
 }
@@ -135,7 +135,7 @@ func TestTheEventHistoryKnowsEachEventThatItRecords(t *testing.T) {
 		model.EventResolved,    // The history records the end of a problem as "cleared".
 	}
 
-	for _, name := range stringConstants(t, "model/event.go") {
+	for _, name := range stringConstants(t, "../model/event.go") {
 		if !slices.Contains(notRecorded, model.EventKind(name)) {
 			expectKnownKind(t, name)
 		}
@@ -144,7 +144,7 @@ func TestTheEventHistoryKnowsEachEventThatItRecords(t *testing.T) {
 
 func TestTheEventHistoryKnowsEachStateByANameOfItsOwn(t *testing.T) {
 	// The constants of this file are the states, which are numbered from 0.
-	states := constants(t, "health/state.go")
+	states := constants(t, "../model/health_state.go")
 
 	seen := map[string]bool{}
 	for number, constant := range states {

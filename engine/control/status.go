@@ -164,7 +164,7 @@ func (l policyLoop) status(now time.Time) status.PolicyStatus {
 	for _, r := range l.config.remedies {
 		p.Remedies = append(p.Remedies, r.Name)
 	}
-	p.Notifiers = l.notifierNames()
+	p.Notifiers = l.config.notifierNames()
 	if l.config.usage != nil {
 		p.Usage = new(l.config.usage())
 	}
