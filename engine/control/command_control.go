@@ -164,7 +164,7 @@ func (c *policyAPI) ResumeAdminStates(
 	err := c.adminStateCommand(ctx, key, addr, func(l *loop, s *service) error {
 		srv := s.server(addr)
 		if r.All && srv.HasForce() {
-			l.endForce(s, srv, l.policyAuthor())
+			s.endForce(srv, l.policyAuthor())
 			l.followForce(s, srv)
 		}
 

@@ -34,7 +34,7 @@ func (l *loop) updateCommands() {
 func (l *loop) updateCommandsOf(s *service) {
 	servers := override.Servers{Find: s.roster.Find, Incomplete: !s.listed.Polled()}
 	for _, c := range s.commands.Update(servers, time.Now()) {
-		l.reportChange(s, c)
+		s.reportChange(c)
 		l.follow(s, c.Key)
 	}
 	l.settleRuns(s)
@@ -63,7 +63,7 @@ func (l *loop) follow(s *service, k override.Key) {
 	case k.Server == override.AllServers:
 		l.followClosure(s)
 	case k.Setting == override.Membership:
-		l.followMembership(s, k.Server)
+		s.followMembership(k.Server)
 	case srv == nil:
 		delete(s.adminStates, k.Server)
 	case k.Setting == override.Weight:
@@ -107,7 +107,7 @@ func (s *service) readWeight(srv *server.Server) {
 }
 
 // followMembership adds, changes or removes an entry in the list from which the cycle creates the servers.
-func (l *loop) followMembership(s *service, addr netip.AddrPort) {
+func (s *service) followMembership(addr netip.AddrPort) {
 	var changed bool
 	var err error
 	if r := s.commands.Get(override.Key{Server: addr, Setting: override.Membership}); r != nil {
@@ -116,31 +116,31 @@ func (l *loop) followMembership(s *service, addr netip.AddrPort) {
 		changed = s.listed.Remove(addr)
 	}
 	if err != nil {
-		l.reportInapplicable(s, err)
+		s.reportInapplicable(err)
 	}
 	if changed {
-		l.changes.add(s, listingChanged)
+		s.env.changes.add(s, listingChanged)
 	}
 }
 
 // retryAdditions adds the servers that did not fit the previous declaration of a service.
-func (l *loop) retryAdditions(s *service) {
+func (s *service) retryAdditions() {
 	for _, addr := range s.commands.Added() {
 		if s.server(addr) != nil {
 			continue
 		}
 		if _, isListed := s.listed.Added(addr); !isListed {
-			l.followMembership(s, addr)
+			s.followMembership(addr)
 		}
 	}
 }
 
 // readCommands gives a new server the admin states, the force and the weight that commands have set for it.
-func (l *loop) readCommands(s *service, srv *server.Server) {
+func (s *service) readCommands(srv *server.Server) {
 	addr := srv.Addr()
 	current, discarded := s.commands.EndAbsence(addr, srv.Name())
 	for _, r := range discarded {
-		l.logDiscarded(s, r)
+		s.logDiscarded(r)
 	}
 	if len(current) == 0 {
 		current = s.adminStates[addr]

@@ -95,22 +95,22 @@ func (c command) applyForce(s *service, t commandTarget) error {
 func (c command) endsForce(t commandTarget) bool { return t.isForced && c.Owner == "" }
 
 // endForce ends the force of a server, whose state follows at its next update.
-func (l *loop) endForce(s *service, srv *server.Server, by override.Author) {
-	l.events.events.Add(l.name, s.subject(srv), history.Unforced, by.Why, by.By)
+func (s *service) endForce(srv *server.Server, by override.Author) {
+	s.env.events.events.Add(s.env.name, s.subject(srv), history.Unforced, by.Why, by.By)
 	s.commands.End(forceKey(srv.Addr()), by)
 	srv.SetForce(nil)
-	l.changes.add(s, rotationChanged)
+	s.env.changes.add(s, rotationChanged)
 }
 
 // reviewForce ends the force of a server if there is an objection to it now. It precedes each update of the server.
-func (l *loop) reviewForce(s *service, srv *server.Server) {
+func (s *service) reviewForce(srv *server.Server) {
 	s.noneCompetes = s.noneCompetes && !srv.CompetesForWrites()
 	if !srv.HasForce() {
 		return
 	}
 	objection := s.objectionToForce(srv.Addr())
 	if objection != "" {
-		l.endForce(s, srv, override.Author{Why: objection})
+		s.endForce(srv, override.Author{Why: objection})
 	}
 }
 
@@ -137,13 +137,13 @@ func forcedHealthOf(srv *server.Server) forcedHealth {
 }
 
 // recordForcedHealth records that a forced server has died or recovered. Its state stays up, so there is no event.
-func (l *loop) recordForcedHealth(s *service, srv *server.Server, before forcedHealth, now time.Time) {
+func (s *service) recordForcedHealth(srv *server.Server, before forcedHealth, now time.Time) {
 	after := forcedHealthOf(srv)
 	switch {
 	case after.isDead && !before.isDead:
-		l.events.events.AddAt(now, l.name, s.subject(srv), history.Down, srv.Reason(), "")
-		logDown(l.log, srv, transitionAttrs(srv, s, srv.State()))
+		s.env.events.events.AddAt(now, s.env.name, s.subject(srv), history.Down, srv.Reason(), "")
+		logDown(s.env.log, srv, transitionAttrs(srv, s, srv.State()))
 	case before.isUpByForce && srv.UnforcedHealth() == model.StateUp:
-		l.events.events.AddAt(now, l.name, s.subject(srv), history.Up, srv.Reason(), "")
+		s.env.events.events.AddAt(now, s.env.name, s.subject(srv), history.Up, srv.Reason(), "")
 	}
 }

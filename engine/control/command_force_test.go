@@ -273,7 +273,7 @@ func TestReviewingAllForcesOfAPoolCostsOnlyAFewSearches(t *testing.T) {
 	search := shortestTime(func() { _ = slices.ContainsFunc(servers, (*server.Server).CompetesForWrites) })
 	review := shortestTime(func() {
 		for _, srv := range servers {
-			pool.loop.reviewForce(pool.service, srv)
+			pool.service.reviewForce(srv)
 		}
 	})
 

@@ -12,18 +12,18 @@ import (
 // This file tells the event history and the log of the commands that change without an operator of this director.
 
 // reportChange writes a change to the event history or the log, before it takes effect.
-func (l *loop) reportChange(s *service, c override.Change) {
+func (s *service) reportChange(c override.Change) {
 	srv := s.roster.Find(c.Server)
 	switch c.Cause {
 	case override.Received, override.Expired:
-		l.events.recordCommand(s, c.Key, c.After)
+		s.env.events.recordCommand(s, c.Key, c.After)
 	case override.Invalidated:
 		if c.Before != nil && !c.Before.Absence.Since.IsZero() {
-			l.logDiscarded(s, c.Before)
+			s.logDiscarded(c.Before)
 		}
 	case override.Ignored:
 		if c.Setting == override.Weight && srv != nil {
-			l.reportInapplicable(s, fmt.Errorf("server %v: weight %d replaces a declared weight of %d, which is %d here",
+			s.reportInapplicable(fmt.Errorf("server %v: weight %d replaces a declared weight of %d, which is %d here",
 				c.Server, c.After.Weight, c.After.Declared, srv.Declared().Destination.Weight))
 		}
 	}
@@ -71,13 +71,13 @@ func (l *eventLog) recordClosure(s *service, c model.Override) {
 	l.events.Add(l.policy, s.subject(nil), kind, c.Why, c.By)
 }
 
-func (l *loop) reportInapplicable(s *service, err error) {
-	l.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
-	l.events.addToHistory(s, history.Failed, "command from another director: "+err.Error())
+func (s *service) reportInapplicable(err error) {
+	s.env.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
+	s.env.events.addToHistory(s, history.Failed, "command from another director: "+err.Error())
 }
 
 // logDiscarded logs that a command is discarded, because its server has not returned.
-func (l *loop) logDiscarded(s *service, r *override.Record) {
-	l.log.Info("server has not returned; discarding its administrative state",
+func (s *service) logDiscarded(r *override.Record) {
+	s.env.log.Info("server has not returned; discarding its administrative state",
 		"service", s.decl.Name, "server", r.Absence.Name, "state", r.Do)
 }

@@ -64,7 +64,7 @@ func (c command) applyAdminState(s *service, t commandTarget) error {
 func (c command) applyResume(s *service, t commandTarget) error {
 	// A server that is still forced has no admin states.
 	if srv := s.roster.Find(t.key.addr); srv != nil && srv.HasForce() && c.endsForce(t) {
-		t.loop.endForce(s, srv, c.author())
+		s.endForce(srv, c.author())
 		t.loop.followForce(s, srv)
 		return nil
 	}

@@ -140,7 +140,7 @@ func (l *loop) declareService(decl *model.Service) {
 	if s.phase == phaseUnread {
 		s.restoreRemoved(l.shared.peek(key), l.monitors, l.config.since)
 	}
-	l.retryAdditions(s)
+	s.retryAdditions()
 	l.restoreTakenBack(s, l.config.since)
 	s.assumeDrainingUp()
 	l.changes.add(s, countersChanged)

@@ -125,7 +125,7 @@ func (l *loop) relistServer(s *service, srv *server.Server, d server.Declaration
 			srv.Assume(srv.Health(), "in rotation when it was declared again")
 		}
 	}
-	l.readCommands(s, srv)
+	s.readCommands(srv)
 	srv.Relist(now)
 }
 

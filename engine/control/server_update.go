@@ -13,7 +13,7 @@ import (
 // updateServer recomputes the state and the weight of a server after a change of its checks or admin states. It records a new
 // state in the log and the event history, and reports whether anything has changed.
 func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool {
-	l.reviewForce(s, srv)
+	s.reviewForce(srv)
 	forcedBefore := forcedHealthOf(srv)
 	wasPresumedStandby := srv.HasOtherRole() && !srv.WasStandby()
 	all := s.adminStatesInForce(srv.Addr())
@@ -23,7 +23,7 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 		l.scheduleRecovery(srv, now)
 		l.recordTransition(srv, s, change.Old, now)
 	} else {
-		l.recordForcedHealth(s, srv, forcedBefore, now)
+		s.recordForcedHealth(srv, forcedBefore, now)
 	}
 	if srv.Removed() {
 		return change.Any
@@ -239,7 +239,7 @@ func (l *loop) newServer(s *service, d server.Declaration, slowStart bool, now t
 	if s.isSettled() {
 		srv.AwaitRegistry(now)
 	}
-	l.readCommands(s, srv)
+	s.readCommands(srv)
 	if s.phase != phaseUnread {
 		srv.SetReady()
 	}
