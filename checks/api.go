@@ -11,7 +11,7 @@ import (
 )
 
 // The names in this file belong to the packages below this one, which document them. They are repeated here so that
-// most users need only one import.
+// most users need only one import. The rest of LuaVS uses the original names.
 type (
 	Advice        = check.Advice
 	AdviceKind    = check.AdviceKind

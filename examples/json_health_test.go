@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/policy"
 )
 
@@ -24,15 +24,15 @@ func TestTheCheckOfTheAPI(t *testing.T) {
 		name, token, body string
 		status            int
 		wait              time.Duration
-		want              checks.Outcome
+		want              check.Outcome
 		reason            string // its beginning
 	}{
-		{"all is well", "change-me", fine, 200, 0, checks.Pass, "status 200"},
-		{"another token", "secret", fine, 200, 0, checks.Fail, "status 401, want 200-299"},
-		{"no database", "change-me", strings.Replace(fine, "true", "false", 1), 200, 0, checks.Fail, "json: db.connected is false, want true"},
-		{"a long queue", "change-me", strings.Replace(fine, "3", "300", 1), 200, 0, checks.Fail, "json: queues[0].depth is 300, want at most 100"},
-		{"overloaded", "change-me", "Too Many Requests", 429, 0, checks.Fail, "status 429"},
-		{"slow", "change-me", fine, 200, 310 * time.Millisecond, checks.Degraded, "took "},
+		{"all is well", "change-me", fine, 200, 0, check.Pass, "status 200"},
+		{"another token", "secret", fine, 200, 0, check.Fail, "status 401, want 200-299"},
+		{"no database", "change-me", strings.Replace(fine, "true", "false", 1), 200, 0, check.Fail, "json: db.connected is false, want true"},
+		{"a long queue", "change-me", strings.Replace(fine, "3", "300", 1), 200, 0, check.Fail, "json: queues[0].depth is 300, want at most 100"},
+		{"overloaded", "change-me", "Too Many Requests", 429, 0, check.Fail, "status 429"},
+		{"slow", "change-me", fine, 200, 310 * time.Millisecond, check.Degraded, "took "},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -44,7 +44,7 @@ func TestTheCheckOfTheAPI(t *testing.T) {
 			probe := apiProbe(t, roots, latency)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			res := probe.Check(ctx, checks.Target{Addr: addr})
+			res := probe.Check(ctx, check.Target{Addr: addr})
 			if res.Outcome != tt.want || !strings.HasPrefix(res.Reason, tt.reason) || res.Expires.IsZero() {
 				t.Errorf("got %+v, want %v %s", res, tt.want, tt.reason)
 			}
@@ -79,7 +79,7 @@ func healthPage(t *testing.T, token, body string, status int, wait time.Duration
 
 // apiProbe is the check of the example for a server of the test's own name and
 // authority.
-func apiProbe(t *testing.T, roots string, latency time.Duration) checks.Check {
+func apiProbe(t *testing.T, roots string, latency time.Duration) check.Check {
 	src, err := os.ReadFile("json-health/policy.lua")
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control"
 	"luavs/engine/control/request"
@@ -28,8 +28,8 @@ import (
 // standIn is a healthy server for every check, and a registry for every source.
 type standIn struct{ port uint16 }
 
-func (standIn) Check(context.Context, checks.Target) checks.Result {
-	return checks.Result{Outcome: checks.Pass}
+func (standIn) Check(context.Context, check.Target) check.Result {
+	return check.Result{Outcome: check.Pass}
 }
 
 func (s standIn) List(context.Context) (model.Listing, error) {

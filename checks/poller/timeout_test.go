@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/checks/httpcheck"
 	"luavs/checks/poller"
 	"luavs/internal/testkit/checktest"
@@ -108,7 +109,7 @@ func TestConnectTimeoutEndsOnlyRunsThatAreNotConnected(t *testing.T) {
 	p := poller.NewPoller() // It is not running, so time passes only by Expire.
 	defer p.Close()
 	a := p.Asker(t.Context())
-	greeting := checks.TCP{Route: checks.Route{ConnectTimeout: time.Minute}, Expect: []byte("220")}
+	greeting := checks.TCP{Route: connect.Route{ConnectTimeout: time.Minute}, Expect: []byte("220")}
 	a.Ask(question(greeting, checktest.Full(t), time.Hour))
 	a.Ask(question(greeting, slow, time.Hour))
 	a.Flush()

@@ -9,6 +9,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/checks/poller"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/servertest"
@@ -24,11 +25,11 @@ type slowReader struct {
 }
 
 func newSlowReader(wanted int64) *slowReader {
-	return &slowReader{Session: poller.NewConnectOnly(checks.Route{}), wanted: wanted}
+	return &slowReader{Session: poller.NewConnectOnly(connect.Route{}), wanted: wanted}
 }
 
 func (s *slowReader) NewSession() poller.Session   { return s }
-func (s *slowReader) Route() *checks.Route         { return &s.TCP.Route }
+func (s *slowReader) Route() *connect.Route        { return &s.TCP.Route }
 func (s *slowReader) Sent() (poller.Action, error) { return poller.ReceiveMore, nil }
 func (s *slowReader) Free()                        {}
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
@@ -17,7 +17,7 @@ func TestALastResortServesUnlessAnotherServerCanTakeOver(t *testing.T) {
 		return up[max(0, len(up)-1):], nil
 	})
 	tests := map[string]struct {
-		probe   checks.Check
+		probe   check.Check
 		weight  int
 		decider model.Decider
 		want    model.State

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
@@ -17,11 +17,11 @@ func TestAReloadKeepsWhatACheckRemembers(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		// Each run on server 1 appends a letter, so the length of the memory counts the earlier runs.
 		var rememberedRuns atomic.Int32
-		probe := checks.Func(func(_ context.Context, target checks.Target) checks.Result {
+		probe := check.Func(func(_ context.Context, target check.Target) check.Result {
 			if target.Addr == ipvstest.RIP(1) {
 				rememberedRuns.Store(int32(len(target.Memory)))
 			}
-			return checks.Result{Outcome: checks.Pass, Memory: target.Memory + strings.Repeat("x", target.Weight)}
+			return check.Result{Outcome: check.Pass, Memory: target.Memory + strings.Repeat("x", target.Weight)}
 		})
 		mustLoad(t, e, farm(probe))
 		time.Sleep(11 * time.Second)

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 )
@@ -25,7 +25,7 @@ type command struct{ request.Command }
 // adminState returns the drain or maintenance that a valid command requests.
 func (c command) adminState(now time.Time) model.AdminState {
 	m := model.AdminState{
-		Kind: model.AdminKind(c.Do), Owner: c.owner(), Why: checks.OneLine(c.Why), By: c.By, Sessions: c.Sessions,
+		Kind: model.AdminKind(c.Do), Owner: c.owner(), Why: textfmt.OneLine(c.Why), By: c.By, Sessions: c.Sessions,
 	}
 	if d, err := schedule.ParseDuration(c.Deadline); err == nil {
 		m.Until = now.Add(d)
@@ -61,7 +61,7 @@ func (c command) owner() model.Owner {
 }
 
 func (c command) author() override.Author {
-	return override.Author{Owner: c.owner(), By: c.By, Why: checks.OneLine(c.Why)}
+	return override.Author{Owner: c.owner(), By: c.By, Why: textfmt.OneLine(c.Why)}
 }
 
 // endsOwnOnly reports whether a resume ends only the admin state of its own owner, and leaves all others in place.
@@ -87,7 +87,7 @@ func (e *Engine) Command(ctx context.Context, asked request.Command) (changed []
 		return nil, e.do(ctx, func(loops loopSet) error { return c.lease(ctx, loops) })
 	}
 	if err := c.Validate(); err != nil {
-		return nil, fmt.Errorf("%s: %w", cmp.Or(checks.OneLine(c.Do), "order"), err)
+		return nil, fmt.Errorf("%s: %w", cmp.Or(textfmt.OneLine(c.Do), "order"), err)
 	}
 	c.By = e.signature(c.By)
 	err = e.do(ctx, func(loops loopSet) error {

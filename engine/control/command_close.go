@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -62,7 +62,7 @@ func (c command) wholeServicesNamed(ctx context.Context, loops loopSet, name str
 		return c.visible(all)
 	})
 	if err == nil && len(named) == 0 {
-		return nil, fmt.Errorf("unknown virtual server %q; give a name, an address or a VIP from luavs status", checks.OneLine(name))
+		return nil, fmt.Errorf("unknown virtual server %q; give a name, an address or a VIP from luavs status", textfmt.OneLine(name))
 	}
 	return named, err
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
@@ -29,8 +29,8 @@ import (
 // the safeguards make of it.
 
 var (
-	respondsWrongly = always(checks.Result{Outcome: checks.Fail, Cause: checks.Status})
-	hasClosedPort   = always(checks.Result{Outcome: checks.Fail, Cause: checks.Refused})
+	respondsWrongly = always(check.Result{Outcome: check.Fail, Cause: check.Status})
+	hasClosedPort   = always(check.Result{Outcome: check.Fail, Cause: check.Refused})
 )
 
 // warningsOf gives a command, and returns all its warnings.
@@ -46,7 +46,7 @@ func warningsOf(t *testing.T, e *Engine, o request.Command) string {
 }
 
 // twoPorts returns a farm whose servers are both named "a", and whose checks connect to their targets.
-func twoPorts(first, second checks.Check) config.Config {
+func twoPorts(first, second check.Check) config.Config {
 	config := farmWith(func(c *model.Check) { c.OnDemand = true })
 	servers := config.Services[0].Servers
 	servers[0].Checks[0].Probe, servers[1].Checks[0].Probe = first, second
@@ -55,7 +55,7 @@ func twoPorts(first, second checks.Check) config.Config {
 }
 
 // A healthPortProbe connects to another port than clients do.
-type healthPortProbe struct{ checks.Func }
+type healthPortProbe struct{ check.Func }
 
 func (healthPortProbe) Asks(addr netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(addr.Addr(), 81)
@@ -65,7 +65,7 @@ func TestAForceWaitsOnlyForAClosedPortThatWasNotMeant(t *testing.T) {
 	const waits, isDead = "until it accepts connections", "although its checks cannot connect"
 	for _, tt := range []struct {
 		name, server           string
-		first, second          checks.Check
+		first, second          check.Check
 		wantTable, wantWarning string
 	}{
 		{"both respond", "a", respondsWrongly, respondsWrongly, "1=1 2=3", ""},
@@ -100,7 +100,7 @@ func TestAForceWaitsOnlyForAClosedPortThatWasNotMeant(t *testing.T) {
 
 func TestAWaitingForceFollowsItsPort(t *testing.T) {
 	var isOpen atomic.Bool
-	port := checks.Func(func(ctx context.Context, t checks.Target) checks.Result {
+	port := check.Func(func(ctx context.Context, t check.Target) check.Result {
 		if isOpen.Load() {
 			return respondsWrongly.Check(ctx, t)
 		}
@@ -160,7 +160,7 @@ func TestAForceHidesNoTroubleFromVRRP(t *testing.T) {
 		config  config.Config
 		isShown func(vrrp.Health) bool
 	}{
-		"no check can run":                 {farm(always(checks.Result{Outcome: checks.Unknown})), func(h vrrp.Health) bool { return h.NoneUp }},
+		"no check can run":                 {farm(always(check.Result{Outcome: check.Unknown})), func(h vrrp.Health) bool { return h.NoneUp }},
 		"a peer with the force does worse": {farm(passes), func(h vrrp.Health) bool { return h.Lacks == "" }},
 		"the others are failing":           {falling, func(h vrrp.Health) bool { return h.Failing }},
 	} {
@@ -217,7 +217,7 @@ func TestAPeerObeysAForceThatFollowsThePauseOfAWindow(t *testing.T) {
 func TestADrainWarnsIfFailedServersWillGetTheClients(t *testing.T) {
 	for _, tt := range []struct {
 		name          string
-		first, second checks.Check
+		first, second check.Check
 		page          *sorrypage.Page
 		want          bool
 	}{
@@ -246,7 +246,7 @@ func TestADrainWarnsIfFailedServersWillGetTheClients(t *testing.T) {
 func TestKeepDoesNotCountAForcedServerThatIsDead(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		config := farm(passes)
-		refusal := checks.Result{Outcome: checks.Fail, Cause: checks.Refused}
+		refusal := check.Result{Outcome: check.Fail, Cause: check.Refused}
 		config.Services[0].Servers[0].Checks = []model.Check{farmCheck(always(refusal))}
 		mustLoad(t, e, config)
 		advance(time.Minute)

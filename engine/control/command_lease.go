@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -49,7 +49,7 @@ func (c command) lease(ctx context.Context, loops loopSet) error {
 	}
 	found := filter(c.visible(services), c.matchesService)
 	if len(found) != 1 {
-		return fmt.Errorf("claim: want one virtual server, but %q matches %d", checks.OneLine(c.Service), len(found))
+		return fmt.Errorf("claim: want one virtual server, but %q matches %d", textfmt.OneLine(c.Service), len(found))
 	}
 	t := found[0]
 	return t.loop.doBeforeCycle(ctx, func() error {

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/control/request"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -68,7 +68,7 @@ func explainUnknownServer(ctx context.Context, loops loopSet, name string, withi
 		return unknown
 	}
 	return fmt.Errorf("%w %q: that is the virtual server %s; name real servers instead, or use luavs close or luavs reopen",
-		override.ErrUnknownServer, checks.OneLine(name), services)
+		override.ErrUnknownServer, textfmt.OneLine(name), services)
 }
 
 // monitorOnlyWarning warns of a command that seems to take clients from a virtual server, but reaches only the monitors

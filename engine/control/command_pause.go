@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/control/request"
 	"luavs/engine/jobs"
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/internal/textfmt"
 )
 
 // Pause carries out a request, and returns the pauses that it has set or ended. If a name is wrong, nothing changes.
@@ -21,7 +21,7 @@ func (e *Engine) Pause(ctx context.Context, r request.Pause) (changed []status.P
 		return e.resolvePauses(ctx, command{*r.Resolve})
 	}
 
-	r.Why = checks.OneLine(r.Why)
+	r.Why = textfmt.OneLine(r.Why)
 	r.By = e.signature(r.By)
 	wanted, err := r.Wanted(time.Now())
 	if err != nil {

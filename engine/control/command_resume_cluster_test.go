@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
@@ -31,7 +31,7 @@ type clusterMember struct {
 }
 
 // Check implements [checks.Check].
-func (m *clusterMember) Check(ctx context.Context, _ checks.Target) checks.Result {
+func (m *clusterMember) Check(ctx context.Context, _ check.Target) check.Result {
 	return m.response.Load().await(ctx)
 }
 
@@ -79,7 +79,7 @@ func joinCluster(t *testing.T, e *Engine, name string, etcd *etcdtest.Memory, sp
 // A server may die during its maintenance. When it is resumed, etcd can still hold the other directors' votes from the
 // time when it was healthy, and those must not put it back in rotation.
 func TestOldVotesDoNotBringUpAResumedServer(t *testing.T) {
-	refusesLate := checkResponse{cause: checks.Refused, delay: 900 * time.Millisecond}
+	refusesLate := checkResponse{cause: check.Refused, delay: 900 * time.Millisecond}
 	tests := []struct {
 		name      string
 		observers int

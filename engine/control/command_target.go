@@ -8,10 +8,10 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -152,7 +152,7 @@ func (c command) tagsText() string {
 	for name, value := range *c.Tags {
 		pairs = append(pairs, name+"="+value)
 	}
-	return listNames(pairs, checks.OneLine)
+	return listNames(pairs, textfmt.OneLine)
 }
 
 // visible returns the targets that the command may see: those in the services of [request.Command.Within], and absent
@@ -177,7 +177,7 @@ func (c command) taggedTargets(ctx context.Context, loops loopSet) ([]commandTar
 	case len(tagged) > 0:
 		return c.narrow(tagged, "each server with "+c.tagsText())
 	case c.Service != "":
-		return nil, fmt.Errorf("no server in service %q has the tags %s", checks.OneLine(c.Service), c.tagsText())
+		return nil, fmt.Errorf("no server in service %q has the tags %s", textfmt.OneLine(c.Service), c.tagsText())
 	}
 	return nil, fmt.Errorf("no server has the tags %s", c.tagsText())
 }
@@ -217,7 +217,7 @@ func (c command) resolve(candidates []commandTarget) ([]commandTarget, error) {
 	inService := filter(named, c.matchesService)
 	if len(inService) == 0 {
 		return nil, fmt.Errorf("server %s is not in service %q; it is in %s",
-			c.Server, checks.OneLine(c.Service), listNames(named, commandTarget.serviceLabel))
+			c.Server, textfmt.OneLine(c.Service), listNames(named, commandTarget.serviceLabel))
 	}
 
 	declared := filter(inService, func(t commandTarget) bool { return !t.undeclared })
@@ -328,12 +328,12 @@ const maxKnownListed = 6
 // unknownServer returns the error for a name that matches none of the servers. It suggests the similar names, which
 // add a domain to it.
 func (c command) unknownServer(all []commandTarget, similar []string) error {
-	name := checks.OneLine(c.Server)
+	name := textfmt.OneLine(c.Server)
 	if len(all) == 0 {
 		return fmt.Errorf("%w %q: no policy declares any servers", override.ErrUnknownServer, name)
 	}
 	if len(similar) > 0 {
-		fullNames := listNames(similar, checks.OneLine)
+		fullNames := listNames(similar, textfmt.OneLine)
 		return fmt.Errorf("%w %q; use the full name: %s", override.ErrUnknownServer, name, fullNames)
 	}
 	if len(all) > maxKnownListed {
@@ -364,11 +364,11 @@ func (c command) resolveNew(services []commandTarget) ([]commandTarget, error) {
 	addr, err := parseAddrPort(c.Server, t.key.service.Addr.Port())
 	if err != nil {
 		return nil, fmt.Errorf(`want an address such as "192.168.0.1:80", got %q; --name gives it a name`,
-			checks.OneLine(c.Server))
+			textfmt.OneLine(c.Server))
 	}
 	t.key.addr = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 	t.Addr = t.key.addr.String()
-	t.Server = cmp.Or(checks.OneLine(c.Name), t.Addr)
+	t.Server = cmp.Or(textfmt.OneLine(c.Name), t.Addr)
 	return found, nil
 }
 

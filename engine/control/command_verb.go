@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 )
 
 // A handling says how the engine carries out one verb.
@@ -71,7 +71,7 @@ func (c command) applyResume(s *service, t commandTarget) error {
 	remaining := s.resumedAdminStates(t.key.addr, c.resumed)
 
 	// The event history should show the command before the change of state that it causes.
-	reason := override.ResumeReason(checks.OneLine(c.Why), remaining)
+	reason := override.ResumeReason(textfmt.OneLine(c.Why), remaining)
 	t.loop.events.events.Add(t.loop.name, t.Subject, history.Resume, reason, c.By)
 	t.loop.resume(s, t.key.addr, remaining, c.author())
 	return nil
@@ -104,5 +104,5 @@ func (c command) applyRemove(s *service, t commandTarget) error {
 
 // addToHistory records the command in the event history, which has a kind of entry named after each verb.
 func (c command) addToHistory(t commandTarget) {
-	t.loop.events.events.Add(t.loop.name, t.Subject, history.Kind(c.Do), checks.OneLine(c.Why), c.By)
+	t.loop.events.events.Add(t.loop.name, t.Subject, history.Kind(c.Do), textfmt.OneLine(c.Why), c.By)
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -80,7 +80,7 @@ func TestAWeightShowsItsAuthorUntilItExpires(t *testing.T) {
 }
 
 func TestTheStatusNamesEverythingThatChangesAWeight(t *testing.T) {
-	halves := checks.Result{Outcome: checks.Pass, Reason: "busy", Advice: checks.Advice{Kind: checks.ScaleWeight, Value: 50}}
+	halves := check.Result{Outcome: check.Pass, Reason: "busy", Advice: check.Advice{Kind: check.ScaleWeight, Value: 50}}
 	config := farm(always(halves))
 	config.Services[0].Servers[0].Checks[0].Label = "agent"
 	config.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) {

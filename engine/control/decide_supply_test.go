@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
@@ -58,8 +58,8 @@ func TestTheCachedSupplyIsRightAfterAnyChanges(t *testing.T) {
 		func(key serverKey) { l.adminState(s, key.addr, operatorDrain) },
 		func(key serverKey) { l.resume(s, key.addr, nil, anybody) },
 		func(key serverKey) { l.setWeight(s, key.addr, random.IntN(3), 0, anybody) },
-		func(key serverKey) { pool.reportOne(key.addr, checks.Fail) },
-		func(key serverKey) { pool.reportOne(key.addr, checks.Pass) },
+		func(key serverKey) { pool.reportOne(key.addr, check.Fail) },
+		func(key serverKey) { pool.reportOne(key.addr, check.Pass) },
 		func(serverKey) { l.runCycle() },
 	}
 

@@ -11,7 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/connect"
+	"luavs/checks/poller"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
@@ -33,7 +34,7 @@ type Engine struct {
 	paths   *datapath.CheckPaths
 	stalls  *stall.Detector
 	traffic *passive.Watcher
-	poller  *checks.Poller
+	poller  *poller.Poller
 	shared  *shared
 	machine monitor.Machine
 	files   *monitor.OpenFiles
@@ -103,9 +104,9 @@ func New(kernel plan.Kernel, log *slog.Logger) *Engine {
 		paths:    datapath.NewPaths(kernel, log, datapath.DefaultFWMarks),
 		stalls:   stall.NewDetector(log),
 		traffic:  passive.NewWatcher(kernel),
-		poller:   checks.NewPoller(),
+		poller:   poller.NewPoller(),
 		shared:   newShared(),
-		machine:  checks.NewMachine(),
+		machine:  connect.NewMachine(),
 		files:    monitor.NewOpenFiles(),
 		pages:    pages,
 		log:      log,

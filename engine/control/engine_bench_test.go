@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/ipvstest"
 )
 
@@ -13,12 +13,12 @@ func BenchmarkResult(b *testing.B) {
 	l := idleLoop(b.Context())
 	l.activate(farm(passes))
 	l.runCycle()
-	check := l.services.declared[ipvstest.VIP(1)].roster.Listed()[0].Checks()[0]
+	decl := l.services.declared[ipvstest.VIP(1)].roster.Listed()[0].Checks()[0]
 	now := time.Now()
 
 	b.ReportAllocs()
 	for b.Loop() {
-		l.monitors.Report(check, checks.Result{Outcome: checks.Pass}, now)
+		l.monitors.Report(decl, check.Result{Outcome: check.Pass}, now)
 		l.runCycle()
 	}
 }
@@ -30,13 +30,13 @@ func BenchmarkStateChange(b *testing.B) {
 	l.runCycle()
 	servers := l.services.servers()
 	l.reportPasses(servers)
-	check := servers[0].Checks()[0]
-	outcomes := []checks.Outcome{checks.Fail, checks.Pass}
+	decl := servers[0].Checks()[0]
+	outcomes := []check.Outcome{check.Fail, check.Pass}
 	now := time.Now()
 
 	b.ReportAllocs()
 	for n := 0; b.Loop(); n++ {
-		l.monitors.Report(check, checks.Result{Outcome: outcomes[n%2]}, now)
+		l.monitors.Report(decl, check.Result{Outcome: outcomes[n%2]}, now)
 		l.runCycle()
 	}
 }
@@ -48,12 +48,12 @@ func BenchmarkSharedResult(b *testing.B) {
 	l := idleLoop(b.Context())
 	l.activate(sharingFarm(2000, 1, shared))
 	l.runCycle()
-	check := l.services.servers()[0].Checks()[0]
+	decl := l.services.servers()[0].Checks()[0]
 	now := time.Now()
 
 	b.ReportAllocs()
 	for b.Loop() {
-		l.monitors.Report(check, checks.Result{Outcome: checks.Pass}, now)
+		l.monitors.Report(decl, check.Result{Outcome: check.Pass}, now)
 		l.runCycle()
 	}
 }

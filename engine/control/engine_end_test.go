@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -114,9 +114,9 @@ func TestAStoppedEngineReturnsErrStopped(t *testing.T) {
 }
 
 func TestRunReturnsAlthoughProbesHang(t *testing.T) {
-	hangs := checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+	hangs := check.Func(func(ctx context.Context, _ check.Target) check.Result {
 		<-ctx.Done()
-		return checks.Result{}
+		return check.Result{}
 	})
 	synctest.Test(t, func(t *testing.T) {
 		e := New(ipvs.NewMemory(), discardLog)

@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/internal/clock/schedule"
@@ -84,11 +84,11 @@ func TestJobsStartedByCodeRunUntilTheyAreCancelled(t *testing.T) {
 }
 
 // onlyServer1Passes is a probe to which all other servers refuse the connection.
-var onlyServer1Passes = checks.Func(func(_ context.Context, target checks.Target) checks.Result {
+var onlyServer1Passes = check.Func(func(_ context.Context, target check.Target) check.Result {
 	if target.Addr == ipvstest.RIP(1) {
-		return checks.Result{Outcome: checks.Pass, Reason: "status 200"}
+		return check.Result{Outcome: check.Pass, Reason: "status 200"}
 	}
-	return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
+	return check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "connection refused"}
 })
 
 func TestTheStatusDescribesPolicyServiceAndServers(t *testing.T) {

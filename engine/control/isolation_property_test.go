@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -98,16 +98,16 @@ func (s *randomSite) silence(which func(netip.Addr) bool) { s.isSilent.Store(&wh
 func (s *randomSite) setLink(isUp bool) { s.silence(func(netip.Addr) bool { return !isUp }) }
 
 // Check implements [checks.Check]. It times out if the request or the response is lost.
-func (s *randomSite) Check(ctx context.Context, target checks.Target) checks.Result {
+func (s *randomSite) Check(ctx context.Context, target check.Target) check.Result {
 	machine := target.Addr.Addr()
 	isRequestLost := (*s.isSilent.Load())(machine)
 	time.Sleep(s.latency[machine])
 	isResponseLost := (*s.isSilent.Load())(machine)
 	if isRequestLost || isResponseLost {
 		<-ctx.Done()
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no response"}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "no response"}
 	}
-	return checks.Result{Outcome: checks.Pass}
+	return check.Result{Outcome: check.Pass}
 }
 
 // Write receives one line of the log.

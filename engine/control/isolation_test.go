@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -27,27 +27,27 @@ type unreliableNetwork struct {
 }
 
 // Check implements [checks.Check]. It advises the weight 7, or times out while the network is down.
-func (n *unreliableNetwork) Check(ctx context.Context, _ checks.Target) checks.Result {
+func (n *unreliableNetwork) Check(ctx context.Context, _ check.Target) check.Result {
 	if n.isDown.Load() {
 		<-ctx.Done()
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no response"}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "no response"}
 	}
-	return checks.Result{
-		Outcome: checks.Pass,
+	return check.Result{
+		Outcome: check.Pass,
 		Reason:  "status 200",
-		Advice:  checks.Advice{Kind: checks.SetWeight, Value: 7},
+		Advice:  check.Advice{Kind: check.SetWeight, Value: 7},
 	}
 }
 
 // Combine implements [model.Combiner]. It repeats the outcome of the check, and advises three times the weight.
-func (n *unreliableNetwork) Combine(_ context.Context, v *model.ServerView) checks.Result {
+func (n *unreliableNetwork) Combine(_ context.Context, v *model.ServerView) check.Result {
 	time.Sleep(n.combinerDelay)
 	last := v.Checks[0].Last
-	return checks.Result{
+	return check.Result{
 		Outcome: last.Outcome,
-		Cause:   checks.Verdict,
+		Cause:   check.Verdict,
 		Reason:  "combined: " + last.Reason,
-		Advice:  checks.Advice{Kind: checks.ScaleWeight, Value: 300},
+		Advice:  check.Advice{Kind: check.ScaleWeight, Value: 300},
 	}
 }
 

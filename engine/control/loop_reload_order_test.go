@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
@@ -78,14 +78,14 @@ func TestACommandWaitsForAReloadThatIsUnderWay(t *testing.T) {
 func TestAReloadDoesNotRepeatARunBeforeTheCancelledOneHasReturned(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		var running, peak atomic.Int32
-		slowToExit := checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+		slowToExit := check.Func(func(ctx context.Context, _ check.Target) check.Result {
 			concurrent := running.Add(1)
 			defer running.Add(-1)
 			peak.Store(max(peak.Load(), concurrent))
 
 			<-ctx.Done()
 			time.Sleep(time.Second)
-			return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
+			return check.Result{Outcome: check.Fail, Cause: check.Timeout}
 		})
 
 		for range 10 {
@@ -102,12 +102,12 @@ func TestAReloadDoesNotRepeatARunBeforeTheCancelledOneHasReturned(t *testing.T) 
 func TestFrequentReloadsDoNotHideAFrozenServer(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		var started, running atomic.Int32
-		frozen := farmCheck(checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+		frozen := farmCheck(check.Func(func(ctx context.Context, _ check.Target) check.Result {
 			started.Add(1)
 			running.Add(1)
 			defer running.Add(-1)
 			<-ctx.Done()
-			return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
+			return check.Result{Outcome: check.Fail, Cause: check.Timeout}
 		}))
 		frozen.BuiltIn, frozen.Timeout = true, 5*time.Second
 
@@ -144,12 +144,12 @@ func TestANewTimeoutReplacesTheRunInProgress(t *testing.T) {
 	} {
 		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 			var isSlow atomic.Bool
-			check := farmCheck(checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+			check := farmCheck(check.Func(func(ctx context.Context, _ check.Target) check.Result {
 				if isSlow.Load() {
 					<-ctx.Done()
-					return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
+					return check.Result{Outcome: check.Fail, Cause: check.Timeout}
 				}
-				return checks.Result{Outcome: checks.Pass}
+				return check.Result{Outcome: check.Pass}
 			}))
 			check.BuiltIn, check.Timeout = true, tt.before
 			mustLoad(t, e, sharingFarm(1, 1, check))

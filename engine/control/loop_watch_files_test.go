@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
@@ -24,7 +25,7 @@ type fileScenario struct {
 // A fileStep has commands that are separated by semicolons, and the outcome of the check that they must cause.
 type fileStep struct {
 	commands string
-	want     checks.Outcome
+	want     check.Outcome
 }
 
 // failsIfPresent returns a check that fails while a file exists.
@@ -36,23 +37,23 @@ func TestACheckRunsWhenItsFileChanges(t *testing.T) {
 			name:  "the number in it changes",
 			check: checks.File{Path: "@/n", Want: checks.FileNumber},
 			setup: []string{"write 0 @/n"},
-			steps: []fileStep{{"write 1 @/n", checks.Fail}, {"write 0 @/n", checks.Pass}},
+			steps: []fileStep{{"write 1 @/n", check.Fail}, {"write 0 @/n", check.Pass}},
 		},
 		{
 			name:  "a file that is named after the server is created and deleted",
 			check: checks.File{Folder: "@", Want: checks.FileAbsent, Names: []string{"web1"}},
 			steps: []fileStep{
-				{"touch @/192.168.0.1", checks.Fail},
-				{"rm @/192.168.0.1", checks.Pass},
-				{"touch @/web1:80", checks.Fail},
+				{"touch @/192.168.0.1", check.Fail},
+				{"rm @/192.168.0.1", check.Pass},
+				{"touch @/web1:80", check.Fail},
 			},
 		},
 		{
 			name:  "its directory is created later",
 			check: failsIfPresent("@/etc/a/flag"),
 			steps: []fileStep{
-				{"mkdir @/etc; mkdir @/etc/a; touch @/etc/a/flag", checks.Fail},
-				{"rm @/etc", checks.Pass},
+				{"mkdir @/etc; mkdir @/etc/a; touch @/etc/a/flag", check.Fail},
+				{"rm @/etc", check.Pass},
 			},
 		},
 	})
@@ -65,35 +66,35 @@ func TestExtendedACheckRunsWhenThePathToItsFileChanges(t *testing.T) {
 		{
 			name:  "the file is created and deleted",
 			check: failsIfPresent("@/flag"),
-			steps: []fileStep{{"touch @/flag", checks.Fail}, {"rm @/flag", checks.Pass}, {"touch @/flag", checks.Fail}},
+			steps: []fileStep{{"touch @/flag", check.Fail}, {"rm @/flag", check.Pass}, {"touch @/flag", check.Fail}},
 		},
 		{
 			name:  "the file is renamed",
 			check: failsIfPresent("@/flag"),
 			setup: []string{"touch @/new"},
-			steps: []fileStep{{"mv @/new @/flag", checks.Fail}, {"mv @/flag @/old", checks.Pass}},
+			steps: []fileStep{{"mv @/new @/flag", check.Fail}, {"mv @/flag @/old", check.Pass}},
 		},
 		{
 			name:  "the target of a link is created",
 			check: failsIfPresent("@/flag"),
 			setup: []string{"ln target @/flag"},
-			steps: []fileStep{{"touch @/target", checks.Fail}, {"rm @/target", checks.Pass}},
+			steps: []fileStep{{"touch @/target", check.Fail}, {"rm @/target", check.Pass}},
 		},
 		{
 			name:  "its directory is moved and created again",
 			check: failsIfPresent("@/etc/a/flag"),
 			setup: []string{"mkdir @/etc", "mkdir @/etc/a"},
 			steps: []fileStep{
-				{"touch @/etc/a/flag", checks.Fail},
-				{"mv @/etc @/old", checks.Pass},
-				{"mkdir @/etc; mkdir @/etc/a; touch @/etc/a/flag", checks.Fail},
+				{"touch @/etc/a/flag", check.Fail},
+				{"mv @/etc @/old", check.Pass},
+				{"mkdir @/etc; mkdir @/etc/a; touch @/etc/a/flag", check.Fail},
 			},
 		},
 		{
 			name:  "a link to a directory is replaced",
 			check: failsIfPresent("@/now/flag"),
 			setup: []string{"mkdir @/one", "mkdir @/two", "touch @/two/flag", "ln one @/now", "ln two @/next"},
-			steps: []fileStep{{"mv @/next @/now", checks.Fail}, {"rm @/two/flag", checks.Pass}},
+			steps: []fileStep{{"mv @/next @/now", check.Fail}, {"rm @/two/flag", check.Pass}},
 		},
 		{
 			name:  "a link to a link is replaced",
@@ -101,7 +102,7 @@ func TestExtendedACheckRunsWhenThePathToItsFileChanges(t *testing.T) {
 			setup: []string{
 				"mkdir @/v1", "touch @/v1/flag", "mkdir @/v2", "ln v1 @/data", "ln data/flag @/flag", "ln v2 @/next",
 			},
-			steps: []fileStep{{"mv @/next @/data", checks.Fail}, {"touch @/v2/flag", checks.Pass}},
+			steps: []fileStep{{"mv @/next @/data", check.Fail}, {"touch @/v2/flag", check.Pass}},
 		},
 	})
 }
@@ -114,7 +115,7 @@ func runFileScenarios(t *testing.T, scenarios []fileScenario) {
 		t.Run(tt.name, func(t *testing.T) {
 			files := servertest.NewTree(t)
 			files.Do(tt.setup...)
-			probe := reportingFileCheck{File: tt.check, outcomes: make(chan checks.Outcome)}
+			probe := reportingFileCheck{File: tt.check, outcomes: make(chan check.Outcome)}
 			probe.Path = files.Path(probe.Path)
 			probe.Folder = files.Path(probe.Folder)
 			daily := farmCheck(probe)
@@ -122,7 +123,7 @@ func runFileScenarios(t *testing.T, scenarios []fileScenario) {
 			e := New(ipvs.NewMemory(), discardLog)
 			startEngine(t, e)
 			mustLoad(t, e, sharingFarm(1, 1, daily))
-			probe.await(t, checks.Pass)
+			probe.await(t, check.Pass)
 
 			for _, step := range tt.steps {
 				files.Do(strings.Split(step.commands, "; ")...)
@@ -135,10 +136,10 @@ func runFileScenarios(t *testing.T, scenarios []fileScenario) {
 // reportingFileCheck is a file check that also sends the outcome of each run to a channel.
 type reportingFileCheck struct {
 	checks.File
-	outcomes chan checks.Outcome
+	outcomes chan check.Outcome
 }
 
-func (c reportingFileCheck) Check(ctx context.Context, t checks.Target) checks.Result {
+func (c reportingFileCheck) Check(ctx context.Context, t check.Target) check.Result {
 	result := c.File.Check(ctx, t)
 	select {
 	case c.outcomes <- result.Outcome:
@@ -148,7 +149,7 @@ func (c reportingFileCheck) Check(ctx context.Context, t checks.Target) checks.R
 }
 
 // await waits for a run with the wanted outcome. It skips others, because the check may run between two commands.
-func (c reportingFileCheck) await(t *testing.T, want checks.Outcome) {
+func (c reportingFileCheck) await(t *testing.T, want check.Outcome) {
 	t.Helper()
 	timeout := time.After(servertest.Patience)
 	for {

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/roster"
@@ -81,7 +81,7 @@ func bytesPerServer(t testing.TB, services, serversOfEach int) uint64 {
 
 	l.activate(config)
 	l.runCycle()
-	passed := checks.Result{Outcome: checks.Pass, Reason: "status 200", Took: time.Millisecond}
+	passed := check.Result{Outcome: check.Pass, Reason: "status 200", Took: time.Millisecond}
 	now := time.Now()
 	for _, srv := range l.services.servers() {
 		l.monitors.Report(srv.Checks()[0], passed, now)

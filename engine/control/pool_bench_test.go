@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/ipvs"
@@ -73,20 +73,20 @@ func (p *listedPool) half() []model.DynamicServer { return p.members[len(p.membe
 func (p *listedPool) list(members []model.DynamicServer) {
 	p.service.listed.Sources()[0].Receive(model.Listing{Members: members}, nil, time.Now())
 	p.loop.runCycle()
-	p.report(members, checks.Pass)
+	p.report(members, check.Pass)
 }
 
 // report gives the checks of some servers a result, and runs one cycle for all of them.
-func (p *listedPool) report(members []model.DynamicServer, outcome checks.Outcome) {
+func (p *listedPool) report(members []model.DynamicServer, outcome check.Outcome) {
 	for _, m := range members {
 		p.reportOne(m.Addr, outcome)
 	}
 	p.loop.runCycle()
 }
 
-func (p *listedPool) reportOne(addr netip.AddrPort, outcome checks.Outcome) {
-	check := p.service.server(addr).Checks()[0]
-	p.loop.monitors.Report(check, checks.Result{Outcome: outcome}, time.Now())
+func (p *listedPool) reportOne(addr netip.AddrPort, outcome check.Outcome) {
+	decl := p.service.server(addr).Checks()[0]
+	p.loop.monitors.Report(decl, check.Result{Outcome: outcome}, time.Now())
 }
 
 // changeHalf makes a change to half of the servers, and runs one cycle for all of them.
@@ -138,15 +138,15 @@ func BenchmarkHalfOfThePool(b *testing.B) {
 			p.weighHalf(1)
 		}},
 		{"Fail", func(p *listedPool) {
-			p.report(p.half(), checks.Fail)
-			p.report(p.half(), checks.Pass)
+			p.report(p.half(), check.Fail)
+			p.report(p.half(), check.Pass)
 		}},
 		{"Unlist", func(p *listedPool) {
 			p.unlistHalf()
 			p.list(p.members)
 		}},
 		{"FailAndUnlist", func(p *listedPool) {
-			p.report(p.half(), checks.Fail)
+			p.report(p.half(), check.Fail)
 			p.unlistHalf()
 			p.list(p.members)
 		}},
@@ -159,7 +159,7 @@ func BenchmarkHalfOfThePool(b *testing.B) {
 		{"AddAndRemove", func(p *listedPool) {
 			p.unlistHalf()
 			p.changeHalf(func(m model.DynamicServer) error { return p.loop.addMember(p.service, m, anybody) })
-			p.report(p.half(), checks.Pass)
+			p.report(p.half(), check.Pass)
 			p.changeHalf(func(m model.DynamicServer) error { return p.loop.removeMember(p.service, m.Addr, anybody) })
 			p.list(p.members)
 		}},

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
@@ -256,9 +256,9 @@ func (p Previewer) explain(v *model.ServiceView, d model.Decision) {
 }
 
 // previewResult runs a check once. A data-path check counts as passed, because its private service does not exist yet.
-func previewResult(ctx context.Context, c *model.Check, t checks.Target) checks.Result {
+func previewResult(ctx context.Context, c *model.Check, t check.Target) check.Result {
 	if c.ViaService {
-		return checks.Result{Outcome: checks.Pass, Reason: "assumed to pass"}
+		return check.Result{Outcome: check.Pass, Reason: "assumed to pass"}
 	}
 	return monitor.RunCheck(ctx, c, t)
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -49,7 +49,7 @@ func TestAPreviewAssumesThatServersAreUpUnlessItProbes(t *testing.T) {
 	tests := []struct {
 		name   string
 		kernel string
-		check  checks.Check
+		check  check.Check
 		probe  bool
 		want   string
 	}{
@@ -151,19 +151,19 @@ func TestAPreviewRespectsSysctls(t *testing.T) {
 }
 
 func TestAPreviewCombinesChecksAndAppliesTheirAdvice(t *testing.T) {
-	halfWeight := checks.Advice{Kind: checks.ScaleWeight, Value: 50}
-	passing := farmCheck(always(checks.Result{Outcome: checks.Pass, Advice: halfWeight}))
+	halfWeight := check.Advice{Kind: check.ScaleWeight, Value: 50}
+	passing := farmCheck(always(check.Result{Outcome: check.Pass, Advice: halfWeight}))
 	failing := farmCheck(fails)
 	failing.ID = "second"
 	bothChecks := []model.CheckGroupItem{{Check: 0}, {Check: 1}}
-	setsWeight40 := combineFunc(func(_ context.Context, v *model.ServerView) checks.Result {
+	setsWeight40 := combineFunc(func(_ context.Context, v *model.ServerView) check.Result {
 		if got := v.Checks[0].State; got != model.StateUp {
 			t.Errorf("the Combiner sees the first check %v, want up", got)
 		}
 		if got := v.Checks[1].State; got != model.StateDown {
 			t.Errorf("the Combiner sees the second check %v, want down", got)
 		}
-		return checks.Result{Outcome: checks.Degraded, Advice: checks.Advice{Kind: checks.SetWeight, Value: 40}}
+		return check.Result{Outcome: check.Degraded, Advice: check.Advice{Kind: check.SetWeight, Value: 40}}
 	})
 
 	tests := []struct {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -19,18 +21,18 @@ import (
 // whose services balance clients over a few web servers.
 
 // always returns a probe that has the same result on each run.
-func always(r checks.Result) checks.Check {
-	return checks.Func(func(context.Context, checks.Target) checks.Result { return r })
+func always(r check.Result) check.Check {
+	return check.Func(func(context.Context, check.Target) check.Result { return r })
 }
 
 // These probes stand for a healthy server and a broken one.
 var (
-	passes = always(checks.Result{Outcome: checks.Pass, Reason: "status 200"})
-	fails  = always(checks.Result{Outcome: checks.Fail, Reason: "refused"})
+	passes = always(check.Result{Outcome: check.Pass, Reason: "status 200"})
+	fails  = always(check.Result{Outcome: check.Fail, Reason: "refused"})
 )
 
 // farmCheck returns a check that runs a probe every two seconds. A single result changes its state.
-func farmCheck(probe checks.Check) model.Check {
+func farmCheck(probe check.Check) model.Check {
 	return model.Check{
 		ID:       "probe",
 		Probe:    probe,
@@ -43,7 +45,7 @@ func farmCheck(probe checks.Check) model.Check {
 // tcpCheck returns a TCP check that services can share. Port 0 stands for the port of the server. The check would
 // really connect, so it is only for loops that do not run; see idleLoop.
 func tcpCheck(port uint16) model.Check {
-	tcp := checks.TCP{Route: checks.Route{Port: port}}
+	tcp := checks.TCP{Route: connect.Route{Port: port}}
 	return model.Check{
 		ID:       tcp.String(),
 		Probe:    tcp,
@@ -57,7 +59,7 @@ func tcpCheck(port uint16) model.Check {
 // farm returns the config "farm" with service 1, which is named "web". Its servers are "a" (number 1, weight 1) and
 // "b" (number 2, weight 3), and each has a farmCheck with the probe. Package tabletest turns these numbers into
 // addresses, and writes a destination as NUMBER=WEIGHT.
-func farm(probe checks.Check) config.Config {
+func farm(probe check.Check) config.Config {
 	web := model.Service{
 		Name: "web",
 		Spec: ipvs.Service{ServiceKey: ipvstest.VIP(1), Scheduler: "wrr"},
@@ -146,9 +148,9 @@ func upServers(v *model.ServiceView) (up []ipvs.Destination) {
 }
 
 // combineFunc makes a function a [model.Combiner].
-type combineFunc func(ctx context.Context, v *model.ServerView) checks.Result
+type combineFunc func(ctx context.Context, v *model.ServerView) check.Result
 
-func (f combineFunc) Combine(ctx context.Context, v *model.ServerView) checks.Result {
+func (f combineFunc) Combine(ctx context.Context, v *model.ServerView) check.Result {
 	return f(ctx, v)
 }
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
@@ -152,7 +152,7 @@ func (set *serviceSet) servers() (all server.List) {
 // reportPasses acts as if the first check of each server had just passed.
 func (l *loop) reportPasses(servers server.List) {
 	for _, srv := range servers {
-		l.monitors.Report(srv.Checks()[0], checks.Result{Outcome: checks.Pass}, time.Now())
+		l.monitors.Report(srv.Checks()[0], check.Result{Outcome: check.Pass}, time.Now())
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -197,7 +198,7 @@ func (s *scenario) parseCheck(settings map[string]string) model.Check {
 		"fully-up":   model.InitialFullyUp,
 		"fully-down": model.InitialFullyDown,
 	}
-	check := model.Check{
+	decl := model.Check{
 		ID:         settings["id"],
 		Probe:      s,
 		Shared:     settings["shared"] == "yes",
@@ -210,12 +211,12 @@ func (s *scenario) parseCheck(settings map[string]string) model.Check {
 		Initial:    initialStates[settings["initial"]],
 		Limits:     model.HealthLimits{Rise: s.number(settings["rise"]), Fall: s.number(settings["fall"])},
 	}
-	check.IsHealthPage = settings["web"] == "yes"
-	check.OnDemand = check.IsHealthPage
+	decl.IsHealthPage = settings["web"] == "yes"
+	decl.OnDemand = decl.IsHealthPage
 	if settings["degraded"] != "" {
-		check.Degraded = checks.Advice{Kind: checks.ScaleWeight, Value: s.number(settings["degraded"])}
+		decl.Degraded = check.Advice{Kind: check.ScaleWeight, Value: s.number(settings["degraded"])}
 	}
-	return check
+	return decl
 }
 
 func (s *scenario) parseMaxChange(args []string) plan.MaxChange {

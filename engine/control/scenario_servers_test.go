@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -58,7 +57,7 @@ func (s *scenario) setResult(args []string) error {
 }
 
 // Check implements [checks.Check].
-func (s *scenario) Check(ctx context.Context, t checks.Target) checks.Result {
+func (s *scenario) Check(ctx context.Context, t check.Target) check.Result {
 	// Checks that start together would end in a random order. A few nanoseconds make higher addresses respond first.
 	lastByte := t.Addr.Addr().As16()[15]
 	time.Sleep(time.Duration(math.MaxUint8 - lastByte))
@@ -85,43 +84,43 @@ func (s *scenario) Check(ctx context.Context, t checks.Target) checks.Result {
 }
 
 // simulateCheck produces a result that is written as for the command result.
-func simulateCheck(ctx context.Context, result string) checks.Result {
+func simulateCheck(ctx context.Context, result string) check.Result {
 	kind, argument, _ := strings.Cut(result, " ")
-	advise := func(kind checks.AdviceKind) checks.Result {
-		advice := checks.Advice{Kind: kind, Value: ipvstest.Number(argument)}
-		return checks.Result{Outcome: checks.Pass, Reason: result, Advice: advice}
+	advise := func(kind check.AdviceKind) check.Result {
+		advice := check.Advice{Kind: kind, Value: ipvstest.Number(argument)}
+		return check.Result{Outcome: check.Pass, Reason: result, Advice: advice}
 	}
 
 	switch kind {
 	case "fail":
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: argument}
+		return check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: argument}
 	case "wrong":
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: argument}
+		return check.Result{Outcome: check.Fail, Cause: check.Status, Reason: argument}
 	case "broken":
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, ServerError: true, Broken: true, Reason: "status 502"}
+		return check.Result{Outcome: check.Fail, Cause: check.Status, ServerError: true, Broken: true, Reason: "status 502"}
 	case "late":
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted, Reason: "late"}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout, Contact: check.Accepted, Reason: "late"}
 	case "standby":
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true, Reason: "a standby"}
+		return check.Result{Outcome: check.Fail, Cause: check.Verdict, Standby: true, Reason: "a standby"}
 	case "degraded":
-		return checks.Result{Outcome: checks.Degraded, Reason: argument}
+		return check.Result{Outcome: check.Degraded, Reason: argument}
 	case "unknown":
-		return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: argument}
+		return check.Result{Outcome: check.Unknown, Cause: check.Script, Reason: argument}
 	case "set":
-		return advise(checks.SetWeight)
+		return advise(check.SetWeight)
 	case "add":
-		return advise(checks.AddWeight)
+		return advise(check.AddWeight)
 	case "scale":
-		return advise(checks.ScaleWeight)
+		return advise(check.ScaleWeight)
 	case "silent":
-		return checks.Result{Outcome: checks.Pass, NoReply: true, Reason: "no reply, and none is needed"}
+		return check.Result{Outcome: check.Pass, NoReply: true, Reason: "no reply, and none is needed"}
 	case "hang":
 		<-ctx.Done()
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: context.Cause(ctx).Error()}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: context.Cause(ctx).Error()}
 	case "panic":
 		panic(argument)
 	}
-	return checks.Result{Outcome: checks.Pass, Reason: "status 200"}
+	return check.Result{Outcome: check.Pass, Reason: "status 200"}
 }
 
 // expectCheckRuns implements "runs SERVER MIN MAX", which counts the checks since its last use for that server.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -59,13 +59,13 @@ func (r *twoChecks) load() {
 }
 
 func (r *twoChecks) newCheck(id string) model.Check {
-	check := farmCheck(checks.Func(func(context.Context, checks.Target) checks.Result {
+	check := farmCheck(check.Func(func(context.Context, check.Target) check.Result {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if r.passing[id] {
-			return checks.Result{Outcome: checks.Pass}
+			return check.Result{Outcome: check.Pass}
 		}
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused}
+		return check.Result{Outcome: check.Fail, Cause: check.Refused}
 	}))
 	check.ID = id
 	check.Schedule = schedule.Every(time.Second)
@@ -90,7 +90,7 @@ func (r *twoChecks) setMode(mode combinerMode) {
 }
 
 // Combine implements [model.Combiner].
-func (r *twoChecks) Combine(ctx context.Context, v *model.ServerView) checks.Result {
+func (r *twoChecks) Combine(ctx context.Context, v *model.ServerView) check.Result {
 	r.mu.Lock()
 	r.calls++
 	mode := r.mode
@@ -98,19 +98,19 @@ func (r *twoChecks) Combine(ctx context.Context, v *model.ServerView) checks.Res
 
 	switch mode {
 	case combinerErrs:
-		return checks.Result{Cause: checks.Script, Reason: "policy.lua:7: oops"}
+		return check.Result{Cause: check.Script, Reason: "policy.lua:7: oops"}
 	case combinerPanics:
 		panic("index out of range")
 	case combinerHangs:
 		<-ctx.Done()
-		return checks.Result{Cause: checks.Script, Reason: context.Cause(ctx).Error()}
+		return check.Result{Cause: check.Script, Reason: context.Cause(ctx).Error()}
 	}
 	for _, c := range v.Checks {
 		if c.State == model.StateUp {
-			return checks.Result{Outcome: checks.Pass, Reason: c.ID + " is up"}
+			return check.Result{Outcome: check.Pass, Reason: c.ID + " is up"}
 		}
 	}
-	return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "neither"}
+	return check.Result{Outcome: check.Fail, Cause: check.Verdict, Reason: "neither"}
 }
 
 // expect lets both checks run, and then compares the server's state and a part of its reason.
@@ -185,12 +185,12 @@ func dailyFarm(services int, combiner model.Combiner) config.Config {
 }
 
 func TestACombinerDoesNotWaitForTheNextRunToSeeExistingResults(t *testing.T) {
-	agrees := combineFunc(func(context.Context, *model.ServerView) checks.Result {
-		return checks.Result{Outcome: checks.Pass}
+	agrees := combineFunc(func(context.Context, *model.ServerView) check.Result {
+		return check.Result{Outcome: check.Pass}
 	})
-	hangs := combineFunc(func(ctx context.Context, _ *model.ServerView) checks.Result {
+	hangs := combineFunc(func(ctx context.Context, _ *model.ServerView) check.Result {
 		<-ctx.Done()
-		return checks.Result{}
+		return check.Result{}
 	})
 	discovering := dailyFarm(2, agrees)
 	second := &discovering.Services[1]

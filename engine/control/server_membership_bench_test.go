@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 )
@@ -38,7 +38,7 @@ func BenchmarkLargeListChanges(b *testing.B) {
 		l.runCycle()
 		for _, srv := range s.roster.Listed() {
 			if !srv.Answered() {
-				l.monitors.Report(srv.Checks()[0], checks.Result{Outcome: checks.Pass}, time.Now())
+				l.monitors.Report(srv.Checks()[0], check.Result{Outcome: check.Pass}, time.Now())
 			}
 		}
 		l.runCycle()

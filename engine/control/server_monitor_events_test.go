@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -53,7 +53,7 @@ func TestAReloadKeepsTheMonitorAndScheduleOfAnUnchangedCheck(t *testing.T) {
 				// Simulate a run that passes, which takes the monitor out of the queue until its result arrives.
 				time.Sleep(time.Second)
 				l.queue.Remove(before)
-				l.monitors.Report(before, checks.Result{Outcome: checks.Pass, Reason: "first"}, time.Now())
+				l.monitors.Report(before, check.Result{Outcome: check.Pass, Reason: "first"}, time.Now())
 				dueBefore := l.queue.When(before)
 
 				l.activate(farmWith(tt.change))

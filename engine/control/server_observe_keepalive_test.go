@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/testkit/ipvstest"
@@ -80,7 +80,7 @@ type hostProbe struct {
 
 // Check implements [checks.Check]. Its luck depends only on the server and the time, so that two runs of a test give
 // their scheduled checks the same results.
-func (p hostProbe) Check(ctx context.Context, t checks.Target) checks.Result {
+func (p hostProbe) Check(ctx context.Context, t check.Target) check.Result {
 	var response hostResponse
 	if since := time.Since(p.begins); since >= 0 {
 		response = p.condition(t.Addr == ipvstest.RIP(1), since, chanceOf(t.Addr, since))

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/engine/status"
@@ -49,27 +49,27 @@ type passiveRig struct {
 
 // A checkResponse is how a server responds to a check. It passes unless it has a cause of failure.
 type checkResponse struct {
-	cause checks.Cause
+	cause check.Cause
 	delay time.Duration
 }
 
 var (
 	healthy = checkResponse{}
-	refuses = checkResponse{cause: checks.Refused}
+	refuses = checkResponse{cause: check.Refused}
 	silent  = checkResponse{delay: time.Hour}
 )
 
 // await returns the result of a check that gets this response, which takes a millisecond in addition to its delay.
-func (r checkResponse) await(ctx context.Context) checks.Result {
+func (r checkResponse) await(ctx context.Context) check.Result {
 	select {
 	case <-ctx.Done():
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "timeout"}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "timeout"}
 	case <-time.After(time.Millisecond + r.delay):
 	}
-	if r.cause != checks.NoCause {
-		return checks.Result{Outcome: checks.Fail, Cause: r.cause, Reason: "it failed"}
+	if r.cause != check.NoCause {
+		return check.Result{Outcome: check.Fail, Cause: r.cause, Reason: "it failed"}
 	}
-	return checks.Result{Outcome: checks.Pass}
+	return check.Result{Outcome: check.Pass}
 }
 
 // responses says how each server responds on one port. A server without an entry is healthy.
@@ -88,7 +88,7 @@ func (p rigProbe) Asks(server netip.AddrPort) netip.AddrPort {
 }
 
 // Check implements [checks.Check].
-func (p rigProbe) Check(ctx context.Context, t checks.Target) checks.Result {
+func (p rigProbe) Check(ctx context.Context, t check.Target) check.Result {
 	p.rig.mu.Lock()
 	response := p.responses[t.Addr.Addr()]
 	p.rig.runs++

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
@@ -147,7 +147,7 @@ func TestAFaultThatAllServersShareSuspendsNone(t *testing.T) {
 	for name, fault := range map[string]checkResponse{
 		"slow":          {delay: 400 * time.Millisecond},
 		"silent":        silent,
-		"shedding load": {cause: checks.Status},
+		"shedding load": {cause: check.Status},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withPassiveChecks(t, nil, func(r *passiveRig) {
@@ -301,7 +301,7 @@ func TestSuspensionsStayWithinTheLimitsOfTheService(t *testing.T) {
 		}
 	}
 	onePerMinute := plan.MaxChange{Servers: 1, Within: time.Minute}
-	ignoreRefusals := map[checks.Cause]int{checks.Refused: 0}
+	ignoreRefusals := map[check.Cause]int{check.Refused: 0}
 
 	// Servers 1, 2 and 3 fail one after the other.
 	tests := []struct {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -20,7 +20,7 @@ type graceWatch struct {
 	loop    *loop
 	service *service
 	check   model.Check
-	target  checks.Target
+	target  check.Target
 	timer   schedule.Func
 }
 

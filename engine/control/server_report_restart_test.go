@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -59,7 +60,7 @@ func (r *reportingServer) Save(key ipvs.ServiceKey, state *model.SavedService) {
 }
 
 // Combine implements [model.Combiner]. It repeats the report, unless the port is closed or the report is too old.
-func (r *reportingServer) Combine(_ context.Context, v *model.ServerView) checks.Result {
+func (r *reportingServer) Combine(_ context.Context, v *model.ServerView) check.Result {
 	port, report := v.Checks[0], v.Checks[1]
 	switch {
 	case port.State != model.StateUp:
@@ -67,9 +68,9 @@ func (r *reportingServer) Combine(_ context.Context, v *model.ServerView) checks
 	case report.State != model.StateUp:
 		return report.Last
 	case time.Since(report.At) > r.maxAge:
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "too old"}
+		return check.Result{Outcome: check.Fail, Cause: check.Verdict, Reason: "too old"}
 	}
-	return checks.Result{Outcome: checks.Pass, Reason: fmt.Sprintf("%v: %s", report.Last.Outcome, report.Last.Reason)}
+	return check.Result{Outcome: check.Pass, Reason: fmt.Sprintf("%v: %s", report.Last.Outcome, report.Last.Reason)}
 }
 
 func (r *reportingServer) start() {
@@ -77,11 +78,11 @@ func (r *reportingServer) start() {
 	r.engine.UseSaver(r)
 	r.stop = startEngine(r.t, r.engine)
 
-	config := farm(checks.Func(func(context.Context, checks.Target) checks.Result {
+	config := farm(check.Func(func(context.Context, check.Target) check.Result {
 		if r.isDead.Load() {
-			return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "refused"}
+			return check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "refused"}
 		}
-		return checks.Result{Outcome: checks.Pass}
+		return check.Result{Outcome: check.Pass}
 	}))
 	passive := farmCheck(checks.TTL{Limit: reportLifetime})
 	passive.ID = "ttl"

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
@@ -21,11 +21,11 @@ func TestALoopDoesNotChangeAServiceThatItHasHandedOver(t *testing.T) {
 	kernel := ipvs.NewMemory()
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		var server1Fails atomic.Bool
-		probe := checks.Func(func(_ context.Context, target checks.Target) checks.Result {
+		probe := check.Func(func(_ context.Context, target check.Target) check.Result {
 			if server1Fails.Load() && target.Addr == ipvstest.RIP(1) {
-				return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "gone"}
+				return check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "gone"}
 			}
-			return checks.Result{Outcome: checks.Pass}
+			return check.Result{Outcome: check.Pass}
 		})
 		config := farmWith(func(c *model.Check) {
 			c.Probe = probe

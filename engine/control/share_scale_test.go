@@ -17,7 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control"
 	"luavs/engine/ha/cluster"
@@ -62,13 +62,13 @@ func targetNumber(addr netip.AddrPort) int {
 }
 
 func (s *site) check(director int) model.Check {
-	probe := checks.Func(func(_ context.Context, t checks.Target) checks.Result {
+	probe := check.Func(func(_ context.Context, t check.Target) check.Result {
 		n := targetNumber(t.Addr)
 		s.checkedBy[n].Or(1 << director)
 		if int64(n) < s.dead.Load() {
-			return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
+			return check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "connection refused"}
 		}
-		return checks.Result{Outcome: checks.Pass}
+		return check.Result{Outcome: check.Pass}
 	})
 	return model.Check{
 		ID:       "tcp",

@@ -5,11 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 )
@@ -24,7 +25,7 @@ type event struct {
 	// view describes a removed or drained server, which may no longer belong to the service.
 	view     *model.ServerView
 	old, new model.State
-	result   checks.Result
+	result   check.Result
 	reason   string
 	changes  []string
 	drift    []plan.Difference
@@ -73,7 +74,7 @@ func (e event) why() string {
 			lines = append(lines, d.String())
 		}
 	}
-	return cmp.Or(e.reason, checks.OneLine(strings.Join(lines, "; ")), defaultReason(e.kind))
+	return cmp.Or(e.reason, textfmt.OneLine(strings.Join(lines, "; ")), defaultReason(e.kind))
 }
 
 // An eventLog passes the events of a policy to the event history, and queues them for the policy's handlers.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/control/request"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
@@ -34,10 +34,10 @@ func TestForwardingHasTheServersInRotationOrElseAll(t *testing.T) {
 
 // A force overrules a wrong answer, so only the traffic can show whether that server works.
 func TestAForcedServerCountsAsFailingOnlyIfItIsDead(t *testing.T) {
-	for cause, want := range map[checks.Cause]int{checks.Refused: 1, checks.Status: 0} {
+	for cause, want := range map[check.Cause]int{check.Refused: 1, check.Status: 0} {
 		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 			config := farm(passes)
-			config.Services[0].Servers[0].Checks[0].Probe = always(checks.Result{Outcome: checks.Fail, Cause: cause})
+			config.Services[0].Servers[0].Checks[0].Probe = always(check.Result{Outcome: check.Fail, Cause: cause})
 			mustLoad(t, e, config)
 			advance(time.Minute)
 			mustCommand(t, e, request.Command{Do: request.DoForce, Server: "a", For: "1h"})

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -74,7 +73,7 @@ func (l policyLoop) serviceProblems(s *service) problemSet {
 func (l *loop) recordIgnored(s *service, rejected []error) {
 	delete(l.ignored, s.key())
 	if err := errors.Join(rejected...); err != nil {
-		l.ignored[s.key()] = checks.OneLine(err.Error())
+		l.ignored[s.key()] = textfmt.OneLine(err.Error())
 		l.log.Error("added server no longer matches its virtual server; ignoring it",
 			"service", s.decl.Name, "err", err)
 	}

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/alert/tracker"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -93,7 +93,7 @@ func BenchmarkSurvey(b *testing.B) {
 	const services, serversOfEach = 1000, 5
 	cases := []struct {
 		name     string
-		probe    checks.Check
+		probe    check.Check
 		problems int
 	}{
 		{"healthy", passes, 0},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/connect"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/testkit/servertest"
@@ -25,7 +26,7 @@ func TestTCPChecksKeepRunningAcrossReloads(t *testing.T) {
 
 	for range 3 {
 		config := farmWith(func(c *model.Check) {
-			c.Probe = checks.TCP{Route: checks.Route{Addr: addr.Addr(), Port: addr.Port()}}
+			c.Probe = checks.TCP{Route: connect.Route{Addr: addr.Addr(), Port: addr.Port()}}
 			c.Schedule = schedule.Every(10 * time.Millisecond)
 		})
 		config.ProbesAtOnce = 1
@@ -64,7 +65,7 @@ func TestFrequentReloadsLetARunOfThePollerTimeOut(t *testing.T) {
 
 	servertest.Await(t, func() error {
 		mustLoad(t, e, farmWith(func(c *model.Check) {
-			c.Probe = checks.TCP{Route: checks.Route{Addr: addr.Addr(), Port: addr.Port()}, Expect: []byte("hello")}
+			c.Probe = checks.TCP{Route: connect.Route{Addr: addr.Addr(), Port: addr.Port()}, Expect: []byte("hello")}
 			c.Timeout = 1500 * time.Millisecond // This is more than the longest pause of Await.
 		}))
 		state := firstServiceStatus(t, e).Servers[0].State
@@ -82,7 +83,7 @@ func TestAReloadEndsThePolledRunOfARemovedCheck(t *testing.T) {
 	startEngine(t, e)
 	load := func(id, expect string) {
 		config := farmWith(func(c *model.Check) {
-			c.Probe = checks.TCP{Route: checks.Route{Addr: addr.Addr(), Port: addr.Port()}, Expect: []byte(expect)}
+			c.Probe = checks.TCP{Route: connect.Route{Addr: addr.Addr(), Port: addr.Port()}, Expect: []byte(expect)}
 			c.ID, c.Schedule, c.Timeout = id, schedule.Every(10*time.Millisecond), time.Hour
 		})
 		config.ProbesAtOnce = 1

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/vrrp"
@@ -31,33 +31,33 @@ const (
 // serviceIn returns the virtual server with a number, whose three machines are in a condition after ten seconds.
 func serviceIn(c checkTrend, number int) model.Service {
 	s := model.Service{Name: fmt.Sprint("site", number), Spec: ipvs.Service{ServiceKey: ipvstest.VIP(number), Scheduler: "wrr"}}
-	check := farmCheck(passes)
+	decl := farmCheck(passes)
 	switch c {
 	case allDead:
-		check.Probe = fails
+		decl.Probe = fails
 	case falling:
-		check.Probe = always(checks.Result{Outcome: checks.Fail, Cause: checks.Status})
-		check.Initial, check.Limits.Fall = model.InitialFullyUp, 100
+		decl.Probe = always(check.Result{Outcome: check.Fail, Cause: check.Status})
+		decl.Initial, decl.Limits.Fall = model.InitialFullyUp, 100
 	case goneSilent:
-		check.Probe = silentAfter(4 * time.Second)
+		decl.Probe = silentAfter(4 * time.Second)
 	}
 	for i := range 3 {
 		srv := model.Server{Name: fmt.Sprint("rs", i), Destination: ipvstest.Dest(fmt.Sprintf("%d=1", 10*number+i))}
 		if c != checkless {
-			srv.Checks = []model.Check{check}
+			srv.Checks = []model.Check{decl}
 		}
 		s.Servers = append(s.Servers, srv)
 	}
 	return s
 }
 
-func silentAfter(d time.Duration) checks.Check {
+func silentAfter(d time.Duration) check.Check {
 	began := time.Now()
-	return checks.Func(func(context.Context, checks.Target) checks.Result {
+	return check.Func(func(context.Context, check.Target) check.Result {
 		if time.Since(began) < d {
-			return checks.Result{Outcome: checks.Pass}
+			return check.Result{Outcome: check.Pass}
 		}
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout}
 	})
 }
 

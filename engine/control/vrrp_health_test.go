@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
@@ -30,7 +30,7 @@ func TestTheHealthOfADirectorFollowsItsChecks(t *testing.T) {
 		c.Services[0].FailOpen = model.FailOpenAll
 		return c
 	}
-	wrong := always(checks.Result{Outcome: checks.Fail, Cause: checks.Status})
+	wrong := always(check.Result{Outcome: check.Fail, Cause: check.Status})
 	tests := map[string]struct {
 		config config.Config
 		policy string
@@ -75,11 +75,11 @@ func expectComparison(t *testing.T, interval time.Duration) {
 	config := farmWith(func(c *model.Check) {
 		c.Schedule = schedule.Every(interval)
 		c.Limits.Fall = 1
-		c.Probe = checks.Func(func(context.Context, checks.Target) checks.Result {
+		c.Probe = check.Func(func(context.Context, check.Target) check.Result {
 			if runs.Add(1) == 1 {
-				return checks.Result{Outcome: checks.Pass}
+				return check.Result{Outcome: check.Pass}
 			}
-			return checks.Result{Outcome: checks.Fail, Cause: checks.Status}
+			return check.Result{Outcome: check.Fail, Cause: check.Status}
 		})
 	})
 	config.Services[0].FailOpen = model.FailOpenAll
@@ -100,11 +100,11 @@ func expectComparison(t *testing.T, interval time.Duration) {
 
 func TestADirectorVouchesOnlyForAServerThatPassesSteadily(t *testing.T) {
 	var hasRecovered atomic.Bool
-	config := farm(checks.Func(func(context.Context, checks.Target) checks.Result {
+	config := farm(check.Func(func(context.Context, check.Target) check.Result {
 		if hasRecovered.Load() {
-			return checks.Result{Outcome: checks.Pass}
+			return check.Result{Outcome: check.Pass}
 		}
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Status}
+		return check.Result{Outcome: check.Fail, Cause: check.Status}
 	}))
 	config.Services[0].FailOpen = model.FailOpenAll
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
@@ -132,7 +132,7 @@ func (s sourceWithoutServers) List(context.Context) (model.Listing, error) {
 }
 
 func TestADirectorNeedsEvidenceThatItCanServe(t *testing.T) {
-	cannotRun := always(checks.Result{Outcome: checks.Unknown, Reason: "no token"})
+	cannotRun := always(check.Result{Outcome: check.Unknown, Reason: "no token"})
 	unchecked := farm(cannotRun).Services[0]
 	down := farm(fails).Services[0]
 	withoutChecks := farms(2).Services[0]

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/problem"
@@ -100,11 +100,11 @@ func (r *pinRig) start() {
 }
 
 func (r *pinRig) config() config.Config {
-	config := farm(checks.Func(func(_ context.Context, target checks.Target) checks.Result {
+	config := farm(check.Func(func(_ context.Context, target check.Target) check.Result {
 		if r.failing.Load() == target.Addr {
-			return checks.Result{Outcome: checks.Fail, Cause: checks.Refused}
+			return check.Result{Outcome: check.Fail, Cause: check.Refused}
 		}
-		return checks.Result{Outcome: checks.Pass}
+		return check.Result{Outcome: check.Pass}
 	}))
 	web := &config.Services[0]
 	web.Spec = r.web

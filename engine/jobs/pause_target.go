@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/internal/textfmt"
@@ -88,7 +87,7 @@ func known(all []PauseTarget, name string) ([]PauseTarget, error) {
 	found := NamedTargets(all, name)
 	if len(found) == 0 {
 		titles := textfmt.ShortList(describe(all, PauseTarget.title), maxListed, ", ")
-		return nil, fmt.Errorf("unknown name %q; known: %s", checks.OneLine(name), titles)
+		return nil, fmt.Errorf("unknown name %q; known: %s", textfmt.OneLine(name), titles)
 	}
 	return found, nil
 }

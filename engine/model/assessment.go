@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/ipvs/plan"
 )
 
@@ -98,9 +98,9 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	a.Failed = srv.WhyDown == CheckFailed && !plan.HasAddr(v.Standby, addr)
 	a.Primary = srv.Role() == RolePrimary || plan.HasAddr(v.Primaries, addr)
 
-	hasBrokenCheck := srv.hasOutcome(checks.Unknown)
+	hasBrokenCheck := srv.hasOutcome(check.Unknown)
 	a.Unchecked = len(srv.Checks) == 0 || hasBrokenCheck
-	a.Degraded = srv.Health == StateUp && srv.hasOutcome(checks.Degraded)
+	a.Degraded = srv.Health == StateUp && srv.hasOutcome(check.Degraded)
 	a.Starting = srv.awaitsResults(a.Standby) && !a.KeptOut && !hasBrokenCheck
 
 	a.Suspect = plan.HasAddr(v.Suspects, addr)
@@ -167,7 +167,7 @@ func (v *ServerView) awaitsResults(isStandby bool) bool {
 }
 
 // hasOutcome reports whether the last run of any of the server's checks, or of its [Combiner], ended with outcome.
-func (v *ServerView) hasOutcome(outcome checks.Outcome) bool {
+func (v *ServerView) hasOutcome(outcome check.Outcome) bool {
 	if v.Combined != nil && v.Combined.Outcome == outcome {
 		return true
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 )
@@ -43,7 +43,7 @@ func healthyService() (*ServiceView, *ServerView) {
 	dest := ipvs.Destination{Addr: web1, Weight: 1}
 	srv := &ServerView{
 		Destination: dest, Configured: 1, State: StateUp, Health: StateUp,
-		Checks: []CheckView{{At: noon, Last: checks.Result{Outcome: checks.Pass}}},
+		Checks: []CheckView{{At: noon, Last: check.Result{Outcome: check.Pass}}},
 	}
 	return &ServiceView{Spec: shop, Settled: true, Servers: []*ServerView{srv}, Members: []ipvs.Destination{dest}}, srv
 }
@@ -67,9 +67,9 @@ var circumstances = map[string]func(*ServiceView, *ServerView){
 	"orphaned":       func(_ *ServiceView, s *ServerView) { s.WhyDown = NoPrimary },
 	"unconfirmed":    func(_ *ServiceView, s *ServerView) { s.Unconfirmed = true },
 	"resumed":        func(_ *ServiceView, s *ServerView) { s.State = StateUnknown },
-	"slow":           func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Degraded },
-	"error":          func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Unknown },
-	"combined-error": func(_ *ServiceView, s *ServerView) { s.Combined = &checks.Result{} },
+	"slow":           func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = check.Degraded },
+	"error":          func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = check.Unknown },
+	"combined-error": func(_ *ServiceView, s *ServerView) { s.Combined = &check.Result{} },
 	"no-checks":      func(_ *ServiceView, s *ServerView) { s.Checks = nil },
 	"new": func(_ *ServiceView, s *ServerView) {
 		s.State, s.Health = StateUnknown, StateUnknown

@@ -3,7 +3,7 @@ package model
 import (
 	"context"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // A CheckGroup combines the states of a server's checks into one: the server is up if enough of the parts are up.
@@ -27,7 +27,7 @@ type CheckGroupItem struct {
 type Combiner interface {
 	// Combine returns a pass if the server is up, a failure if it is down, or an unknown result to leave its state
 	// unchanged. Once every check has a result, it is called after each new one, but never concurrently for one server.
-	Combine(ctx context.Context, v *ServerView) checks.Result
+	Combine(ctx context.Context, v *ServerView) check.Result
 }
 
 // noCheck takes the place of the index of a check where no single check is responsible for a state.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -62,7 +62,7 @@ type Added struct {
 // Named returns m with its name reduced to one printable line. Names from registries and name servers may contain
 // anything, and would otherwise break the tables that show them.
 func (m DynamicServer) Named() DynamicServer {
-	m.Name = checks.OneLine(m.Name)
+	m.Name = textfmt.OneLine(m.Name)
 	return m
 }
 

@@ -4,19 +4,19 @@ import (
 	"context"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/pausable"
 )
 
 // An Evaluator is the code of a policy that decides on the response to a built-in check.
 type Evaluator interface {
 	// Evaluate returns the final result of a run that has passed with a [checks.Result.Response]. It may block.
-	Evaluate(ctx context.Context, t checks.Target, passed checks.Result) checks.Result
+	Evaluate(ctx context.Context, t check.Target, passed check.Result) check.Result
 }
 
 // Evaluate has the Evaluator finish a run within the rest of the check's timeout. The result has the durations of the
 // whole run, and no response. A caller that watches the run can supply its [pausable.Clock] in ctx.
-func (c *Check) Evaluate(ctx context.Context, t checks.Target, passed checks.Result) checks.Result {
+func (c *Check) Evaluate(ctx context.Context, t check.Target, passed check.Result) check.Result {
 	clock := pausable.Of(ctx)
 	if clock == nil {
 		clock = new(pausable.Clock)
@@ -29,13 +29,13 @@ func (c *Check) Evaluate(ctx context.Context, t checks.Target, passed checks.Res
 	cause := timeoutError{result: "answer", limit: c.Timeout}
 
 	started := time.Now()
-	var result checks.Result
+	var result check.Result
 	err := guard(ctx, rest, "check", cause, func(ctx context.Context) error {
 		result = c.Evaluator.Evaluate(ctx, t, passed)
 		return nil
 	})
 	if err != nil {
-		result = checks.Result{Cause: checks.Local, Reason: err.Error()}
+		result = check.Result{Cause: check.Local, Reason: err.Error()}
 	}
 	waited := clock.Waited()
 	result.Waited = passed.Waited + waited

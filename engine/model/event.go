@@ -3,7 +3,7 @@ package model
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model/problem"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
@@ -95,7 +95,7 @@ type Event struct {
 	// result that caused the change.
 	Old    State
 	New    State
-	Result checks.Result
+	Result check.Result
 
 	// Reason explains the event to a person. It is never empty.
 	Reason string

@@ -3,7 +3,7 @@ package model
 import (
 	"maps"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // HealthLimits say how many results in a row change a verdict.
@@ -13,16 +13,16 @@ type HealthLimits struct {
 
 	// Causes sets other numbers of failures for some causes. 0 means that such a failure says
 	// nothing about the server, like an unknown result.
-	Causes map[checks.Cause]int
+	Causes map[check.Cause]int
 }
 
 // supports returns the verdict that a result supports, and how many of its kind change a verdict;
 // StateUnknown if it supports none.
-func (l HealthLimits) supports(o checks.Outcome, c checks.Cause) (State, int) {
+func (l HealthLimits) supports(o check.Outcome, c check.Cause) (State, int) {
 	switch o {
-	case checks.Pass, checks.Degraded:
+	case check.Pass, check.Degraded:
 		return StateUp, l.Rise
-	case checks.Fail:
+	case check.Fail:
 		need, named := l.Causes[c]
 		if !named {
 			need = l.Fall
@@ -78,7 +78,7 @@ func StartHealth(i Initial) Health {
 // resets the count: the rules of HAProxy's counter. Failures of several causes add up: with
 // three needed of one and five of another, each counts a third or a fifth. An unknown result
 // changes nothing.
-func (h Health) Observe(o checks.Outcome, c checks.Cause, l HealthLimits) Health {
+func (h Health) Observe(o check.Outcome, c check.Cause, l HealthLimits) Health {
 	verdict, need := l.supports(o, c)
 	switch {
 	case verdict == StateUnknown:

@@ -4,23 +4,23 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // outcomeOf reads a result: '+' pass, 'd' degraded, '-' fail (connection refused), 't' fail (timeout),
 // '?' unknown.
-func outcomeOf(c rune) (checks.Outcome, checks.Cause) {
+func outcomeOf(c rune) (check.Outcome, check.Cause) {
 	switch c {
 	case '+':
-		return checks.Pass, checks.NoCause
+		return check.Pass, check.NoCause
 	case 'd':
-		return checks.Degraded, checks.NoCause
+		return check.Degraded, check.NoCause
 	case '-':
-		return checks.Fail, checks.Refused
+		return check.Fail, check.Refused
 	case 't':
-		return checks.Fail, checks.Timeout
+		return check.Fail, check.Timeout
 	}
-	return checks.Unknown, checks.Script
+	return check.Unknown, check.Script
 }
 
 // observe returns the state after each of some results: 'U', 'D' or '?'.
@@ -36,7 +36,7 @@ func observe(h Health, l HealthLimits, results string) string {
 
 func TestHealthObserve(t *testing.T) {
 	timeouts := func(n int) HealthLimits {
-		return HealthLimits{Rise: 2, Fall: 3, Causes: map[checks.Cause]int{checks.Timeout: n}}
+		return HealthLimits{Rise: 2, Fall: 3, Causes: map[check.Cause]int{check.Timeout: n}}
 	}
 	for _, tt := range []struct {
 		name    string
@@ -84,7 +84,7 @@ func TestEachLimitIsExact(t *testing.T) {
 	for n := 1; n <= 1000; n++ {
 		h := StartHealth(InitialFullyUp)
 		for i := 1; i <= n; i++ {
-			h = h.Observe(checks.Fail, checks.Refused, HealthLimits{Rise: 1, Fall: n})
+			h = h.Observe(check.Fail, check.Refused, HealthLimits{Rise: 1, Fall: n})
 			if (h.State == StateDown) != (i == n) {
 				t.Fatalf("fall = %d: %v after %d fails", n, h.State, i)
 			}
@@ -148,13 +148,13 @@ func TestHealthIsTheCounterOfHAProxy(t *testing.T) {
 		h, said := StartHealth(initial), ""
 		for range 40 {
 			pass := random.IntN(2) == 0
-			o, letter := checks.Fail, "-"
+			o, letter := check.Fail, "-"
 			if pass {
-				o, letter = checks.Pass, "+"
+				o, letter = check.Pass, "+"
 			}
 			said += letter
 			c.observe(pass)
-			h = h.Observe(o, checks.NoCause, l)
+			h = h.Observe(o, check.NoCause, l)
 			if c.up() != (h.State == StateUp) || c.interval() != intervalOf(h) {
 				t.Fatalf("rise %d fall %d initial %d after %s: %v and %s, HAProxy has h = %d",
 					l.Rise, l.Fall, initial, said, h.State, intervalOf(h), c.h)
@@ -207,7 +207,7 @@ func TestNewLimitsKeepTheProgressOfAnInitialState(t *testing.T) {
 }
 
 func TestProgressStaysIncompleteUntilAResultChangesTheState(t *testing.T) {
-	h := StartHealth(InitialFullyUp).Observe(checks.Fail, checks.Refused, HealthLimits{Rise: 1, Fall: 2})
+	h := StartHealth(InitialFullyUp).Observe(check.Fail, check.Refused, HealthLimits{Rise: 1, Fall: 2})
 
 	h = h.WithLimits(HealthLimits{Rise: 1, Fall: 1})
 
@@ -217,7 +217,7 @@ func TestProgressStaysIncompleteUntilAResultChangesTheState(t *testing.T) {
 }
 
 func TestLimitsAreEqualOnlyIfAllTheirNumbersAre(t *testing.T) {
-	timeouts := func(n int) map[checks.Cause]int { return map[checks.Cause]int{checks.Timeout: n} }
+	timeouts := func(n int) map[check.Cause]int { return map[check.Cause]int{check.Timeout: n} }
 	limits := HealthLimits{Rise: 2, Fall: 3, Causes: timeouts(5)}
 	for _, tt := range []struct {
 		other HealthLimits

@@ -3,7 +3,7 @@ package model
 import (
 	"math"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // WeightSum computes the effective weight of a server. The advice of its checks counts in this
@@ -23,15 +23,15 @@ func NewWeightSum(configured int) WeightSum {
 }
 
 // Add adds the advice of one check.
-func (w *WeightSum) Add(a checks.Advice) {
+func (w *WeightSum) Add(a check.Advice) {
 	switch a.Kind {
-	case checks.SetWeight:
+	case check.SetWeight:
 		if w.set < 0 || a.Value < w.set {
 			w.set = a.Value
 		}
-	case checks.AddWeight:
+	case check.AddWeight:
 		w.added += a.Value
-	case checks.ScaleWeight:
+	case check.ScaleWeight:
 		w.Scale *= float64(a.Value) / 100
 	}
 }

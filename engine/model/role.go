@@ -3,7 +3,6 @@ package model
 import (
 	"slices"
 
-	"luavs/checks"
 	"luavs/checks/check"
 )
 
@@ -43,7 +42,7 @@ func (v *ServerView) ClaimsPrimary() bool {
 }
 
 func (c CheckView) hasPassed() bool {
-	return c.Last.Outcome == checks.Pass || c.Last.Outcome == checks.Degraded
+	return c.Last.Outcome == check.Pass || c.Last.Outcome == check.Degraded
 }
 
 // foundRole returns the role that the server has last named. A failure that has not taken the check down leaves it

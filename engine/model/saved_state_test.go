@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // decodeSaved decodes a saved state in which the JSON object of every part is given by parts, or else is empty.
@@ -149,13 +149,13 @@ func TestSavedServersAreFoundByAddress(t *testing.T) {
 }
 
 func TestTheOutcomeOfASavedCheckFollowsFromItsState(t *testing.T) {
-	for state, outcome := range map[State]checks.Outcome{
-		StateUp:      checks.Pass,
-		StateDown:    checks.Fail,
-		StateUnknown: checks.Unknown,
+	for state, outcome := range map[State]check.Outcome{
+		StateUp:      check.Pass,
+		StateDown:    check.Fail,
+		StateUnknown: check.Unknown,
 	} {
 		saved := SavedCheck{State: state, Reason: "why", Standby: true, Memory: "memo"}
-		want := checks.Result{Outcome: outcome, Reason: "why", Standby: true, Memory: "memo"}
+		want := check.Result{Outcome: outcome, Reason: "why", Standby: true, Memory: "memo"}
 		expect(t, state.String(), saved.Result(), want)
 	}
 }

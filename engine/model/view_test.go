@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/ipvs"
 )
 
@@ -36,7 +36,7 @@ func TestAServerWhoseRemovalIsPostponedStillServes(t *testing.T) {
 
 // checkAfter returns a check whose runs had the given outcomes, in the notation of [Outcomes.String].
 func checkAfter(runs string) CheckView {
-	outcomes := map[rune]checks.Outcome{'.': checks.Pass, 'x': checks.Fail, '~': checks.Degraded, '?': checks.Unknown}
+	outcomes := map[rune]check.Outcome{'.': check.Pass, 'x': check.Fail, '~': check.Degraded, '?': check.Unknown}
 	var c CheckView
 	for _, symbol := range runs {
 		c.Last.Outcome = outcomes[symbol]

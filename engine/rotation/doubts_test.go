@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -20,7 +20,7 @@ func withDoubted(c scene, role model.Role, doubts ...model.Doubt) Service {
 	for _, doubt := range doubts {
 		decl := &model.Server{Name: string(doubt), Destination: ipvstest.Dest(fmt.Sprint(len(s.Servers)+1, "=1"))}
 		decl.Checks = []model.Check{{Role: role, Limits: model.HealthLimits{Rise: 1, Fall: 1}}}
-		passed := monitor.FromResult(&decl.Checks[0], checks.Result{Outcome: checks.Pass}, s.Now)
+		passed := monitor.FromResult(&decl.Checks[0], check.Result{Outcome: check.Pass}, s.Now)
 		srv := server.New(s.Decl, server.Declaration{Server: decl, Failing: true, Doubt: doubt})
 		srv.UseResults(context.Background(), []*monitor.Monitor{passed})
 		srv.Update(model.AdminState{}, s.Now)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -89,14 +89,14 @@ func (c scene) service() Service {
 func newServer(service *model.Service, word string) *server.Server {
 	number, trait, _ := strings.Cut(word, ":")
 	decl := &model.Server{Name: number, Destination: ipvstest.Dest(number + "=1")}
-	result := checks.Result{Outcome: checks.Pass}
+	result := check.Result{Outcome: check.Pass}
 	switch trait {
 	case "backup":
 		decl.Tags, _ = model.NewTags(map[string]any{model.TierTag: 1})
 	case "down":
-		result.Outcome = checks.Fail
+		result.Outcome = check.Fail
 	case "new":
-		result.Outcome = checks.Unknown
+		result.Outcome = check.Unknown
 	}
 
 	check := &model.Check{Limits: model.HealthLimits{Rise: 1, Fall: 1}}

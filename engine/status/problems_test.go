@@ -3,7 +3,6 @@ package status
 import (
 	"testing"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -13,7 +12,7 @@ import (
 type problemNames = []problem.Name
 
 // checkedServer returns a server with one check for each result.
-func checkedServer(state model.State, results ...checks.Result) model.ServerView {
+func checkedServer(state model.State, results ...check.Result) model.ServerView {
 	srv := model.ServerView{State: state}
 	for _, result := range results {
 		c := model.CheckView{State: state, Last: result}
@@ -25,12 +24,12 @@ func checkedServer(state model.State, results ...checks.Result) model.ServerView
 
 func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 	type is = model.Assessment
-	slow := checks.Result{Outcome: checks.Degraded}
-	expiring := checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Reason: "expires soon"}
-	busy := checks.Result{Outcome: checks.Fail, Busy: true}
-	broken := checks.Result{Outcome: checks.Unknown}
-	absentAgent := checks.Result{Outcome: checks.Pass, NoReply: true}
-	lateAgent := checks.Result{Outcome: checks.Pass, NoReply: true, Contact: check.Accepted}
+	slow := check.Result{Outcome: check.Degraded}
+	expiring := check.Result{Outcome: check.Degraded, Cause: check.TLS, Reason: "expires soon"}
+	busy := check.Result{Outcome: check.Fail, Busy: true}
+	broken := check.Result{Outcome: check.Unknown}
+	absentAgent := check.Result{Outcome: check.Pass, NoReply: true}
+	lateAgent := check.Result{Outcome: check.Pass, NoReply: true, Contact: check.Accepted}
 	doubted := func(state model.State, doubt model.Doubt) model.ServerView {
 		return model.ServerView{State: state, Doubt: doubt}
 	}
@@ -40,7 +39,7 @@ func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 		assessment is
 		want       problemNames
 	}{
-		{"healthy", checkedServer(up, checks.Result{Outcome: checks.Pass}), is{Serving: true}, nil},
+		{"healthy", checkedServer(up, check.Result{Outcome: check.Pass}), is{Serving: true}, nil},
 		{"broken", checkedServer(up, broken), is{}, problemNames{problem.CheckBroken}},
 		{"broken and drained", checkedServer(draining, broken), is{KeptOut: true}, nil},
 		{"an absent agent", checkedServer(up, absentAgent), is{}, nil},
@@ -72,7 +71,7 @@ func TestWhichProblemsTheChecksOfAServerReport(t *testing.T) {
 }
 
 func TestAProblemThatTheChecksCannotSeeIsUndecided(t *testing.T) {
-	failed := checks.Result{Outcome: checks.Fail}
+	failed := check.Result{Outcome: check.Fail}
 	impairments := problemNames{problem.ServerDegraded, problem.CertificateExpiring}
 	all := append(problemNames{problem.ServerDown}, impairments...)
 	tests := []struct {
@@ -81,7 +80,7 @@ func TestAProblemThatTheChecksCannotSeeIsUndecided(t *testing.T) {
 		assessment model.Assessment
 		want       problemNames
 	}{
-		{"healthy", checkedServer(up, checks.Result{Outcome: checks.Pass}), model.Assessment{}, nil},
+		{"healthy", checkedServer(up, check.Result{Outcome: check.Pass}), model.Assessment{}, nil},
 		{"a standby", checkedServer(down, failed), model.Assessment{Standby: true}, nil},
 		{"failed", checkedServer(down, failed), model.Assessment{Failed: true}, impairments},
 		{"beginning to fail", checkedServer(up, failed), model.Assessment{}, impairments},

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 )
@@ -195,7 +195,7 @@ func checkStatus(c model.CheckView) CheckStatus {
 		Last:     c.Recent.String(),
 		Next:     c.Next,
 		Retrying: c.Retrying,
-		Falling:  c.State == model.StateUp && c.Streak > 0 && c.Last.Outcome == checks.Fail,
+		Falling:  c.State == model.StateUp && c.Streak > 0 && c.Last.Outcome == check.Fail,
 	}
 	if c.Votes != nil {
 		s.Votes = c.Votes.Opinions()

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -37,10 +37,10 @@ func TestHistoryHasTenMinutes(t *testing.T) {
 }
 
 func TestACheckHasItsLast30Outcomes(t *testing.T) {
-	recent := model.Outcomes(0).With(checks.Unknown).With(checks.Degraded).With(checks.Fail)
+	recent := model.Outcomes(0).With(check.Unknown).With(check.Degraded).With(check.Fail)
 	first := recent.String()
 	for range 29 {
-		recent = recent.With(checks.Pass)
+		recent = recent.With(check.Pass)
 	}
 	if first != "?~x" || recent.String() != "x"+strings.Repeat(".", 29) {
 		t.Errorf("%s, then %v", first, recent)

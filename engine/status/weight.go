@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/reason"
@@ -86,12 +86,12 @@ func adjustments(v *model.ServiceView, srv *model.ServerView, override *WeightOv
 		return all
 	}
 
-	addAdvice := func(advice checks.Advice, from string, last checks.Result) {
-		if advice.Kind == checks.NoAdvice || srv.Destination.Weight == srv.Configured {
+	addAdvice := func(advice check.Advice, from string, last check.Result) {
+		if advice.Kind == check.NoAdvice || srv.Destination.Weight == srv.Configured {
 			return
 		}
 		a := adjustment{Reason: reason.CheckWeight.With(fmt.Sprintf("%v from %s", advice, from))}
-		if last.Outcome == checks.Pass {
+		if last.Outcome == check.Pass {
 			a.result = last.Reason
 		}
 		all = append(all, a)

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 )
@@ -25,7 +25,7 @@ func TestTheReasonOfAWeightNamesItsCommand(t *testing.T) {
 }
 
 func TestTheReasonOfAWeightNamesOnlyWhatChangesIt(t *testing.T) {
-	advice := checks.Advice{Kind: checks.SetWeight, Value: 5}
+	advice := check.Advice{Kind: check.SetWeight, Value: 5}
 	tests := []struct {
 		state             model.State
 		advised, returned int

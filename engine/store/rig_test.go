@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
@@ -136,9 +136,9 @@ func serviceOf(policy string) *model.SavedService {
 		State:  model.StateDown,
 		Streak: 1,
 		Lean:   1 << 29,
-		Advice: checks.Advice{Kind: checks.ScaleWeight, Value: 50},
+		Advice: check.Advice{Kind: check.ScaleWeight, Value: 50},
 		Reason: "connection refused",
-		Cause:  checks.Refused,
+		Cause:  check.Refused,
 		Memory: "m",
 		At:     at,
 	}

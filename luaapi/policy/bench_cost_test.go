@@ -10,7 +10,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
 	"luavs/luaapi/lua/vm"
@@ -93,9 +93,9 @@ func BenchmarkField(b *testing.B) {
 	const readings = 100
 	for _, field := range []string{"addr", "port", "name", "tags"} {
 		b.Run(field, func(b *testing.B) {
-			check := benched(b, `check.lua { function(rs) local x for i = 1, `+fmt.Sprint(readings)+` do x = rs.`+field+` end return true end }`)
+			decl := benched(b, `check.lua { function(rs) local x for i = 1, `+fmt.Sprint(readings)+` do x = rs.`+field+` end return true end }`)
 			for b.Loop() {
-				if r := check.Probe.Check(b.Context(), checks.Target{}); r.Outcome != checks.Pass {
+				if r := decl.Probe.Check(b.Context(), check.Target{}); r.Outcome != check.Pass {
 					b.Fatal(r.Reason)
 				}
 			}
@@ -128,7 +128,7 @@ func TestTenThousandChecksAtOnce(t *testing.T) {
 	parked.Add(many)
 	for range many {
 		done.Go(func() {
-			if r := probe.Check(t.Context(), checks.Target{}); r.Outcome != checks.Pass {
+			if r := probe.Check(t.Context(), check.Target{}); r.Outcome != check.Pass {
 				t.Errorf("%v: %s", r.Outcome, r.Reason)
 			}
 		})

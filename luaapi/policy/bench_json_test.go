@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/internal/testkit/servertest"
 	"luavs/luaapi/policy"
@@ -39,15 +39,15 @@ func BenchmarkJSONCheck(b *testing.B) {
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, row.page) }))
 			defer server.Close()
 			const format = `check.lua { timeout = "4s", function() return try(http.get(%q%s)):json().status == "ok" end }`
-			check := benched(b, fmt.Sprintf(format, server.URL, row.options))
+			decl := benched(b, fmt.Sprintf(format, server.URL, row.options))
 
 			b.ReportAllocs()
 			b.ResetTimer()
 			began := processTime(b)
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					result := monitor.RunCheck(b.Context(), &check, checks.Target{})
-					if result.Outcome != checks.Pass {
+					result := monitor.RunCheck(b.Context(), &decl, check.Target{})
+					if result.Outcome != check.Pass {
 						b.Error(result.Reason)
 					}
 				}

@@ -14,7 +14,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/policytest"
 	"luavs/luaapi/lua/vm"
@@ -23,22 +23,22 @@ import (
 
 // waiting is a probe that does nothing but wait as long as another goroutine
 // needs to answer, as every probe that asks a server does.
-func waiting(ctx context.Context) checks.Result {
+func waiting(ctx context.Context) check.Result {
 	answered := make(chan struct{})
 	go close(answered)
 	select {
 	case <-answered:
-		return checks.Result{Outcome: checks.Pass}
+		return check.Result{Outcome: check.Pass}
 	case <-ctx.Done():
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout}
 	}
 }
 
 // benched loads a policy with one check of a server; its code can call
 // probe(), which is waiting.
-func benched(b *testing.B, check string) model.Check {
+func benched(b *testing.B, decl string) model.Check {
 	b.Helper()
-	src := fmt.Sprintf("virtual_server '10.0.0.1:80' { check = %s, real_server '192.168.0.1:80' }", check)
+	src := fmt.Sprintf("virtual_server '10.0.0.1:80' { check = %s, real_server '192.168.0.1:80' }", decl)
 	options := policy.Options{Log: policytest.DiscardLog}
 	p, err := policy.Load(b.Context(), "policy.lua", []byte("probe = false "+src), options)
 	if err != nil {
@@ -47,9 +47,9 @@ func benched(b *testing.B, check string) model.Check {
 	b.Cleanup(func() { p.Close(context.Background()) })
 	L := policytest.Env(p).VM.State()
 	L.G.Global.RawSetString("probe", L.NewFunction(func(L *lua.LState) int {
-		var r checks.Result
+		var r check.Result
 		vm.Wait(L, func(ctx context.Context) { r = waiting(ctx) })
-		L.Push(lua.LBool(r.Outcome == checks.Pass))
+		L.Push(lua.LBool(r.Outcome == check.Pass))
 		return 1
 	}))
 	return p.Config().Services[0].Servers[0].Checks[0]
@@ -57,8 +57,8 @@ func benched(b *testing.B, check string) model.Check {
 
 // runs runs a probe again and again, each time with a timeout as the engine
 // does, and reports the CPU time that a run takes in all goroutines.
-func runs(b *testing.B, probe checks.Check) {
-	target := checks.Target{Addr: netip.MustParseAddrPort("192.168.0.1:80"), Service: "tcp 10.0.0.1:80"}
+func runs(b *testing.B, probe check.Check) {
+	target := check.Target{Addr: netip.MustParseAddrPort("192.168.0.1:80"), Service: "tcp 10.0.0.1:80"}
 	timeout := fmt.Errorf("no answer in time")
 	b.ReportAllocs()
 	began := processTime(b)
@@ -66,7 +66,7 @@ func runs(b *testing.B, probe checks.Check) {
 		ctx, cancel := context.WithTimeoutCause(b.Context(), time.Second, timeout)
 		r := probe.Check(ctx, target)
 		cancel()
-		if r.Outcome != checks.Pass {
+		if r.Outcome != check.Pass {
 			b.Fatalf("%v: %s", r.Outcome, r.Reason)
 		}
 	}
@@ -76,7 +76,7 @@ func runs(b *testing.B, probe checks.Check) {
 // BenchmarkProbe is what a run costs without Lua; the difference to the others
 // is what Lua costs.
 func BenchmarkProbe(b *testing.B) {
-	runs(b, checks.Func(func(ctx context.Context, _ checks.Target) checks.Result { return waiting(ctx) }))
+	runs(b, check.Func(func(ctx context.Context, _ check.Target) check.Result { return waiting(ctx) }))
 }
 
 func BenchmarkCheckLua(b *testing.B) {

@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 	"luavs/engine/model"
 	"luavs/engine/store/identity"
 	"luavs/internal/undo"
@@ -100,7 +100,7 @@ func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 
 // isHealthPage returns the value of [model.Check.IsHealthPage] for a server.
 func isHealthPage(check *model.Check, rs *realServer) bool {
-	_, isHTTP := check.Probe.(*checks.HTTPCheck)
+	_, isHTTP := check.Probe.(*httpcheck.HTTPCheck)
 	return isHTTP && check.Rules == "" && check.Target(rs.dest.Addr) == rs.dest.Addr
 }
 

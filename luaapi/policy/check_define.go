@@ -10,6 +10,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/checks/credential"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/misuse"
@@ -41,8 +43,8 @@ type definedKind struct {
 type definedCheck struct {
 	kind    string
 	builtIn bool
-	route   checks.Route
-	proxy   checks.ProxyProtocol
+	route   connect.Route
+	proxy   connect.ProxyProtocol
 
 	// settings holds the values that the policy has given, and the defaults for the others.
 	settings *lua.LTable
@@ -302,14 +304,14 @@ func (d *definedCheck) settingsTable(L *lua.LState) *lua.LTable {
 
 // setTarget sets two fields in the table that the probe receives. The field addr is the address to connect to, and
 // route holds the options for tcp.connect or udp.connect.
-func (d *definedCheck) setTarget(L *lua.LState, options *lua.LTable, t checks.Target) {
+func (d *definedCheck) setTarget(L *lua.LState, options *lua.LTable, t check.Target) {
 	addr, route := d.route.Way(t)
 	options.RawSetString("addr", lua.LString(addr.String()))
 	options.RawSetString("route", connectOptions(L, route, d.proxy))
 }
 
 // connectOptions returns the table of options for tcp.connect and udp.connect, or nil if no option is needed.
-func connectOptions(L *lua.LState, route checks.Route, proxy checks.ProxyProtocol) lua.LValue {
+func connectOptions(L *lua.LState, route connect.Route, proxy connect.ProxyProtocol) lua.LValue {
 	choosesWay := route.Source.IsValid() || route.Interface != "" || route.Mark != 0
 	needsOptions := choosesWay || route.ConnectTimeout > 0 || proxy != ""
 	if !needsOptions {

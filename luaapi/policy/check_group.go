@@ -6,7 +6,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/luaapi/bind/args"
 )
@@ -214,7 +214,7 @@ type scriptCombiner struct {
 }
 
 // Combine implements [model.Combiner].
-func (c *scriptCombiner) Combine(ctx context.Context, v *model.ServerView) checks.Result {
+func (c *scriptCombiner) Combine(ctx context.Context, v *model.ServerView) check.Result {
 	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
 		c.rs.updateName(v.Name)
 		return []lua.LValue{checkList(L, v), rs}

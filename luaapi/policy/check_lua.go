@@ -8,10 +8,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/store/identity"
 	"luavs/internal/clock/pausable"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/callback"
 	"luavs/luaapi/bind/host"
@@ -69,14 +70,14 @@ type scriptCheck struct {
 }
 
 // IsScript reports whether a probe runs Lua code, whether that is built in or written by the user.
-func IsScript(probe checks.Check) bool {
+func IsScript(probe check.Check) bool {
 	_, ok := probe.(*scriptCheck)
 	return ok
 }
 
 // OwnScript describes a probe that runs Lua code written by the user, as in "check.lua at web.lua:3". It returns "" for
 // built-in checks.
-func OwnScript(probe checks.Check) string {
+func OwnScript(probe check.Check) string {
 	c, ok := probe.(*scriptCheck)
 	if !ok || !callback.IsPolicyCode(c.f) {
 		return ""
@@ -88,11 +89,11 @@ func OwnScript(probe checks.Check) string {
 func (c *scriptCheck) TakesTurns() {}
 
 // Check implements [checks.Check].
-func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result {
+func (c *scriptCheck) Check(ctx context.Context, t check.Target) check.Result {
 	// For check.lua {...}, c.defined is nil and there are no secrets.
 	secrets, err := c.defined.currentSecrets()
 	if err != nil {
-		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: checks.OneLine(err.Error())}
+		return check.Result{Outcome: check.Unknown, Cause: check.Local, Reason: textfmt.OneLine(err.Error())}
 	}
 
 	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
@@ -120,7 +121,7 @@ func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result 
 func (rt *runtime) runCheckFunction(
 	ctx context.Context, what string, rs *realServer, f *lua.LFunction,
 	arguments func(L *lua.LState, rs lua.LValue) []lua.LValue,
-) (result checks.Result) {
+) (result check.Result) {
 	defer func() { rt.overload.noteCheck(pausable.Of(ctx), result) }()
 	name := func() string {
 		if rs.tracked {
@@ -147,10 +148,10 @@ func (rt *runtime) runCheckFunction(
 		rt.LogResultIn(&rt.checkErrors, name, nil)
 		return progress.WithContact(result)
 	case hasStarted && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		reason := checks.OneLine(progress.TimeoutReason(ctx))
-		return progress.WithContact(checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: reason})
+		reason := textfmt.OneLine(progress.TimeoutReason(ctx))
+		return progress.WithContact(check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: reason})
 	case errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled):
-		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: err.Error()}
+		return check.Result{Outcome: check.Unknown, Cause: check.Local, Reason: err.Error()}
 	}
 
 	var failedCall *host.Failure
@@ -160,7 +161,7 @@ func (rt *runtime) runCheckFunction(
 		return progress.WithContact(failedCall.Result())
 	}
 	rt.LogResultIn(&rt.checkErrors, name, err)
-	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}
+	return check.Result{Outcome: check.Unknown, Cause: check.Script, Reason: textfmt.OneLine(err.Error())}
 }
 
 // withCaughtFailure restores the failure of try in the results of "return pcall(f)", so that its cause is not lost.

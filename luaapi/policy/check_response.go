@@ -7,9 +7,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/modules/stdlib"
 )
 
@@ -19,7 +19,7 @@ type responseFunction struct {
 	serverCode
 
 	// degradedWeight is the field degraded_weight of the check.
-	degradedWeight checks.Advice
+	degradedWeight check.Advice
 }
 
 // String describes the function, as in "the function of check.http at web.lua:3".
@@ -37,7 +37,7 @@ func (c *responseFunction) HistoryKey() string {
 }
 
 // Evaluate implements [model.Evaluator].
-func (c *responseFunction) Evaluate(ctx context.Context, t checks.Target, passed checks.Result) checks.Result {
+func (c *responseFunction) Evaluate(ctx context.Context, t check.Target, passed check.Result) check.Result {
 	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
 		c.rs.updateName(t.Name)
 		if isHTTP(passed.Response) {
@@ -52,26 +52,26 @@ func (c *responseFunction) Evaluate(ctx context.Context, t checks.Target, passed
 func isHTTP(response *check.Response) bool { return response.Status != 0 }
 
 // withFindingsOf adds to the result of the function what the probe has found, and the function cannot know.
-func (c *responseFunction) withFindingsOf(passed, result checks.Result) checks.Result {
+func (c *responseFunction) withFindingsOf(passed, result check.Result) check.Result {
 	result.Expires = passed.Expires
-	if result.Outcome == checks.Pass && passed.Outcome == checks.Degraded {
-		result.Outcome = checks.Degraded
+	if result.Outcome == check.Pass && passed.Outcome == check.Degraded {
+		result.Outcome = check.Degraded
 		result.Cause = passed.Cause
 		result.Reason = passed.Reason
 	}
-	if result.Outcome == checks.Degraded && passed.Outcome == checks.Degraded {
+	if result.Outcome == check.Degraded && passed.Outcome == check.Degraded {
 		result.Advice = c.adviceWhileDegraded(result.Advice)
 	}
-	if result.Outcome == checks.Fail {
+	if result.Outcome == check.Fail {
 		// The server has responded, whatever has become of a connection that the function has opened.
 		result.Contact = check.Accepted
 	}
 
-	hasPassed := result.Outcome == checks.Pass || result.Outcome == checks.Degraded
+	hasPassed := result.Outcome == check.Pass || result.Outcome == check.Degraded
 	if !hasPassed && isHTTP(passed.Response) {
 		// If the function has tried to decode the body as JSON, its reason has the note already.
 		note := check.CompressionNote(passed.Response.Header().Get("Content-Encoding"))
-		result.Reason = checks.OneLine(strings.TrimSuffix(result.Reason, note) + note)
+		result.Reason = textfmt.OneLine(strings.TrimSuffix(result.Reason, note) + note)
 	}
 	return result
 }
@@ -79,12 +79,12 @@ func (c *responseFunction) withFindingsOf(passed, result checks.Result) checks.R
 // adviceWhileDegraded returns the advice for a server that the probe has found degraded. The field degraded_weight wins,
 // because the server has asked for fewer clients, unless the function gives it fewer still. A percentage scales the weight
 // that the function sets, since the declared one may be on quite another scale.
-func (c *responseFunction) adviceWhileDegraded(ofFunction checks.Advice) checks.Advice {
-	if c.degradedWeight.Kind == checks.NoAdvice || ofFunction.Kind == checks.NoAdvice {
+func (c *responseFunction) adviceWhileDegraded(ofFunction check.Advice) check.Advice {
+	if c.degradedWeight.Kind == check.NoAdvice || ofFunction.Kind == check.NoAdvice {
 		return ofFunction
 	}
-	if c.degradedWeight.Kind == checks.ScaleWeight && ofFunction.Kind == checks.SetWeight {
-		return checks.Advice{Kind: checks.SetWeight, Value: c.weightWith(ofFunction, c.degradedWeight)}
+	if c.degradedWeight.Kind == check.ScaleWeight && ofFunction.Kind == check.SetWeight {
+		return check.Advice{Kind: check.SetWeight, Value: c.weightWith(ofFunction, c.degradedWeight)}
 	}
 	if c.weightWith(ofFunction) < c.weightWith(c.degradedWeight) {
 		return ofFunction
@@ -93,7 +93,7 @@ func (c *responseFunction) adviceWhileDegraded(ofFunction checks.Advice) checks.
 }
 
 // weightWith returns what advice makes of the server's declared weight.
-func (c *responseFunction) weightWith(all ...checks.Advice) int {
+func (c *responseFunction) weightWith(all ...check.Advice) int {
 	sum := model.NewWeightSum(c.rs.dest.Weight)
 	for _, advice := range all {
 		sum.Add(advice)

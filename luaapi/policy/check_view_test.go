@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/luaapi/lua/vm"
 )
@@ -14,9 +14,9 @@ func TestTheExpiryOfACertificateIsAUnixTimeInLua(t *testing.T) {
 	const script = `
 		local result = server_checks[1]
 		got = result.outcome .. " " .. result.cause .. " " .. os.date("!%Y-%m-%d", result.expires)`
-	result := checks.Result{
-		Outcome: checks.Degraded,
-		Cause:   checks.TLS,
+	result := check.Result{
+		Outcome: check.Degraded,
+		Cause:   check.TLS,
 		Expires: time.Date(2023, time.November, 14, 22, 13, 20, 999, time.UTC),
 	}
 	server := &model.ServerView{Checks: []model.CheckView{{Last: result}}}

@@ -10,9 +10,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/model/problem"
 	"luavs/internal/clock/pausable"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/vm"
@@ -80,7 +80,7 @@ func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
 	if isPreview {
 		raiseVerbatim(L, err.Error())
 	}
-	vs.failures = joinProblems(vs.failures, checks.OneLine(err.Error()))
+	vs.failures = joinProblems(vs.failures, textfmt.OneLine(err.Error()))
 	if vs.rt.Failed != nil {
 		vs.rt.Failed(problem.DecisionProblem, "policy function of "+vs.view.Name, err)
 	}

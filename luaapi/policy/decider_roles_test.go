@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/policytest"
 	"luavs/luaapi/policy"
@@ -13,7 +13,7 @@ import (
 // An exclusive decision cuts off the connections of the servers that it leaves out, so that there is only one writer.
 func TestADecisionIsExclusiveOnlyIfItsServersHaveACheckForThePrimary(t *testing.T) {
 	for role, want := range map[model.Role]bool{model.RolePrimary: true, model.RoleReplica: false, model.NoRole: false} {
-		passedCheck := model.CheckView{Role: role, Last: checks.Result{Outcome: checks.Pass}}
+		passedCheck := model.CheckView{Role: role, Last: check.Result{Outcome: check.Pass}}
 		view := &model.ServiceView{Servers: []*model.ServerView{{Checks: []model.CheckView{passedCheck}}}}
 
 		decision, err := policy.RoleWatcher{}.Decide(t.Context(), view)

@@ -9,11 +9,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/ha/leadership"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/internal/clock/pausable"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/work"
@@ -103,7 +103,7 @@ func (rt *runtime) fitFunc(f *lua.LFunction, name string) func(context.Context) 
 			}
 			isEligible = lua.LVAsBool(results[0])
 			if len(results) > 1 {
-				reason = checks.OneLine(lua.LVAsString(results[1]))
+				reason = textfmt.OneLine(lua.LVAsString(results[1]))
 			}
 			return nil
 		}

@@ -6,8 +6,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/ha/leadership"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/lua/vm"
 	"luavs/luaapi/modules/halib"
 )
@@ -33,7 +33,7 @@ func (rt *runtime) elections(L *lua.LState, job string) leadership.Results {
 // directors that run different versions of LuaVS have to take part in the same election. Files of one name have
 // their elections in common, which only gives them the same leader.
 func (rt *runtime) electionName(job string) string {
-	return checks.OneLine(job + " of " + filepath.Base(rt.Name))
+	return textfmt.OneLine(job + " of " + filepath.Base(rt.Name))
 }
 
 // inCharge implements vs.in_charge, which is true on the one director that is in charge of the virtual server.

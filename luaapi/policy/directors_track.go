@@ -12,6 +12,7 @@ import (
 	"luavs/engine/config"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/internal/undo"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
@@ -223,7 +224,7 @@ func nameTrackItems(f *args.Fields, items []trackItem) {
 		for _, c := range flattenChecks([]*checkObject{item.check}) {
 			ids = append(ids, c.ID)
 		}
-		base := checks.OneLine(strings.Join(ids, ", "))
+		base := textfmt.OneLine(strings.Join(ids, ", "))
 		item.name = base
 		item.hasDefaultName = true
 		for n := 2; taken[item.name]; n++ {

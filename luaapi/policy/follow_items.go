@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 	"luavs/internal/undo"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/vm"
@@ -89,7 +89,7 @@ func (d *itemDeclarer) Declare(name string, item json.RawMessage) ([]string, err
 
 	mistakes := ld.mistakes.List[len(before.mistakes.List):]
 	if len(mistakes) > 0 {
-		message := checks.OneLine(mistakes[0].String())
+		message := textfmt.OneLine(mistakes[0].String())
 		ld.undo().RollBack(checkpoint)
 		return nil, errors.New(host.Clip(message))
 	}

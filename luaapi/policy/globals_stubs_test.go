@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/policytest"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lib"
@@ -203,7 +203,7 @@ func TestTheStubsHaveExactlyTheFieldsAndMethodsOfEachObject(t *testing.T) {
 // A check can have a separate fall count for each cause of failure, as in fall = { timeout = 3 }.
 func TestTheStubOfFallHasExactlyTheCausesOfFailure(t *testing.T) {
 	var causes []string
-	for _, cause := range checks.FailCauses() {
+	for _, cause := range check.FailCauses() {
 		causes = append(causes, string(cause))
 	}
 	slices.Sort(causes)

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
@@ -72,7 +72,7 @@ func quorumConditionHint(lint.Use) string {
 // jsonPathHint returns a hint for a malformed path of res:json, or "". It is no error, because the method json may be
 // that of another object.
 func jsonPathHint(path string) string {
-	_, err := checks.ParseJSONPath(path)
+	_, err := httpcheck.ParseJSONPath(path)
 	if err == nil {
 		return ""
 	}

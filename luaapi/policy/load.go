@@ -11,7 +11,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/connect"
 	"luavs/engine/alert/notify"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
@@ -273,7 +273,7 @@ func newHost(name string, log func() *slog.Logger, o Options) *host.Host {
 		Handle:    &model.Handle{},
 		Limits:    host.DefaultLimits(),
 		Candidate: cluster.Candidate{Group: o.Group},
-		Addrs:     checks.NewMachine().Addrs,
+		Addrs:     connect.NewMachine().Addrs,
 	}
 	if o.VIPs != nil {
 		h.VIPs = o.VIPs.Status

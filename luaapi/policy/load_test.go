@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -162,7 +162,7 @@ func describeHealthCheck(b *strings.Builder, c model.Check) {
 	if c.Limits.Causes != nil {
 		fmt.Fprintf(b, " causes=%v", c.Limits.Causes)
 	}
-	if c.Degraded != (checks.Advice{}) {
+	if c.Degraded != (check.Advice{}) {
 		fmt.Fprintf(b, " degraded=%v", c.Degraded)
 	}
 	hasRareSetting := c.Slow > 0 || c.Jitter > 0 || c.Initial != model.InitialUnknown

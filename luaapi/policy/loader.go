@@ -3,10 +3,10 @@ package policy
 import (
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/internal/undo"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
@@ -210,7 +210,7 @@ func (ld *loader) namedDeclaration(funcName, exampleName string, declare declare
 
 // isOneLineName reports whether a name is not empty, and can appear in a log line without being shortened or altered.
 func isOneLineName(name string) bool {
-	return name != "" && name == checks.OneLine(name)
+	return name != "" && name == textfmt.OneLine(name)
 }
 
 // requireFirstCall records an error if the policy has already called a Lua function that may be called only once. It

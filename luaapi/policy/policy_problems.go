@@ -8,8 +8,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 )
 
@@ -82,7 +82,7 @@ func (rt *runtime) setProblem(L *lua.LState) int {
 		L.RaiseError("problem: unknown name %q", name)
 	}
 	subject := L.Get(2)
-	evidence := checks.OneLine(L.OptString(3, ""))
+	evidence := textfmt.OneLine(L.OptString(3, ""))
 	part := L.OptString(4, "")
 
 	problem := problem.New(name, evidence).About(part)

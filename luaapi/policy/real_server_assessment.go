@@ -7,7 +7,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
@@ -140,7 +140,7 @@ func isOutdatedFailure(c model.CheckView) bool {
 	if c.Failures > 0 || isVoted || hasSchedule {
 		return false
 	}
-	return c.Runs == 0 || c.Last.Outcome == checks.Pass || c.Last.Outcome == checks.Degraded
+	return c.Runs == 0 || c.Last.Outcome == check.Pass || c.Last.Outcome == check.Degraded
 }
 
 // isAwaited reports whether a rolling update is waiting for a server to come back, in which case a remedy must not

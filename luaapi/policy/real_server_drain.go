@@ -8,8 +8,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
@@ -111,7 +111,7 @@ func readReasonAndOptions[T any](L *lua.LState, method string, readFields func(*
 
 // readReasonAndTimes reads the fields why, deadline and duration.
 func readReasonAndTimes(f *args.Fields) model.AdminState {
-	adminState := model.AdminState{Why: checks.OneLine(f.String("why", ""))}
+	adminState := model.AdminState{Why: textfmt.OneLine(f.String("why", ""))}
 	if f.Has("deadline") {
 		adminState.Until = time.Now().Add(f.Duration("deadline", 0, 0))
 	}

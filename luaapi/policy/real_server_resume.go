@@ -7,7 +7,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
@@ -58,7 +57,7 @@ func readResumption(L *lua.LState, rs *realServer) model.Resumption {
 
 func readResumeFields(f *args.Fields) model.Resumption {
 	request := model.Resumption{
-		Why:   checks.OneLine(f.String("why", "")),
+		Why:   textfmt.OneLine(f.String("why", "")),
 		Owner: readOwner(f),
 		All:   f.Bool("all", false),
 	}

@@ -8,10 +8,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/luaapi/lua/vm"
 )
@@ -36,8 +37,8 @@ type savedEvent struct {
 	Old     model.State
 	New     model.State
 	Reason  string
-	Outcome checks.Outcome
-	Cause   checks.Cause
+	Outcome check.Outcome
+	Cause   check.Cause
 
 	// Registered is true if the remedy was itself a handler, and not only called by one.
 	Registered bool `json:",omitempty"`
@@ -108,7 +109,7 @@ func (rt *runtime) restoreEvent(L *lua.LState, saved savedEvent) (e model.Event,
 		Old:    saved.Old,
 		New:    saved.New,
 		Reason: saved.Reason,
-		Result: checks.Result{Outcome: saved.Outcome, Cause: saved.Cause, Reason: saved.Reason},
+		Result: check.Result{Outcome: saved.Outcome, Cause: saved.Cause, Reason: saved.Reason},
 	}
 	if e.Kind == vrrp.Unfit {
 		// After a restart the eligibility is not known yet, and the event is raised again if it still applies.
@@ -138,14 +139,14 @@ func newDownEvent(service *model.ServiceView, server *model.ServerView) model.Ev
 
 // failingResult returns the check result that best explains why a server is down. If no check is failing at the moment,
 // the result has no Cause.
-func failingResult(server *model.ServerView) checks.Result {
-	if server.Combined != nil && server.Combined.Outcome == checks.Fail {
+func failingResult(server *model.ServerView) check.Result {
+	if server.Combined != nil && server.Combined.Outcome == check.Fail {
 		return *server.Combined
 	}
 
-	result := checks.Result{Outcome: checks.Fail, Reason: server.Reason}
+	result := check.Result{Outcome: check.Fail, Reason: server.Reason}
 	for _, c := range server.Checks {
-		if c.State != model.StateDown || c.Last.Outcome != checks.Fail {
+		if c.State != model.StateDown || c.Last.Outcome != check.Fail {
 			continue
 		}
 		// A check that requires a database primary also fails on a replica that responds (Standby), including one that
@@ -203,7 +204,7 @@ func (rt *runtime) recordEvent(L *lua.LState) int {
 		subject = eventSubject{service: rs.service, server: rs.dest.Addr}
 	}
 	kind := history.Kind(L.CheckString(2))
-	reason := checks.OneLine(L.CheckString(3))
+	reason := textfmt.OneLine(L.CheckString(3))
 
 	vm.Wait(L, func(ctx context.Context) {
 		// Record fails only if the remedy is being cancelled or its policy is ending, so nobody is left to handle the

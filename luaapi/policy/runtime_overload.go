@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/internal/clock/pausable"
@@ -26,7 +26,7 @@ type overload struct {
 
 // noteCheck takes note of how long a run of a check has waited for other tasks. Ordinary waits count only if they
 // may have spoiled the run, because the engine then discards its result and reports nothing itself.
-func (o *overload) noteCheck(clock *pausable.Clock, result checks.Result) {
+func (o *overload) noteCheck(clock *pausable.Clock, result check.Result) {
 	isSpoiled := model.IsSpoiled(result.Cause, clock.Waited())
 	if isSpoiled || clock.Delayed() >= maxBacklog {
 		o.lastSeen.Store(new(time.Now()))

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/policytest"
 	"luavs/ipvs"
@@ -24,7 +24,7 @@ var severalPrimaries = map[int]string{
 
 func TestRoleChecksNameOnlyAFewOfManyPrimaries(t *testing.T) {
 	passedCheck := model.CheckView{Role: model.RolePrimary}
-	passedCheck.Last.Outcome = checks.Pass
+	passedCheck.Last.Outcome = check.Pass
 	watcher := policy.RoleWatcher{}
 	for count, want := range severalPrimaries {
 		view := &model.ServiceView{}

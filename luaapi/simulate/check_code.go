@@ -5,8 +5,8 @@ import (
 	"context"
 	"fmt"
 
-	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/httpcheck"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/luaapi/simulate/faults"
@@ -18,8 +18,8 @@ import (
 // runCheckCode runs the Lua code of a check, and reports false if that has met a call without a mock. The description
 // of the code is empty if it is built in, which leaves no gap.
 func (w *world) runCheckCode(
-	ctx context.Context, t checks.Target, description string, code checks.Func,
-) (result checks.Result, isEvaluated bool) {
+	ctx context.Context, t check.Target, description string, code check.Func,
+) (result check.Result, isEvaluated bool) {
 	run, giveUp := context.WithCancel(context.WithValue(ctx, checkedServerKey{}, t.Addr))
 	defer giveUp()
 	unanswered := func(c call) {
@@ -63,8 +63,8 @@ func (w *world) simulateEvaluator(real model.Evaluator) model.Evaluator {
 	return evaluator{real: real, world: w}
 }
 
-func (e evaluator) Evaluate(ctx context.Context, t checks.Target, passed checks.Result) checks.Result {
-	evaluate := func(ctx context.Context, t checks.Target) checks.Result { return e.real.Evaluate(ctx, t, passed) }
+func (e evaluator) Evaluate(ctx context.Context, t check.Target, passed check.Result) check.Result {
+	evaluate := func(ctx context.Context, t check.Target) check.Result { return e.real.Evaluate(ctx, t, passed) }
 	result, isEvaluated := e.world.runCheckCode(ctx, t, fmt.Sprint(e.real), evaluate)
 	if !isEvaluated {
 		return passed
@@ -76,14 +76,14 @@ func (e evaluator) Evaluate(ctx context.Context, t checks.Target, passed checks.
 func (e evaluator) HistoryKey() string { return monitor.HistoryKey(&model.Check{Evaluator: e.real}) }
 
 // noteMissingResponse records the gap of a check whose function has had no response to evaluate.
-func (p *probe) noteMissingResponse(t checks.Target, reply check.Reply) {
+func (p *probe) noteMissingResponse(t check.Target, reply check.Reply) {
 	isErrorOfSearch := p.world.observer != nil && !isSuccess(reply)
 	if isErrorOfSearch {
 		// The search has replaced the user's mock with an error for other kinds of check, so no mock would help.
 		return
 	}
 	example := `{ text = "..." }`
-	if _, isHTTP := p.real.Probe.(*checks.HTTPCheck); isHTTP {
+	if _, isHTTP := p.real.Probe.(*httpcheck.HTTPCheck); isHTTP {
 		example = `{ status = 200, body = "..." }`
 	}
 	missing := faults.Mock{Kind: faults.Server, Name: t.Addr.String(), Value: example}

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
@@ -55,13 +55,13 @@ var verdictCases = []verdictCase{
 }
 
 // realResult runs a check as the daemon does. Only a case that must time out gets a short timeout.
-func (c verdictCase) realResult(t *testing.T, declared string, server netip.AddrPort) checks.Result {
-	check := policytest.LoadCheck(t, server.String(), declared)
-	check.Timeout = servertest.Patience
+func (c verdictCase) realResult(t *testing.T, declared string, server netip.AddrPort) check.Result {
+	decl := policytest.LoadCheck(t, server.String(), declared)
+	decl.Timeout = servertest.Patience
 	if c.want == wantTimeout {
-		check.Timeout = 300 * time.Millisecond
+		decl.Timeout = 300 * time.Millisecond
 	}
-	result := monitor.RunCheck(t.Context(), &check, checks.Target{Addr: server})
+	result := monitor.RunCheck(t.Context(), &decl, check.Target{Addr: server})
 	result.Took, result.Waited = 0, 0
 	return result
 }
@@ -88,7 +88,7 @@ func TestAFunctionHasTheSameVerdictInTheDaemonInCheckLuaAndInATest(t *testing.T)
 
 			// The forms differ in what they know of the server once a call has failed.
 			other := c.realResult(t, inCheckLua, server)
-			if other.Cause == checks.Timeout || other.Cause == checks.Refused {
+			if other.Cause == check.Timeout || other.Cause == check.Refused {
 				other.Contact, other.Reason = result.Contact, result.Reason
 			}
 			if other != result {

@@ -125,7 +125,7 @@ type probe struct {
 
 func (p *probe) Asks(server netip.AddrPort) netip.AddrPort { return p.real.Target(server) }
 
-func (p *probe) Check(ctx context.Context, t checks.Target) checks.Result {
+func (p *probe) Check(ctx context.Context, t check.Target) check.Result {
 	addr := p.Asks(t.Addr)
 	if p.real.ViaService {
 		addr = t.Addr
@@ -134,11 +134,11 @@ func (p *probe) Check(ctx context.Context, t checks.Target) checks.Result {
 }
 
 // checkWith returns the result for a server that behaves in a way.
-func (p *probe) checkWith(ctx context.Context, t checks.Target, b behaviour) checks.Result {
+func (p *probe) checkWith(ctx context.Context, t check.Target, b behaviour) check.Result {
 	_, isAgent := p.real.Probe.(checks.Agent)
 	isSpared := isAgent && b.failingChecks == "" && !p.real.Tracked
 	if b.failure != "" && strings.Contains(p.real.ID, b.failingChecks) && !isSpared {
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: b.failure}
+		return check.Result{Outcome: check.Fail, Cause: check.Status, Reason: b.failure}
 	}
 	if b.Reach == check.Dead && p.real.ConnectTimeout > 0 {
 		var cancel context.CancelFunc
@@ -152,7 +152,7 @@ func (p *probe) checkWith(ctx context.Context, t checks.Target, b behaviour) che
 		}
 	}
 	result := checks.Simulate(ctx, p.real.Probe, t, b.Reply)
-	hasPassed := result.Outcome == checks.Pass
+	hasPassed := result.Outcome == check.Pass
 	if hasPassed && p.real.Evaluator != nil && result.Response == nil {
 		p.noteMissingResponse(t, b.Reply)
 	}
@@ -166,9 +166,9 @@ type fileProbe struct {
 }
 
 // Files tells the engine that the check says nothing about the network.
-func (fileProbe) Files(checks.Target) []string { return nil }
+func (fileProbe) Files(check.Target) []string { return nil }
 
-func (p fileProbe) Check(ctx context.Context, t checks.Target) checks.Result {
+func (p fileProbe) Check(ctx context.Context, t check.Target) check.Result {
 	p.real.Path = p.root + p.real.Path
 	if p.real.Folder != "" {
 		p.real.Folder = p.root + p.real.Folder

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/modules/checklib"
@@ -36,7 +36,7 @@ func TestACheckWithoutASimulationFailsTheTest(t *testing.T) {
 	var d daemon
 	d.serverNames = map[netip.AddrPort]string{}
 	d.uses = map[netip.AddrPort]addressUse{}
-	d.simulateServer(model.Server{Checks: []model.Check{{ID: "mqtt port=1883", Probe: checks.Func(nil)}}}, nil)
+	d.simulateServer(model.Server{Checks: []model.Check{{ID: "mqtt port=1883", Probe: check.Func(nil)}}}, nil)
 	if !d.excuse("the check mqtt port=1883 has no simulation") {
 		t.Errorf("the faults are %q", d.faults)
 	}

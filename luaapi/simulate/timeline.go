@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/misuse"
 )
 
@@ -57,7 +57,7 @@ func (t *timeline) addLine(line timelineLine) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	line.at = t.played()
-	line.text = checks.Printable(strings.ReplaceAll(line.text, "\n", " | "), maxLineBytes)
+	line.text = textfmt.Printable(strings.ReplaceAll(line.text, "\n", " | "), maxLineBytes)
 	t.lines = appendRecent(t.lines, line)
 }
 
@@ -108,7 +108,7 @@ func (t *timeline) remark(format string, args ...any) { t.addNote(&t.remarks, fo
 func (t *timeline) addNote(notes *[]string, format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if text := checks.OneLine(fmt.Sprintf(format, args...)); len(*notes) < maxGaps && !slices.Contains(*notes, text) {
+	if text := textfmt.OneLine(fmt.Sprintf(format, args...)); len(*notes) < maxGaps && !slices.Contains(*notes, text) {
 		*notes = append(*notes, text)
 	}
 }

@@ -66,7 +66,7 @@ type trackProbe struct {
 	file *fileProbe // nil for other kinds of checks
 }
 
-func (p *trackProbe) Check(ctx context.Context, t checks.Target) checks.Result {
+func (p *trackProbe) Check(ctx context.Context, t check.Target) check.Result {
 	b, said := p.world.ofTracked(p.real.ID)
 	switch {
 	case p.file != nil && b.isHealthy():

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/alert/notify"
 	"luavs/engine/pool/discovery"
@@ -265,7 +264,7 @@ func (w *world) handleUnmocked(ctx context.Context, c call) error {
 	default:
 		w.gap("%s failed only because the test has no t:answer for it", strings.TrimSpace(c.name+" "+c.destination()))
 	}
-	return check.Faultf(checks.Local, "the test has no t:answer for %v", c)
+	return check.Faultf(check.Local, "the test has no t:answer for %v", c)
 }
 
 // abortCheckKey is the context key of a func(call), which ends a check that is written in Lua at a call without a mock.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/control/request"
 	"luavs/internal/textfmt"
 )
@@ -41,7 +40,7 @@ func (k Key) validate() error {
 	case k.Role == "" && isRestricted:
 		return errors.New("a key with services or networks needs a role: read, report or operate")
 	case k.Role != "" && !slices.Contains(roles, k.Role):
-		return fmt.Errorf("role %q: want read, report or operate", checks.OneLine(string(k.Role)))
+		return fmt.Errorf("role %q: want read, report or operate", textfmt.OneLine(string(k.Role)))
 	case k.SeeOnly && k.Role == RoleOperate:
 		return errors.New("a key with the role operate cannot be see_only")
 	case k.Services != nil && !isFilledIn(*k.Services):

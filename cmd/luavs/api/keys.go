@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"luavs/checks"
 	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
 )
 
 // maxKeys bounds the keys that are valid at once.
@@ -179,7 +179,7 @@ func (k *Keys) apply(r KeyRequest) (reply KeyReply, err error) {
 
 // add creates a key, and returns a reply with its secret.
 func (k *Keys) add(key Key) (reply KeyReply, err error) {
-	key.Name = checks.OneLine(key.Name)
+	key.Name = textfmt.OneLine(key.Name)
 	if err := key.validate(); err != nil {
 		return reply, err
 	}

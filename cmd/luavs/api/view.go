@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
 	"luavs/engine/status/summary"
@@ -61,7 +61,7 @@ func explain(s *status.ServiceStatus) bool {
 func dropUnremarkableChecks(s *status.ServiceStatus) bool {
 	s.Servers = slices.Clone(s.Servers)
 	isRemarkable := func(c status.CheckStatus) bool {
-		isImpaired := c.Outcome == checks.Fail.String() || c.Outcome == checks.Degraded.String()
+		isImpaired := c.Outcome == check.Fail.String() || c.Outcome == check.Degraded.String()
 		return isImpaired || c.Advice != ""
 	}
 	for i, srv := range s.Servers {

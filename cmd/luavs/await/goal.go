@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/model"
 	"luavs/internal/textfmt"
@@ -80,7 +80,7 @@ func InRotation(s Server) (pending string, err error) {
 // unconfirmed says why a server is neither up nor down. A check may have failed, but not yet often enough.
 func unconfirmed(s Server) string {
 	for _, c := range s.Checks {
-		if c.Runs > 0 && c.Outcome != checks.Pass.String() {
+		if c.Runs > 0 && c.Outcome != check.Pass.String() {
 			return "its health check has not passed: " + c.Reason
 		}
 	}

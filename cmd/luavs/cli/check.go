@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
-	"luavs/checks"
+	"luavs/checks/connect"
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/config"
@@ -93,7 +93,7 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	if err != nil {
 		return err
 	}
-	director := checkedDirector{sysctls: sysctls, machine: checks.NewMachine(), syncs: slices.ContainsFunc(policies, declaresSync)}
+	director := checkedDirector{sysctls: sysctls, machine: connect.NewMachine(), syncs: slices.ContainsFunc(policies, declaresSync)}
 	hints := env.Out
 	if env.hintsGoToErr {
 		hints = env.Err

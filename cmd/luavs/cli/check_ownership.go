@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"luavs/checks"
+	"luavs/checks/program"
 	"luavs/cmd/luavs/terminal"
 	"luavs/internal/files/ownership"
 	"luavs/luaapi/bind/host"
@@ -21,7 +21,7 @@ import (
 type ownershipReview struct {
 	daemon       *user.User // of the systemd unit; nil if this machine lacks it
 	hasExecUsers bool       // --exec-user is set or implied
-	programs     []checks.Command
+	programs     []program.Command
 }
 
 // newOwnershipReview predicts the daemon that runs as a user. If this machine lacks that user, it predicts a daemon
@@ -35,7 +35,7 @@ func newOwnershipReview(daemonUser string, flags host.Permissions) *ownershipRev
 }
 
 // addProgram notes a program that a policy names, if it may run with the privileges of the daemon.
-func (r *ownershipReview) addProgram(c checks.Command) {
+func (r *ownershipReview) addProgram(c program.Command) {
 	isDaemonUser := r.daemon != nil && c.User == r.daemon.Username
 	if !r.hasExecUsers || c.User == "root" || isDaemonUser {
 		r.programs = append(r.programs, c)

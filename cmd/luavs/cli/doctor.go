@@ -13,7 +13,6 @@ import (
 
 	"github.com/urfave/cli/v3"
 
-	"luavs/checks"
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/doctor"
 	"luavs/cmd/luavs/terminal"
@@ -167,7 +166,7 @@ func printFinding(w io.Writer, f doctor.Finding) {
 		terminal.Fprintf(w, "  Fix, on %s:\n", cmp.Or(f.FixOn, "this director"))
 	}
 	for _, command := range f.Fix {
-		fmt.Fprintln(w, "   ", checks.Printable(command, maxCommand))
+		fmt.Fprintln(w, "   ", textfmt.Printable(command, maxCommand))
 	}
 	if f.Advice != "" {
 		terminal.Fprintf(w, "  %s\n", f.Advice)

@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -27,14 +27,14 @@ func printProbes(w io.Writer, v *model.ServiceView) (complete bool) {
 	for _, s := range v.Servers {
 		for _, c := range s.Checks {
 			fmt.Fprintf(w, "%s: %s: %s: %s\n", v.Name, s.Name, c.Label, resultText(c.Last))
-			complete = complete && c.Last.Cause != checks.Local && c.Last.Cause != checks.Script
+			complete = complete && c.Last.Cause != check.Local && c.Last.Cause != check.Script
 		}
 	}
 	return complete
 }
 
 // resultText returns a result in words, such as "fail after 3ms: connection refused".
-func resultText(r checks.Result) string {
+func resultText(r check.Result) string {
 	text := fmt.Sprintf("%v after %v", r.Outcome, r.Took.Round(100*time.Microsecond))
 	if r.Reason != "" {
 		text += ": " + r.Reason

@@ -11,8 +11,8 @@ import (
 
 	"github.com/urfave/cli/v3"
 
-	"luavs/checks"
 	"luavs/cmd/luavs/daemon"
+	"luavs/internal/textfmt"
 	"luavs/ipvs/plan"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/bind/host"
@@ -134,7 +134,7 @@ func (o *runOptions) addDashboardName(name string) error {
 }
 
 func (o *runOptions) setDirector(name string) error {
-	if name != checks.OneLine(name) || strings.ContainsAny(name, "/ ") {
+	if name != textfmt.OneLine(name) || strings.ContainsAny(name, "/ ") {
 		return errors.New("want one word without /")
 	}
 	o.config.Director = name

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
+	"luavs/internal/textfmt"
 )
 
 // A serverTable has all virtual servers of a status in a terminal. Its columns do not depend on their state.
@@ -80,19 +80,19 @@ func upText(up, servers int) string { return fmt.Sprintf("%d/%d up", up, servers
 
 // serviceLabel returns the name of a virtual server, and what follows it in the first column.
 func serviceLabel(s *status.ServiceStatus) (name, address string) {
-	address = checks.Printable(strings.TrimPrefix(s.Service, "tcp "), maxColumn)
+	address = textfmt.Printable(strings.TrimPrefix(s.Service, "tcp "), maxColumn)
 	switch {
 	case s.Monitor:
 		address = "monitor"
 	case s.Name == s.Service:
 		return address, ""
 	}
-	return checks.Printable(s.Name, maxColumn), " " + address
+	return textfmt.Printable(s.Name, maxColumn), " " + address
 }
 
 // serverLabel is [serviceLabel] for a real server. It leaves out the port if that is the virtual server's.
 func (t *serverTable) serverLabel(s *status.ServiceStatus, l summary.ServerLine) (name, address string) {
-	name = "  " + checks.Printable(t.w.domain.Trim(cmp.Or(l.Name, l.Addr)), maxColumn)
+	name = "  " + textfmt.Printable(t.w.domain.Trim(cmp.Or(l.Name, l.Addr)), maxColumn)
 	isNamed := l.Name != "" && l.Name != l.Addr
 	needsAddress := l.Guest || !t.omitsAddresses
 	if !isNamed || !needsAddress {
@@ -102,7 +102,7 @@ func (t *serverTable) serverLabel(s *status.ServiceStatus, l summary.ServerLine)
 	if port := strings.LastIndexByte(address, ':'); port > 0 && strings.HasSuffix(s.Service, address[port:]) {
 		address = strings.Trim(address[:port], "[]")
 	}
-	return name, " " + checks.Printable(address, maxColumn)
+	return name, " " + textfmt.Printable(address, maxColumn)
 }
 
 // print prints a virtual server and its servers.

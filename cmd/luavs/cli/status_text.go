@@ -9,13 +9,14 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
+	"luavs/internal/textfmt"
 )
 
 // printStatus prints a status as text. A pipe gets every line, and a terminal gets those that its [glance] does not
@@ -170,7 +171,7 @@ func failedChecksText(srv status.ServerStatus) string {
 	}
 	var failed []string
 	for _, c := range srv.Checks {
-		if c.State == model.StateDown && c.Outcome == checks.Fail.String() {
+		if c.State == model.StateDown && c.Outcome == check.Fail.String() {
 			failed = append(failed, c.Label())
 		}
 	}
@@ -197,7 +198,7 @@ func label(s status.ServerStatus) string {
 	if s.Name == s.Addr || s.Name == "" {
 		return s.Addr
 	}
-	return checks.Printable(s.Name, maxColumn) + " " + s.Addr
+	return textfmt.Printable(s.Name, maxColumn) + " " + s.Addr
 }
 
 // since returns how long ago t was, in at most two units.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/urfave/cli/v3"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/cmd/luavs/daemon"
 	"luavs/engine/config"
@@ -139,7 +138,7 @@ func probeServer(ctx context.Context, c config.Config, server string, env Env) e
 // printAdjustedWeights prints the weight of each server whose checks adjust it. It names the configured weight,
 // because a bare address gets the default, which is rarely that of the real server.
 func printAdjustedWeights(w io.Writer, v *model.ServiceView) {
-	hasAdvice := func(c model.CheckView) bool { return c.Advice != checks.Advice{} }
+	hasAdvice := func(c model.CheckView) bool { return c.Advice != check.Advice{} }
 	for _, srv := range v.Servers {
 		if srv.Destination.Weight != srv.Configured || slices.ContainsFunc(srv.Checks, hasAdvice) {
 			fmt.Fprintf(w, "%s: %s: weight %d, if its configured weight is %d\n", v.Name, srv.Name, srv.Destination.Weight, srv.Configured)

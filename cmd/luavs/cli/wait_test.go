@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/await"
 	"luavs/engine/config"
@@ -32,11 +32,11 @@ import (
 // serveTwoServers runs an engine with the servers a and b, and returns its socket. The check of a fails while
 // broken is set.
 func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
-	probe := checks.Func(func(context.Context, checks.Target) checks.Result {
+	probe := check.Func(func(context.Context, check.Target) check.Result {
 		if broken.Load() {
-			return checks.Result{Outcome: checks.Fail, Reason: "status 500"}
+			return check.Result{Outcome: check.Fail, Reason: "status 500"}
 		}
-		return checks.Result{Outcome: checks.Pass}
+		return check.Result{Outcome: check.Pass}
 	})
 	check := model.Check{ID: "probe", Probe: probe, Schedule: schedule.Every(time.Second), Timeout: time.Minute, Limits: model.HealthLimits{Rise: 1, Fall: 1}}
 	web := model.Service{Name: "web", Spec: ipvs.Service{ServiceKey: ipvstest.VIP(1), Scheduler: "rr"}, Servers: []model.Server{

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/terminal"
@@ -398,15 +398,15 @@ type stagedPorts struct {
 	areSilent bool
 }
 
-func (p stagedPorts) Check(_ context.Context, t checks.Target) checks.Result {
+func (p stagedPorts) Check(_ context.Context, t check.Target) check.Result {
 	switch {
 	case time.Now().Before(p.failFrom):
 	case p.areSilent:
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no answer"}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "no answer"}
 	case t.Addr == ipvstest.RIP(3):
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
+		return check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "connection refused"}
 	}
-	return checks.Result{Outcome: checks.Pass, Reason: "connected"}
+	return check.Result{Outcome: check.Pass, Reason: "connected"}
 }
 
 func (p stagedPorts) replaceProbes(c config.Config) config.Config {

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/cmd/luavs/api"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
@@ -102,8 +102,8 @@ func (r *eventRig) start() {
 
 // withOpenPorts replaces the probes that fail_open and observe add, which would connect to the servers' addresses.
 func withOpenPorts(c config.Config) config.Config {
-	connects := checks.Func(func(context.Context, checks.Target) checks.Result {
-		return checks.Result{Outcome: checks.Pass, Reason: "connected"}
+	connects := check.Func(func(context.Context, check.Target) check.Result {
+		return check.Result{Outcome: check.Pass, Reason: "connected"}
 	})
 	for _, s := range c.Services {
 		probes := []*model.Check{s.PortProbe}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/control"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
@@ -38,7 +38,7 @@ func awkwardStatus() status.Status {
 
 	now := time.Unix(2e9, 0)
 	broken := &model.ServerView{Name: "web1", Checks: []model.CheckView{
-		{Runs: 9, Failures: 4, Last: checks.Result{Took: 250 * time.Millisecond}},
+		{Runs: 9, Failures: 4, Last: check.Result{Took: 250 * time.Millisecond}},
 		{},
 	}}
 	broken.Destination.Addr = netip.MustParseAddrPort("[2001:db8::1]:80")

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
@@ -132,7 +131,7 @@ func (p *process) yieldVIP(o request.Command) error {
 	}
 
 	// Yield fails only for an unknown name, for which nothing was recorded above.
-	return p.vips.Yield(o.Server, vrrp.Yield{Since: time.Now(), By: o.By, Why: checks.OneLine(o.Why)})
+	return p.vips.Yield(o.Server, vrrp.Yield{Since: time.Now(), By: o.By, Why: textfmt.OneLine(o.Why)})
 }
 
 // resumeVIP allows this director to become the master of a VIP again, and to repeat the event master.
@@ -147,7 +146,7 @@ func (p *process) resumeVIP(vip vrrp.Status, o request.Command) error {
 // history has the command ahead of the failover that it causes.
 func (p *process) recordVIPCommand(vip vrrp.Status, kind history.Kind, o request.Command) {
 	subject := history.Subject{Service: vip.Name, Name: vip.String()}
-	p.engine.History().Add(vip.Policy, subject, kind, checks.OneLine(o.Why), o.By)
+	p.engine.History().Add(vip.Policy, subject, kind, textfmt.OneLine(o.Why), o.By)
 }
 
 // awaitedPeers returns the VRRP peers of a VIP that have crashed or stopped.
@@ -174,7 +173,7 @@ func (p *process) forgetDirector(o request.Command) bool {
 
 	const noPolicy = ""
 	director := history.Subject{Service: o.Server, Name: "director " + o.Server}
-	reason := cmp.Or(checks.OneLine(o.Why), goneForGood)
+	reason := cmp.Or(textfmt.OneLine(o.Why), goneForGood)
 	p.engine.History().Add(noPolicy, director, history.Resume, reason, o.By)
 	return true
 }

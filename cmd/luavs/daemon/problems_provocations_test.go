@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/checks/credential"
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/roll"
@@ -44,7 +44,7 @@ type provocation struct {
 
 	// While the problem lasts, the checks of the servers in affected have this result.
 	affected []string
-	result   checks.Result
+	result   check.Result
 
 	// A problem whose real cause needs real time or another director is injected instead. Either editStatus adds its
 	// facts to the status, or injectForWeb1 makes the policy report it for that server.
@@ -88,7 +88,7 @@ var provocations = map[problem.Name]provocation{
 	problem.ServerDegraded: {
 		policy:   checkedShop,
 		affected: []string{"web1"},
-		result:   checks.Result{Outcome: checks.Degraded, Reason: "busy"},
+		result:   check.Result{Outcome: check.Degraded, Reason: "busy"},
 	},
 	problem.ServerDoubted: {policy: `
 		virtual_server "10.0.0.1:80" { name = "shop", servers_from = source.lua { every = "2s", function()
@@ -106,7 +106,7 @@ var provocations = map[problem.Name]provocation{
 	problem.CertificateExpiring: {
 		policy:   checkedShop,
 		affected: []string{"web1"},
-		result:   checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Reason: "certificate expires"},
+		result:   check.Result{Outcome: check.Degraded, Cause: check.TLS, Reason: "certificate expires"},
 	},
 	problem.CheckBroken: {policy: `shop { check = web1(function() error "not JSON" end) }`},
 	problem.RollStopped: {
@@ -206,7 +206,7 @@ var provocations = map[problem.Name]provocation{
 	problem.Isolated: {
 		policy:   `isolation { hosts = 2, services = 1, hold = "1h" }` + checkedShop,
 		affected: []string{"web1", "web2"},
-		result:   checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no answer"},
+		result:   check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "no answer"},
 	},
 	problem.ChecksLate: {policy: `
 		probes { at_once = 1 }
@@ -557,18 +557,18 @@ func (p provocation) editConfig(r *rig, name problem.Name, c *config.Config) {
 	}
 	for i := range c.Services[0].Servers {
 		srv := &c.Services[0].Servers[i]
-		replaceProbe(srv, func() checks.Result {
+		replaceProbe(srv, func() check.Result {
 			if r.isBroken.Load() && slices.Contains(p.affected, srv.Name) {
 				return p.result
 			}
-			return checks.Result{Outcome: checks.Pass}
+			return check.Result{Outcome: check.Pass}
 		})
 	}
 }
 
 // replaceProbe makes the first check of a server get its results from a function.
-func replaceProbe(srv *model.Server, result func() checks.Result) {
+func replaceProbe(srv *model.Server, result func() check.Result) {
 	// The servers of a service share one slice of checks.
 	srv.Checks = slices.Clone(srv.Checks)
-	srv.Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result { return result() })
+	srv.Checks[0].Probe = check.Func(func(context.Context, check.Target) check.Result { return result() })
 }

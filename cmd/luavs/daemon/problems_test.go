@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/checks/credential"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
@@ -285,11 +285,11 @@ func TestIsolationHidesOnlyTheProblemsThatItCanCause(t *testing.T) {
 // that time would send two needless alerts.
 func TestAProblemThatCannotBeObservedIsNotResolved(t *testing.T) {
 	provoke(t, problem.ServerDown, func(r *rig, _ func(bool)) {
-		var resultOfWeb1 atomic.Pointer[checks.Result]
+		var resultOfWeb1 atomic.Pointer[check.Result]
 		r.editConfig = func(c *config.Config) {
-			replaceProbe(&c.Services[0].Servers[0], func() checks.Result { return *resultOfWeb1.Load() })
+			replaceProbe(&c.Services[0].Servers[0], func() check.Result { return *resultOfWeb1.Load() })
 		}
-		forAMinute := func(result checks.Result) {
+		forAMinute := func(result check.Result) {
 			resultOfWeb1.Store(&result)
 			advance(time.Minute)
 		}
@@ -300,13 +300,13 @@ func TestAProblemThatCannotBeObservedIsNotResolved(t *testing.T) {
 			r.load(`shop { check = web1(function() return true end) }`)
 
 			forAMinute(degraded)
-			forAMinute(checks.Result{Outcome: checks.Fail})
+			forAMinute(check.Result{Outcome: check.Fail})
 			forAMinute(degraded)
-			forAMinute(checks.Result{Outcome: checks.Unknown})
+			forAMinute(check.Result{Outcome: check.Unknown})
 			forAMinute(degraded)
 			r.expect("after an outage and a broken check", name, ongoing)
 
-			forAMinute(checks.Result{Outcome: checks.Pass})
+			forAMinute(check.Result{Outcome: check.Pass})
 			r.expect("after a pass", name, resolved)
 		}
 	})

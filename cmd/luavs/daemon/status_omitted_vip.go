@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/checks"
+	"luavs/checks/connect"
 	"luavs/cmd/luavs/doctor"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
@@ -24,7 +24,7 @@ func (p *process) omittedVIPs(director status.Status) omittedVIPs {
 	if p.config.Dataplane == Kernel {
 		return omittedVIPsOfIPVS(director)
 	}
-	return omittedVIPsOfProxy(director, checks.NewMachine().Addrs)
+	return omittedVIPsOfProxy(director, connect.NewMachine().Addrs)
 }
 
 // omittedVIPsOfIPVS follows the diagnosis, which also knows of routes and other hosts that deliver an address.

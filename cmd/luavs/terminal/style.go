@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/term"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 )
 
 // A Style is the parameters of an SGR sequence. The colours are the terminal's own, so they suit a light background and a
@@ -54,7 +54,7 @@ func PrintSpans(w io.Writer, withStyles bool, spans ...Span) {
 	line := make([]byte, 0, usualLength)
 	spaces := 0 // They are written only if more text follows.
 	for _, s := range spans {
-		padded := checks.Printable(s.Text, MaxLine)
+		padded := textfmt.Printable(s.Text, MaxLine)
 		text := strings.TrimRight(padded, " ")
 		if text != "" {
 			line = append(line, strings.Repeat(" ", spaces)...)

@@ -9,14 +9,14 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 )
 
 // MaxLine limits the result of [Line], in bytes.
 const MaxLine = 1000
 
 // Line returns a text from a policy, a server or a list as one printable line.
-func Line(text string) string { return checks.Printable(strings.TrimSpace(text), MaxLine) }
+func Line(text string) string { return textfmt.Printable(strings.TrimSpace(text), MaxLine) }
 
 // A Writer passes text on without control characters, but for line ends and tabs: file names, source
 // lines and errors could otherwise move the cursor and change what was printed before.
@@ -64,5 +64,5 @@ func fieldsOf(args []any) []any {
 // Format keeps spaces at the ends of the text, because they may be indentation.
 func (f field) Format(out fmt.State, verb rune) {
 	text := fmt.Sprintf(fmt.FormatString(out, verb), f.value)
-	io.WriteString(out, checks.Printable(strings.Trim(text, "\r\n\t"), MaxLine))
+	io.WriteString(out, textfmt.Printable(strings.Trim(text, "\r\n\t"), MaxLine))
 }

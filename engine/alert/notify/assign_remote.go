@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/ha/leadership"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
 )
 
 // unreportedDelay is how long a problem must have gone unreported. With the default gather period, it is then sent after
@@ -81,7 +81,7 @@ func (rp *remoteProblems) publish(ps *peers, left []problem.Problem, list *model
 		}
 		unreportedSince[key] = cmp.Or(rp.unreportedSince[key], time.Now())
 		if time.Since(unreportedSince[key]) >= unreportedDelay {
-			p.Evidence = checks.Printable(p.Evidence, maxShortSummary) + " (seen by " + ps.group.Name + ")"
+			p.Evidence = textfmt.Printable(p.Evidence, maxShortSummary) + " (seen by " + ps.group.Name + ")"
 			next.Unreported = append(next.Unreported, p)
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"luavs/checks"
 	"luavs/engine/model/problem"
 	"luavs/engine/status/summary"
+	"luavs/internal/textfmt"
 )
 
 // This file compares the problems that are open now with a tracker of those that were reported, and adds each difference
@@ -128,7 +128,7 @@ func (r *report) addUndecided(t *tracker, id problemID, a Alert) {
 // addMissed adds the start of a critical problem that ended before it could be delivered. The caller must add its
 // resolution next.
 func (r *report) addMissed(t *tracker, id problemID, a Alert) {
-	a.Summary = checks.Printable("Delivered late, and already resolved: "+a.Summary, MaxSummary)
+	a.Summary = textfmt.Printable("Delivered late, and already resolved: "+a.Summary, MaxSummary)
 	withhold := func() { t.after[id] = t.before[id] }
 	r.changes = append(r.changes, change{Alert: a, statement: a.sentence(a.Summary), problem: t.refOf(id), withhold: withhold})
 }

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 )
 
 const (
@@ -39,7 +39,7 @@ func Excerpt(text string, secrets ...string) string {
 	if text == "" {
 		return ""
 	}
-	return ": " + checks.Printable(text, maxExcerpt)
+	return ": " + textfmt.Printable(text, maxExcerpt)
 }
 
 // redactToken redacts a long word if it has a digit. A word without digits is more likely the name of an error.

@@ -3,11 +3,11 @@ package notify
 import (
 	"fmt"
 
-	"luavs/checks"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
 )
 
 // NoteFailover adds a line to the next message if this director has taken over a VIP that the notifier covers, or has
@@ -21,7 +21,7 @@ func (n *Notifier) NoteFailover(c vrrp.Change) {
 	if !isCovered || !isNoteworthy || isIgnored {
 		return
 	}
-	note := checks.Printable(n.failoverText(c), MaxSummary)
+	note := textfmt.Printable(n.failoverText(c), MaxSummary)
 	n.Add(note)
 	if c.Kind == history.Unfit {
 		n.mu.Lock()

@@ -16,8 +16,8 @@ import (
 	gomail "github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
 
-	"luavs/checks"
 	"luavs/internal/dns"
+	"luavs/internal/textfmt"
 )
 
 // maxReplies limits all replies of a mail server together, in bytes.
@@ -179,13 +179,13 @@ func (m *Mail) recipients() (all []*mail.Address) {
 }
 
 func (m *Mail) compose(from string, message Message) *gomail.Msg {
-	subject := checks.OneLine("[" + message.Host + "] " + message.Subject)
+	subject := textfmt.OneLine("[" + message.Host + "] " + message.Subject)
 	body := fmt.Sprintf("%s\n\nSent by %s on %s.\n", message.Text, message.Policy, message.Host)
 
 	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	msg.FromMailAddress(&mail.Address{Name: cmp.Or(m.From.Name, "LuaVS"), Address: from})
 	msg.ToMailAddress(m.recipients()...)
-	msg.Subject(checks.Printable(subject, maxMailSubject))
+	msg.Subject(textfmt.Printable(subject, maxMailSubject))
 	// This header suppresses automatic replies, such as out-of-office notices (RFC 3834).
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
 	msg.SetBodyString(gomail.TypeTextPlain, body)

@@ -3,7 +3,7 @@ package notify
 import (
 	"slices"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 )
 
 // A note is a line of text that the policy adds to the next message. Unlike a problem, a note cannot be rebuilt from
@@ -14,7 +14,7 @@ import (
 //
 // During an operator's pause, the line is only logged. A note never stays open, so it would be stale afterwards.
 func (n *Notifier) Add(line string) {
-	line = checks.Printable(line, MaxSummary)
+	line = textfmt.Printable(line, MaxSummary)
 	if n.isPaused() {
 		n.env.Log().Info("note was not sent, because its notifier is paused", "in", n.String(), "note", line)
 		return

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 )
 
 // A notifier that has failed counts as a problem until it delivers a message or a test, even if it has nothing left to
@@ -75,7 +75,7 @@ func (n *Notifier) loadLastFailure() string {
 
 // setLastFailure saves the reason of the last failure. An empty reason clears it.
 func (n *Notifier) setLastFailure(reason string) error {
-	reason = checks.Printable(reason, MaxSummary)
+	reason = textfmt.Printable(reason, MaxSummary)
 	if reason == n.loadLastFailure() {
 		return nil
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status/summary"
@@ -147,7 +146,7 @@ func (c change) shortened() change {
 	if c.Kind != kindNote {
 		text = fmt.Sprintf("%s: %s (shortened)", c.subject(), c.Name)
 	}
-	c.Summary = checks.Printable(text, maxShortSummary)
+	c.Summary = textfmt.Printable(text, maxShortSummary)
 	c.statement = c.sentence(c.Summary)
 	if c.Kind == kindResolved {
 		c.Alert = c.resolvedAs(c.Summary)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-resty/resty/v2"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 )
 
 // ErrSkipped says that the body function of a webhook has skipped a message. That is no failure, but it does not show
@@ -42,7 +42,7 @@ type Webhook struct {
 	// URL often contains a token, so it must not appear in errors.
 	URL     string
 	Headers map[string]string
-	Auth    checks.Auth
+	Auth    httpcheck.Auth
 	Body    BodyMaker
 
 	Transport http.RoundTripper
@@ -126,7 +126,7 @@ func (w *Webhook) statusErrorOf(response *http.Response) *statusError {
 // An authTransport adds credentials to every request, and reads them anew each time, because their files may have
 // changed. Its client must not follow redirects, or the credentials could reach another host.
 type authTransport struct {
-	auth checks.Auth
+	auth httpcheck.Auth
 	next http.RoundTripper
 }
 

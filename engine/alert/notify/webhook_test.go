@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/credential"
+	"luavs/checks/httpcheck"
 	"luavs/internal/testkit/checktest"
 	"luavs/luaapi/bind/host"
 )
@@ -277,7 +277,7 @@ func TestTheErrorOfAResponseCarriesItsRetryAfter(t *testing.T) {
 func TestATokenFileIsReadForEachRequest(t *testing.T) {
 	file := credential.SecretFile{Path: filepath.Join(t.TempDir(), "token")}
 	endpoint := &fakeEndpoint{status: http.StatusOK}
-	transport := authTransport{auth: checks.Auth{BearerFile: file}, next: endpoint}
+	transport := authTransport{auth: httpcheck.Auth{BearerFile: file}, next: endpoint}
 
 	for _, token := range []string{"first", "second"} {
 		checktest.Write(t, file.Path, []byte(token+"\n"))

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 )
 
 // A Pause pauses jobs, remedies, windows or notifiers, or ends their pauses. Its JSON form is what the admin
@@ -40,7 +40,7 @@ func (r Pause) Wanted(now time.Time) (*model.Pause, error) {
 	case r.Resume:
 		return nil, nil
 	case err != nil || lasts <= 0:
-		return nil, fmt.Errorf(`for %q: want a duration above zero, such as "1h"`, checks.OneLine(r.For))
+		return nil, fmt.Errorf(`for %q: want a duration above zero, such as "1h"`, textfmt.OneLine(r.For))
 	}
 	return &model.Pause{By: r.By, Why: r.Why, Since: now, Until: now.Add(lasts)}, nil
 }

@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/internal/textfmt"
 )
 
 // Report is the health of a server as the server itself or a program reports it, for checks that wait for such reports
@@ -31,18 +32,18 @@ type Report struct {
 }
 
 // CheckResult returns the report as the result of a check.
-func (r Report) CheckResult() (checks.Result, error) {
-	result := checks.Result{Reason: checks.OneLine(r.Text)}
+func (r Report) CheckResult() (check.Result, error) {
+	result := check.Result{Reason: textfmt.OneLine(r.Text)}
 	switch r.Outcome {
-	case checks.Pass.String():
-		result.Outcome = checks.Pass
-	case checks.Degraded.String():
-		result.Outcome = checks.Degraded
-	case checks.Fail.String():
-		result.Outcome = checks.Fail
-		result.Cause = checks.Verdict
+	case check.Pass.String():
+		result.Outcome = check.Pass
+	case check.Degraded.String():
+		result.Outcome = check.Degraded
+	case check.Fail.String():
+		result.Outcome = check.Fail
+		result.Cause = check.Verdict
 	default:
-		return result, fmt.Errorf("outcome %q: want pass, degraded or fail", checks.OneLine(r.Outcome))
+		return result, fmt.Errorf("outcome %q: want pass, degraded or fail", textfmt.OneLine(r.Outcome))
 	}
 	if result.Reason == "" {
 		result.Reason = "reported " + r.Outcome
@@ -53,10 +54,10 @@ func (r Report) CheckResult() (checks.Result, error) {
 	if r.Weight == "" {
 		return result, nil
 	}
-	if result.Outcome == checks.Fail {
+	if result.Outcome == check.Fail {
 		return result, errors.New("a fail report cannot set a weight")
 	}
 	var err error
-	result.Advice, err = checks.ParseAdvice(r.Weight)
+	result.Advice, err = check.ParseAdvice(r.Weight)
 	return result, err
 }

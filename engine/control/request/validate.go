@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 )
 
 // Validate returns an error if the command is malformed, regardless of which servers exist.
@@ -27,7 +27,7 @@ func (c Command) Validate() error {
 	case !isKnown:
 		known := Verbs()
 		last := len(known) - 1
-		return fmt.Errorf("%q: want %s or %s", checks.OneLine(c.Do), strings.Join(known[:last], ", "), known[last])
+		return fmt.Errorf("%q: want %s or %s", textfmt.OneLine(c.Do), strings.Join(known[:last], ", "), known[last])
 	case c.Deadline != "" && !fields.has(takesDeadline):
 		return errors.New("only drain, maintenance and close take a deadline")
 	case hasStrayName:
@@ -37,7 +37,7 @@ func (c Command) Validate() error {
 	case lacksWeight || hasInvalidWeight:
 		return fmt.Errorf("want a weight from 0 to %d", math.MaxInt32)
 	case deadlineErr != nil || deadline < 0:
-		return fmt.Errorf(`deadline %q: want a duration such as "90s" or "5m"`, checks.OneLine(c.Deadline))
+		return fmt.Errorf(`deadline %q: want a duration such as "90s" or "5m"`, textfmt.OneLine(c.Deadline))
 	}
 	return cmp.Or(c.validateWholeService(fields), c.validateRelative(), c.validateOptions(fields), c.validateForce())
 }
@@ -106,14 +106,14 @@ func (c Command) validateOptions(fields verbFields) error {
 	case c.Repeat && !fields.has(takesRepeat):
 		return errors.New(`only resume and reopen take "repeat"`)
 	case c.Grace != "" && !isValidGrace:
-		return fmt.Errorf(`grace %q: want a duration such as "5m"`, checks.OneLine(c.Grace))
+		return fmt.Errorf(`grace %q: want a duration such as "5m"`, textfmt.OneLine(c.Grace))
 	case c.Servers != nil && lacksAName(*c.Servers):
 		return errors.New("servers: want one or more addresses or names")
 	case c.Keep != "" && keepErr != nil:
-		return fmt.Errorf("keep %q: %w", checks.OneLine(c.Keep), keepErr)
+		return fmt.Errorf("keep %q: %w", textfmt.OneLine(c.Keep), keepErr)
 	case c.For != "" && !isValidFor:
-		return fmt.Errorf(`for %q: want a duration above zero, such as "2h"`, checks.OneLine(c.For))
-	case len(c.Owner) > model.MaxOwnerName || c.Owner != checks.OneLine(c.Owner):
+		return fmt.Errorf(`for %q: want a duration above zero, such as "2h"`, textfmt.OneLine(c.For))
+	case len(c.Owner) > model.MaxOwnerName || c.Owner != textfmt.OneLine(c.Owner):
 		return fmt.Errorf("owner: want a name on one line with at most %d bytes", model.MaxOwnerName)
 	}
 	return nil

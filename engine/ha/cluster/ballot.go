@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sort"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 )
 
 // A Vote is what the checks of one director say about a target. The zero Vote is a plain pass.
@@ -36,9 +36,9 @@ type Vote struct {
 	// WithdrawnContact is as in [checks.Result].
 	WithdrawnContact check.Contact `json:"withdrawn_contact,omitempty"`
 
-	Advice checks.Advice `json:"advice,omitzero"`
-	Cause  checks.Cause  `json:"cause,omitempty"`
-	Reason string        `json:"reason,omitempty"`
+	Advice check.Advice `json:"advice,omitzero"`
+	Cause  check.Cause  `json:"cause,omitempty"`
+	Reason string       `json:"reason,omitempty"`
 }
 
 // State returns up or down, or unknown for no vote.
@@ -69,14 +69,14 @@ func (v *Vote) keepsInRotation() bool {
 	if v.State() != model.StateUp {
 		return false
 	}
-	isAbsolute := v.Advice.Kind == checks.SetWeight || v.Advice.Kind == checks.ScaleWeight
+	isAbsolute := v.Advice.Kind == check.SetWeight || v.Advice.Kind == check.ScaleWeight
 	return !isAbsolute || v.Advice.Value != 0
 }
 
 // sanitize makes the vote of another director safe to display and to calculate with.
 func (v *Vote) sanitize() {
-	v.Cause = checks.Cause(checks.OneLine(string(v.Cause)))
-	v.Reason = checks.OneLine(v.Reason)
+	v.Cause = check.Cause(textfmt.OneLine(string(v.Cause)))
+	v.Reason = textfmt.OneLine(v.Reason)
 	v.Advice.Value = min(max(v.Advice.Value, math.MinInt32), math.MaxInt32)
 }
 

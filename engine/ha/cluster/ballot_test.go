@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 const twoBlocks = `[{"targets":"AAAAAAAAAAEAAAAAAAAAAw=="},{"down":true,"cause":"timeout","targets":"AAAAAAAAAAI="}]`
 
 // Directors of different versions must read each other's ballots.
 func TestTheFormatStays(t *testing.T) {
-	b := ballot{}.with(1, Vote{}).with(2, Vote{Down: true, Cause: checks.Timeout}).with(3, Vote{})
+	b := ballot{}.with(1, Vote{}).with(2, Vote{Down: true, Cause: check.Timeout}).with(3, Vote{})
 
 	expect(t, "ballot", string(b.text()), twoBlocks)
 }
@@ -43,7 +43,7 @@ func TestOnlyAVoteThatKeepsAServerInRotationCanWait(t *testing.T) {
 	}{
 		"weight 1":    {weightVote(1), true},
 		"weight 0":    {weightVote(0), false},
-		"scaled to 0": {&Vote{Advice: checks.Advice{Kind: checks.ScaleWeight}}, false},
+		"scaled to 0": {&Vote{Advice: check.Advice{Kind: check.ScaleWeight}}, false},
 		"restarted":   {&Vote{RunID: 2}, false},
 		"down":        {&Vote{Down: true}, false},
 		"no vote":     {nil, false},

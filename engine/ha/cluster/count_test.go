@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -35,7 +35,7 @@ func pollOf(spec *Spec, letters string) *poll {
 }
 
 func weightVote(weight int) *Vote {
-	return &Vote{Advice: checks.Advice{Kind: checks.SetWeight, Value: weight}}
+	return &Vote{Advice: check.Advice{Kind: check.SetWeight, Value: weight}}
 }
 
 func TestMajority(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/ha/etcd"
 	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
 )
 
 // presence is what a director knows of itself and the others while it has a lease.
@@ -63,7 +63,7 @@ type director struct {
 }
 
 // isValidName reports whether the name of a director, which comes from etcd, is safe to display.
-func isValidName(name string) bool { return name == checks.OneLine(name) }
+func isValidName(name string) bool { return name == textfmt.OneLine(name) }
 
 func (g *Group) directorPath() string { return "directors/" + g.Name }
 

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/ha/etcd"
+	"luavs/internal/textfmt"
 )
 
 // A Term is a time in which this director runs a job, and no other does.
@@ -120,5 +120,5 @@ func leaderPath(job string) string { return "leaders/" + job }
 func leaderName(key etcd.Entry) string {
 	var name string
 	json.Unmarshal(key.Value, &name)
-	return checks.OneLine(name)
+	return textfmt.OneLine(name)
 }

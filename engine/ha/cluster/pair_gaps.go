@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
 )
 
 const (
@@ -69,7 +69,7 @@ func (p *pair) sightings(c comparison) (all []sighting) {
 			}
 			s := sighting{service: service, name: p.nameOf(service), isHere: isHere, kind: kind, isCertain: isCertain}
 			if kind == DiffersInAbility {
-				s.obstacle = checks.OneLine(obstacleOf(service, owner, other))
+				s.obstacle = textfmt.OneLine(obstacleOf(service, owner, other))
 			}
 			if kind == DiffersInAbility && s.obstacle == "" {
 				// Directors notice a real outage, and its end, one after the other.
@@ -88,7 +88,7 @@ func (p *pair) nameOf(service string) string {
 	if offered, isDeclared := p.own.Services[service]; isDeclared {
 		return offered.Name
 	}
-	return checks.OneLine(service)
+	return textfmt.OneLine(service)
 }
 
 // A gapList knows how long each gap has lasted. It outlives a restart of either director, which would otherwise resolve

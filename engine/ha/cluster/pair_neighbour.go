@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/ha/gossip"
+	"luavs/internal/textfmt"
 )
 
 // A neighbour is what a pair knows of a peer.
@@ -63,8 +63,8 @@ func (n *neighbour) update(s gossip.State) {
 	if hasRestarted {
 		n.swapErr = nil
 	}
-	n.name = checks.OneLine(s.Name)
-	n.release = checks.OneLine(s.Release)
+	n.name = textfmt.OneLine(s.Name)
+	n.release = textfmt.OneLine(s.Release)
 	n.writer = s.Writer
 	n.sequence = s.Sequence
 	n.digest = s.Digest

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/ha/gossip"
+	"luavs/internal/textfmt"
 )
 
 // A Router is what a director tells its peers about one of its vrrps.
@@ -116,8 +116,8 @@ func worstOf(routers []Router) Takeover {
 	}
 	return Takeover{
 		Readiness: worst.Readiness,
-		Reason:    checks.OneLine(worst.Reason),
-		Tracked:   checks.OneLine(strings.Join(tracked, ", ")),
+		Reason:    textfmt.OneLine(worst.Reason),
+		Tracked:   textfmt.OneLine(strings.Join(tracked, ", ")),
 		IsMaster:  !slices.ContainsFunc(routers, isBackup),
 	}
 }

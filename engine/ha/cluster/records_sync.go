@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/ha/etcd"
 	"luavs/engine/ha/gossip"
+	"luavs/internal/textfmt"
 )
 
 // A storedRecord is a record in etcd. It has its age at the time of writing instead of a time, because clocks may
@@ -36,7 +36,7 @@ func (r Record) text() []byte {
 
 // record converts what another director has written.
 func (s storedRecord) record() Record {
-	return Record{Value: s.Value, By: checks.OneLine(s.By), TTL: s.TTL, At: time.Now().Add(-s.Age), Stamp: s.Stamp}
+	return Record{Value: s.Value, By: textfmt.OneLine(s.By), TTL: s.TTL, At: time.Now().Add(-s.Age), Stamp: s.Stamp}
 }
 
 // parseRecord returns the record in an entry. One that is invalid has no value.

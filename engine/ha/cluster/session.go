@@ -9,10 +9,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"luavs/checks"
 	"luavs/engine/ha/etcd"
 	"luavs/engine/model/history"
 	"luavs/internal/feed"
+	"luavs/internal/textfmt"
 )
 
 const (
@@ -87,7 +87,7 @@ func (s *session) run(ctx context.Context) {
 // failureText returns an error, which may quote etcd, as one line of limited length.
 func failureText(err error) string {
 	const maxBytes = 1000
-	return checks.Printable(strings.ReplaceAll(err.Error(), "\n", "; "), maxBytes)
+	return textfmt.Printable(strings.ReplaceAll(err.Error(), "\n", "; "), maxBytes)
 }
 
 // fail records why etcd cannot be used. Only the first failure of an outage is logged.

@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/credential"
+	"luavs/checks/tlsclient"
 	"luavs/engine/ha/etcd"
 	"luavs/engine/ha/gossip"
 	"luavs/engine/model"
@@ -30,7 +30,7 @@ type Spec struct {
 // A Connection says how to reach the other directors.
 type Connection struct {
 	Endpoints      []string
-	TLS            checks.TLSSettings
+	TLS            tlsclient.TLSSettings
 	User, Password string
 
 	// PasswordFile takes the place of Password.

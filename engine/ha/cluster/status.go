@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 )
 
 // Status is the state of a group. Fields are added to its JSON form, never renamed.
@@ -105,14 +105,14 @@ func (g *Group) presentDirectors() []Director {
 	jobsOf := map[string][]string{}
 	for _, job := range slices.Sorted(maps.Keys(g.leaders)) {
 		name := leaderName(g.leaders[job])
-		jobsOf[name] = append(jobsOf[name], checks.OneLine(job))
+		jobsOf[name] = append(jobsOf[name], textfmt.OneLine(job))
 	}
 	directors := []Director{}
 	for _, name := range g.names {
 		d := g.directors[name]
 		directors = append(directors, Director{
 			Name:     name,
-			Version:  checks.OneLine(d.Version),
+			Version:  textfmt.OneLine(d.Version),
 			Abstains: d.Abstains,
 			Leads:    jobsOf[name],
 		})

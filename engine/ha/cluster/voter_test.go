@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/ha/cluster"
 )
 
@@ -52,7 +52,7 @@ func TestAVoterIsNotifiedOfANewWeight(t *testing.T) {
 		target := voter.Add(cluster.Hash("web"), addrOf(0), nil)
 		cast(target, up, cluster.Replies)
 		c.expect("changed targets at first", len(voter.Changed()), 1)
-		lighter := &cluster.Vote{Advice: checks.Advice{Kind: checks.SetWeight, Value: 3}}
+		lighter := &cluster.Vote{Advice: check.Advice{Kind: check.SetWeight, Value: 3}}
 
 		cast(target, lighter, cluster.Replies)
 

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
@@ -16,10 +15,10 @@ import (
 var (
 	noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-	passed   = checks.Result{Outcome: checks.Pass}
-	timedOut = checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no reply"}
-	late     = checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted}
-	standby  = checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true}
+	passed   = check.Result{Outcome: check.Pass}
+	timedOut = check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "no reply"}
+	late     = check.Result{Outcome: check.Fail, Cause: check.Timeout, Contact: check.Accepted}
+	standby  = check.Result{Outcome: check.Fail, Cause: check.Verdict, Standby: true}
 )
 
 // deafMachine drops the packets from every address.
@@ -58,12 +57,12 @@ var runCases = map[string]runCase{
 		hasEffect: func(r Run) bool { return r.Repeat == AsAtStartup },
 	},
 	"spoiled run": {
-		arrange:   func(r *Run) { r.Result = checks.Result{Cause: checks.Local, Waited: model.LongWait} },
+		arrange:   func(r *Run) { r.Result = check.Result{Cause: check.Local, Waited: model.LongWait} },
 		hasEffect: func(r Run) bool { return r.Repeat == AsAtStartup },
 	},
 	"unfinished file": {
 		arrange: func(r *Run) {
-			r.Result = checks.Result{Cause: checks.Local}
+			r.Result = check.Result{Cause: check.Local}
 			r.Writer = &WriterWait{}
 		},
 		hasEffect: func(r Run) bool { return r.Repeat == AfterWriter && r.RepeatAt.After(noon) },
@@ -78,7 +77,7 @@ var runCases = map[string]runCase{
 	"reason of the first try": {
 		arrange: func(r *Run) {
 			r.HasResult = false
-			r.FirstTry = &checks.Result{Cause: checks.Timeout, Reason: "first"}
+			r.FirstTry = &check.Result{Cause: check.Timeout, Reason: "first"}
 		},
 		hasEffect: func(r Run) bool { return r.Result.Reason == "first" },
 	},
@@ -87,14 +86,14 @@ var runCases = map[string]runCase{
 			r.Check.ViaService = true
 			r.Machine = deafMachine{}
 		},
-		hasEffect: func(r Run) bool { return r.Result.Outcome == checks.Unknown },
+		hasEffect: func(r Run) bool { return r.Result.Outcome == check.Unknown },
 	},
 	"tracked check": {
 		arrange: func(r *Run) {
 			r.Check.Tracked = true
-			r.Result = checks.Result{Cause: checks.Local}
+			r.Result = check.Result{Cause: check.Local}
 		},
-		hasEffect: func(r Run) bool { return r.Result.Outcome == checks.Fail },
+		hasEffect: func(r Run) bool { return r.Result.Outcome == check.Fail },
 	},
 	"isolation": {
 		arrange:   func(r *Run) { r.Isolation.IsHolding = true },

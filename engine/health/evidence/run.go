@@ -3,7 +3,7 @@ package evidence
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
 	"luavs/internal/clock/stall"
@@ -26,7 +26,7 @@ const (
 
 // A Run has the facts about one result of a check. The rules change Result, Health, Memory, Writer and the conclusions.
 type Run struct {
-	Result             checks.Result
+	Result             check.Result
 	StartedAt, EndedAt time.Time
 
 	// Service and Server are those of the first server that shares the check.
@@ -47,7 +47,7 @@ type Run struct {
 
 	// Last is the previous result, LastFailure the latest that has failed, and FirstTry the one that was discarded for
 	// a second try. Each may be nil.
-	Last, LastFailure, FirstTry *checks.Result
+	Last, LastFailure, FirstTry *check.Result
 
 	// Writer is nil unless the check reads files.
 	Writer *WriterWait
@@ -63,9 +63,9 @@ type Run struct {
 	IsIgnored bool
 }
 
-func (r *Run) last() checks.Result {
+func (r *Run) last() check.Result {
 	if r.Last == nil {
-		return checks.Result{}
+		return check.Result{}
 	}
 	return *r.Last
 }

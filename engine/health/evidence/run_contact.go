@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 )
@@ -15,7 +14,7 @@ func excuseLostHandshake(r *Run) {
 	if !r.HasHistory {
 		return
 	}
-	isLost := r.Result.Cause == checks.Timeout && r.Result.Contact == check.NoContact
+	isLost := r.Result.Cause == check.Timeout && r.Result.Contact == check.NoContact
 	previous := r.last().Observed()
 	if !isLost || !previous.IsLateOrWrong() {
 		r.Memory.LostHandshakes = 0
@@ -39,7 +38,7 @@ func excuseLostHandshake(r *Run) {
 // has found read-only does not become usable by being too slow to say so again.
 func upholdVerdict(r *Run) {
 	switch {
-	case r.Result.Outcome == checks.Fail && r.Result.Cause == checks.Verdict:
+	case r.Result.Outcome == check.Fail && r.Result.Cause == check.Verdict:
 		r.Memory.HasVerdict = true
 	case IsPassing(r.Result.Outcome):
 		r.Memory.HasVerdict = false

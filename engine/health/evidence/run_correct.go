@@ -3,7 +3,7 @@ package evidence
 import (
 	"net/netip"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/ipvs"
 )
 
@@ -13,7 +13,7 @@ func keepReasonOfFirstTry(r *Run) {
 	if r.HasResult || r.FirstTry == nil {
 		return
 	}
-	bothTimedOut := r.FirstTry.Cause == checks.Timeout && r.Result.Cause == checks.Timeout
+	bothTimedOut := r.FirstTry.Cause == check.Timeout && r.Result.Cause == check.Timeout
 	if bothTimedOut && r.FirstTry.Contact == r.Result.Contact {
 		r.Result.Reason = r.FirstTry.Reason
 	}
@@ -30,7 +30,7 @@ type Machine interface {
 // This concerns checks that go through IPVS with direct routing or a tunnel. The server then replies from the virtual
 // IP, and by default Linux drops packets whose source is one of its own addresses.
 func ignoreBlockedReply(r *Run) {
-	timedOutThroughIPVS := r.Check.ViaService && r.Result.Cause == checks.Timeout
+	timedOutThroughIPVS := r.Check.ViaService && r.Result.Cause == check.Timeout
 	if !timedOutThroughIPVS || r.Machine == nil {
 		return
 	}
@@ -48,8 +48,8 @@ func ignoreBlockedReply(r *Run) {
 		vip = r.Check.Target(destination.Addr).Addr()
 	}
 	if reason := r.Machine.Unheard(vip); reason != "" {
-		r.Result.Outcome = checks.Unknown
-		r.Result.Cause = checks.Local
+		r.Result.Outcome = check.Unknown
+		r.Result.Cause = check.Local
 		r.Result.Reason = reason
 	}
 }
@@ -62,9 +62,9 @@ func failTracked(r *Run) {
 
 // AsTracked returns a result as it counts for a tracked check. A check that could not run says nothing about a real
 // server, but it does show that something is wrong with the director, so an unknown outcome becomes a failure.
-func AsTracked(result checks.Result) checks.Result {
-	if result.Outcome == checks.Unknown {
-		result.Outcome = checks.Fail
+func AsTracked(result check.Result) check.Result {
+	if result.Outcome == check.Unknown {
+		result.Outcome = check.Fail
 	}
 	return result
 }

@@ -3,7 +3,7 @@ package evidence
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
 	"luavs/internal/clock/schedule"
@@ -26,7 +26,7 @@ func explainFall(r Run) reason.Reason {
 
 // HealthAfter returns a health after one more result. The first timeout always counts once, so that one stuck request
 // does not weigh as much as two.
-func HealthAfter(c *model.Check, h model.Health, result checks.Result) model.Health {
+func HealthAfter(c *model.Check, h model.Health, result check.Result) model.Health {
 	if h.Deciding() && countsSkippedRun(c, result) {
 		h = h.Observe(result.Outcome, result.Cause, c.Limits)
 	}
@@ -36,17 +36,17 @@ func HealthAfter(c *model.Check, h model.Health, result checks.Result) model.Hea
 // countsSkippedRun reports whether a timeout also stands for the run that it has displaced, so that a frozen server
 // leaves almost as soon as one that refuses. With an interval of a second or less, a short stall would then take a
 // server down.
-func countsSkippedRun(c *model.Check, result checks.Result) bool {
-	if !c.IsPatient || result.Cause != checks.Timeout {
+func countsSkippedRun(c *model.Check, result check.Result) bool {
+	if !c.IsPatient || result.Cause != check.Timeout {
 		return false
 	}
 	every, _ := c.Schedule.(schedule.Every)
 	interval := time.Duration(every)
-	_, hasOwnLimit := c.Limits.Causes[checks.Timeout]
+	_, hasOwnLimit := c.Limits.Causes[check.Timeout]
 	return interval > time.Second && result.Took >= interval && !hasOwnLimit
 }
 
 // IsPassing reports whether an outcome supports the state up.
-func IsPassing(outcome checks.Outcome) bool {
-	return outcome == checks.Pass || outcome == checks.Degraded
+func IsPassing(outcome check.Outcome) bool {
+	return outcome == check.Pass || outcome == check.Degraded
 }

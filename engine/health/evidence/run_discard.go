@@ -3,7 +3,7 @@ package evidence
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -22,7 +22,7 @@ const (
 // discardAfterStall discards a failure whose run began before the last stall ended, or soon afterwards.
 func discardAfterStall(r *Run) {
 	overlapsStall := r.LastStall.Number > 0 && r.StartedAt.Before(r.LastStall.Ended.Add(stallGrace))
-	isUnreliable := r.Result.Outcome == checks.Fail && overlapsStall
+	isUnreliable := r.Result.Outcome == check.Fail && overlapsStall
 	if !isUnreliable || r.Memory.IgnoredFailures == maxIgnoredFailures {
 		r.Memory.IgnoredFailures = 0
 		return

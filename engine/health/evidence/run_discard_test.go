@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/stall"
 )
 
@@ -14,7 +14,7 @@ func TestOnlyFailuresThatOverlapAStallAreIgnored(t *testing.T) {
 	tests := []struct {
 		name      string
 		stall     stall.Stall
-		result    checks.Result
+		result    check.Result
 		startedAt time.Time
 		want      bool
 	}{

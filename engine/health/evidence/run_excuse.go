@@ -1,7 +1,7 @@
 package evidence
 
 import (
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -23,7 +23,7 @@ const (
 )
 
 // SeverityOf returns the severity of a result, by its excuse.
-func SeverityOf(result checks.Result) Severity {
+func SeverityOf(result check.Result) Severity {
 	switch {
 	case result.Orphan:
 		return SeverityOrphan
@@ -39,7 +39,7 @@ func SeverityOf(result checks.Result) Severity {
 // as many in a row as would take down a server that is up.
 func keepExcuse(r *Run) {
 	result := &r.Result
-	if result.Outcome == checks.Unknown {
+	if result.Outcome == check.Unknown {
 		return
 	}
 	if result.Busy {
@@ -51,7 +51,7 @@ func keepExcuse(r *Run) {
 	}
 
 	previous := r.LastFailure
-	isWorse := result.Outcome == checks.Fail && previous != nil && SeverityOf(*result) > SeverityOf(*previous)
+	isWorse := result.Outcome == check.Fail && previous != nil && SeverityOf(*result) > SeverityOf(*previous)
 	mayHaveExcuse := r.Health.State == model.StateDown || r.last().Busy
 	if !mayHaveExcuse || !isWorse {
 		r.Memory.Worsening = 0

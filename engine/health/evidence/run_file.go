@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/files/filewatch"
 )
@@ -28,13 +28,13 @@ type WriterWait struct {
 }
 
 // observe records the outcome of a run, and returns when to repeat that run. It returns zero if the outcome counts.
-func (w *WriterWait) observe(outcome checks.Outcome, now time.Time) (retryAt time.Time) {
+func (w *WriterWait) observe(outcome check.Outcome, now time.Time) (retryAt time.Time) {
 	if now.Before(w.Quiet.End()) {
 		return w.Quiet.End()
 	}
 	w.Quiet.Reset()
 
-	if outcome != checks.Unknown {
+	if outcome != check.Unknown {
 		w.graceEnd = time.Time{}
 		return time.Time{}
 	}

@@ -3,7 +3,7 @@ package evidence
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model/reason"
 )
 
@@ -21,7 +21,7 @@ type Isolation struct {
 // ended the hold. It says nothing about the server, which should still be in rotation when the network returns.
 func ignoreInIsolation(r *Run) {
 	wasCutOff := r.Isolation.IsHolding || r.StartedAt.Before(r.Isolation.RestoredAt)
-	r.IsIgnored = wasCutOff && r.Result.Outcome == checks.Fail && ReplyOf(r.Result) != Replied
+	r.IsIgnored = wasCutOff && r.Result.Outcome == check.Fail && ReplyOf(r.Result) != Replied
 }
 
 func explainIsolation(r Run) reason.Reason {
@@ -51,10 +51,10 @@ const (
 )
 
 // ReplyOf classifies a result. A cause that it does not know is inconclusive, and so cannot end isolation.
-func ReplyOf(result checks.Result) Reply {
+func ReplyOf(result check.Result) Reply {
 	// Result.NoReply marks a pass that needed no reply, as of a UDP check. Silence is normal for such a check.
 	passedWithoutReply := result.NoReply
-	if passedWithoutReply || result.Killed || result.Outcome == checks.Unknown {
+	if passedWithoutReply || result.Killed || result.Outcome == check.Unknown {
 		return Inconclusive
 	}
 	if IsPassing(result.Outcome) {
@@ -62,9 +62,9 @@ func ReplyOf(result checks.Result) Reply {
 	}
 
 	switch result.Cause {
-	case checks.Timeout, checks.Unreachable:
+	case check.Timeout, check.Unreachable:
 		return NoReply
-	case checks.Refused, checks.TLS, checks.Protocol, checks.Status, checks.Header, checks.Body:
+	case check.Refused, check.TLS, check.Protocol, check.Status, check.Header, check.Body:
 		return Replied
 	}
 	return Inconclusive

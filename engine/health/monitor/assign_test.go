@@ -4,13 +4,13 @@ import (
 	"context"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 )
 
 func TestAReloadDiscardsARunInProgressAndRepeatsIt(t *testing.T) {
-	probe := checks.Func(func(context.Context, checks.Target) checks.Result { return passed })
+	probe := check.Func(func(context.Context, check.Target) check.Result { return passed })
 	server := newServer("192.168.0.1", sharedCheck(probe))
 	loop := newLoop()
 	loop.load(config.Config{}, server)
@@ -78,14 +78,14 @@ func TestACheckThatIsAddedToADownServerNeedsOnlyOnePass(t *testing.T) {
 	cautious.Initial = model.InitialFullyDown
 	tests := map[string]struct {
 		declared []model.Check
-		results  []checks.Result
+		results  []check.Result
 		want     model.State
 	}{
 		"before its first result":       {[]model.Check{added, failing}, nil, model.StateDown},
-		"after a pass":                  {[]model.Check{added, failing}, []checks.Result{passed}, model.StateUp},
-		"after a failure of its own":    {[]model.Check{added, failing}, []checks.Result{refused, passed}, model.StateDown},
-		"in place of the failing check": {[]model.Check{added}, []checks.Result{passed}, model.StateDown},
-		"with an initial state":         {[]model.Check{cautious, failing}, []checks.Result{passed}, model.StateDown},
+		"after a pass":                  {[]model.Check{added, failing}, []check.Result{passed}, model.StateUp},
+		"after a failure of its own":    {[]model.Check{added, failing}, []check.Result{refused, passed}, model.StateDown},
+		"in place of the failing check": {[]model.Check{added}, []check.Result{passed}, model.StateDown},
+		"with an initial state":         {[]model.Check{cautious, failing}, []check.Result{passed}, model.StateDown},
 	}
 	for name, tt := range tests {
 		loop := newLoop()

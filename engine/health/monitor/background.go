@@ -5,13 +5,13 @@ import (
 	"context"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/pausable"
 )
 
 // runInBackground runs a check in a goroutine of its own, and handles the result in the event loop.
-func (s *Set) runInBackground(m *Monitor, target checks.Target) {
+func (s *Set) runInBackground(m *Monitor, target check.Target) {
 	check := withTimeout(m.check, m.timeout())
 	startedIn := s.generation
 	m.hasGoroutine = true
@@ -30,7 +30,7 @@ func (s *Set) runInBackground(m *Monitor, target checks.Target) {
 }
 
 // backgroundRunEnded discards the result of a run that a reload has cancelled, but still passes on its slot.
-func (s *Set) backgroundRunEnded(m *Monitor, result checks.Result, startedIn *generation) {
+func (s *Set) backgroundRunEnded(m *Monitor, result check.Result, startedIn *generation) {
 	m.hasGoroutine = false
 	now := time.Now()
 	if startedIn != s.generation && !m.hasLastingRun {
@@ -55,7 +55,7 @@ func withTimeout(check *model.Check, timeout time.Duration) *model.Check {
 
 // RunCheck runs a check within its timeout. If the check panics, the outcome is unknown, so that a bug in a check takes
 // no server down. A caller that watches the run can supply its clock, from [pausable.For], in ctx.
-func RunCheck(ctx context.Context, check *model.Check, target checks.Target) checks.Result {
+func RunCheck(ctx context.Context, check *model.Check, target check.Target) check.Result {
 	result := runProbe(ctx, check, target)
 	if result.Response != nil && check.Evaluator != nil {
 		return check.Evaluate(ctx, target, result)
@@ -65,18 +65,18 @@ func RunCheck(ctx context.Context, check *model.Check, target checks.Target) che
 }
 
 // runProbe is [RunCheck] without the evaluator.
-func runProbe(ctx context.Context, check *model.Check, target checks.Target) checks.Result {
+func runProbe(ctx context.Context, decl *model.Check, target check.Target) check.Result {
 	if pausable.Of(ctx) == nil {
-		ctx = pausable.With(ctx, pausable.For(check.Probe))
+		ctx = pausable.With(ctx, pausable.For(decl.Probe))
 	}
 	started := time.Now()
-	var result checks.Result
-	err := model.Guard(ctx, check.Timeout, "check", "answer", func(ctx context.Context) error {
-		result = check.Probe.Check(ctx, target)
+	var result check.Result
+	err := model.Guard(ctx, decl.Timeout, "check", "answer", func(ctx context.Context) error {
+		result = decl.Probe.Check(ctx, target)
 		return nil
 	})
 	if err != nil {
-		result = checks.Result{Cause: checks.Local, Reason: err.Error()}
+		result = check.Result{Cause: check.Local, Reason: err.Error()}
 	}
 	result.Waited = pausable.Of(ctx).Waited()
 	result.Took = time.Since(started) - result.Waited

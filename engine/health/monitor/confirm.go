@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -74,7 +74,7 @@ func (m *Monitor) predatesRepair(at time.Time) bool {
 // a server out of rotation, but a slow one may well be healthy.
 func (m *Monitor) wasCutShort() bool {
 	wasSecondTry := m.triedTwice && m.runs == 1
-	return wasSecondTry && m.check.Timeout > maxSecondTryTimeout && m.ownResult().Cause == checks.Timeout
+	return wasSecondTry && m.check.Timeout > maxSecondTryTimeout && m.ownResult().Cause == check.Timeout
 }
 
 // risesBy returns when the check is up at the latest if its server is healthy from t on. That includes the other
@@ -108,7 +108,7 @@ func (m *Monitor) LastResponseOf(server netip.AddrPort) time.Time {
 }
 
 // showsNoFault is true for a pass, and if a database has responded that it is a standby or full.
-func showsNoFault(result checks.Result) bool {
-	isStandby := result.Standby && result.Cause == checks.Verdict
+func showsNoFault(result check.Result) bool {
+	isStandby := result.Standby && result.Cause == check.Verdict
 	return evidence.IsPassing(result.Outcome) || isStandby || result.Busy
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/pausable"
 )
@@ -33,7 +33,7 @@ func (b *responseBacklog) hasRoomFor(size int) bool { return b.bytes+size <= max
 type evaluation struct {
 	monitor    *Monitor
 	check      *model.Check
-	target     checks.Target
+	target     check.Target
 	startedIn  *generation
 	receivedAt time.Time
 
@@ -41,11 +41,11 @@ type evaluation struct {
 	size int
 
 	// result is that of the probe, until run replaces it.
-	result checks.Result
+	result check.Result
 }
 
 // probeEnded ends a run, or else returns the evaluation that continues it, which the caller must pass to [Set.evaluate].
-func (s *Set) probeEnded(m *Monitor, result checks.Result, now time.Time) *evaluation {
+func (s *Set) probeEnded(m *Monitor, result check.Result, now time.Time) *evaluation {
 	needsEvaluation := result.Response != nil && m.check.Evaluator != nil && !m.stopped
 	if !needsEvaluation {
 		m.hasResponse = false
@@ -72,7 +72,7 @@ func (s *Set) probeEnded(m *Monitor, result checks.Result, now time.Time) *evalu
 	return &evaluation{
 		monitor:    m,
 		check:      withTimeout(m.check, m.timeout()),
-		target:     checks.Target{Addr: m.addr(), Name: m.servers[0].Declared().Name},
+		target:     check.Target{Addr: m.addr(), Name: m.servers[0].Declared().Name},
 		startedIn:  s.generation,
 		receivedAt: now,
 		size:       size,
@@ -84,7 +84,7 @@ func (s *Set) probeEnded(m *Monitor, result checks.Result, now time.Time) *evalu
 func (e *evaluation) run(ctx context.Context, stuck *stuckRuns) {
 	passed := e.result
 	passed.Waited = time.Since(e.receivedAt)
-	e.result = stuck.watch(pausable.Start(ctx), e.monitor, e.check, func(ctx context.Context) checks.Result {
+	e.result = stuck.watch(pausable.Start(ctx), e.monitor, e.check, func(ctx context.Context) check.Result {
 		return e.check.Evaluate(ctx, e.target, passed)
 	})
 }

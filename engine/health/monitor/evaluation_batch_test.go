@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/config"
 )
@@ -41,7 +40,7 @@ func startBatch(t *testing.T) *batchRig {
 
 	for i := range serverCount {
 		wait := time.Duration(i%2) * time.Minute
-		declared := evaluatedCheck("", 0, func(ctx context.Context) checks.Result {
+		declared := evaluatedCheck("", 0, func(ctx context.Context) check.Result {
 			if ctx.Err() == nil {
 				r.started <- struct{}{}
 				time.Sleep(wait)
@@ -56,7 +55,7 @@ func startBatch(t *testing.T) *batchRig {
 	var evaluations []*evaluation
 	for _, m := range r.set.all {
 		r.set.limiter.acquire(m, time.Now())
-		responded := checks.Result{Outcome: checks.Pass, Response: &check.Response{Body: "page"}}
+		responded := check.Result{Outcome: check.Pass, Response: &check.Response{Body: "page"}}
 		evaluations = append(evaluations, r.set.probeEnded(m, responded, time.Now()))
 	}
 	r.set.evaluate(evaluations...)

@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
@@ -16,23 +15,23 @@ import (
 )
 
 // evaluatorFunc is a function used as a [model.Evaluator].
-type evaluatorFunc func(ctx context.Context) checks.Result
+type evaluatorFunc func(ctx context.Context) check.Result
 
-func (f evaluatorFunc) Evaluate(ctx context.Context, _ checks.Target, _ checks.Result) checks.Result {
+func (f evaluatorFunc) Evaluate(ctx context.Context, _ check.Target, _ check.Result) check.Result {
 	return f(ctx)
 }
 
-var rejected = checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "rejected"}
+var rejected = check.Result{Outcome: check.Fail, Cause: check.Verdict, Reason: "rejected"}
 
-func returning(result checks.Result) evaluatorFunc {
-	return func(context.Context) checks.Result { return result }
+func returning(result check.Result) evaluatorFunc {
+	return func(context.Context) check.Result { return result }
 }
 
 // evaluatedCheck returns a check whose probe gets a body after a delay.
 func evaluatedCheck(body string, delay time.Duration, evaluate evaluatorFunc) model.Check {
-	c := sharedCheck(checks.Func(func(context.Context, checks.Target) checks.Result {
+	c := sharedCheck(check.Func(func(context.Context, check.Target) check.Result {
 		time.Sleep(delay)
-		return checks.Result{Outcome: checks.Pass, Response: &check.Response{Body: body}}
+		return check.Result{Outcome: check.Pass, Response: &check.Response{Body: body}}
 	}))
 	c.Shared = false
 	c.BuiltIn = true
@@ -74,15 +73,15 @@ func TestTheTimeoutCoversTheProbeAndTheEvaluator(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := evaluatedCheck("", test.probeTakes, func(ctx context.Context) checks.Result {
+				c := evaluatedCheck("", test.probeTakes, func(ctx context.Context) check.Result {
 					pausable.Of(ctx).Pause()
 					time.Sleep(test.waitsForPolicy)
 					pausable.Of(ctx).Resume()
 					<-ctx.Done()
-					return checks.Result{Outcome: checks.Fail, Reason: context.Cause(ctx).Error()}
+					return check.Result{Outcome: check.Fail, Reason: context.Cause(ctx).Error()}
 				})
 
-				result := RunCheck(t.Context(), &c, checks.Target{})
+				result := RunCheck(t.Context(), &c, check.Target{})
 
 				expect(t, "the reason", result.Reason, "no answer within 1s")
 				expect(t, "the duration", result.Took, test.wantTook)
@@ -127,7 +126,7 @@ func TestAReloadDiscardsAnEvaluationAndRepeatsTheRun(t *testing.T) {
 func TestResponsesDoNotPileUpBehindABusyPolicy(t *testing.T) {
 	const serverCount, size = 40, 8 << 20
 	page := strings.Repeat("x", size)
-	plain := newServer("192.168.1.1", sharedCheck(checks.Func(func(context.Context, checks.Target) checks.Result { return passed })))
+	plain := newServer("192.168.1.1", sharedCheck(check.Func(func(context.Context, check.Target) check.Result { return passed })))
 	servers := []*fakeServer{plain}
 	for i := range serverCount {
 		servers = append(servers, newServer(fmt.Sprintf("192.168.0.%d", i+1), evaluatedCheck(page, 0, returning(rejected))))
@@ -183,7 +182,7 @@ func TestARunOnDemandLeavesOutTheEvaluator(t *testing.T) {
 	c, target := server.monitors[0].PrepareRun(time.Now())
 	result := RunCheck(t.Context(), c, target)
 
-	expect(t, "the outcome", result.Outcome, checks.Pass)
+	expect(t, "the outcome", result.Outcome, check.Pass)
 	expect(t, "the response", result.Response, nil)
 }
 
@@ -197,8 +196,8 @@ func newLoopOfEvaluatedServers(count int) *fakeLoop {
 }
 
 // evaluateAt plays a run whose probe gets a response at one second after noon, and whose evaluator ends at another.
-func (l *fakeLoop) evaluateAt(m *Monitor, responds, ends int, result checks.Result) {
-	l.set.probeEnded(m, checks.Result{Outcome: checks.Pass, Response: &check.Response{}}, secondsAfterNoon(responds))
+func (l *fakeLoop) evaluateAt(m *Monitor, responds, ends int, result check.Result) {
+	l.set.probeEnded(m, check.Result{Outcome: check.Pass, Response: &check.Response{}}, secondsAfterNoon(responds))
 	l.set.handleResult(m, result, secondsAfterNoon(ends))
 }
 
@@ -228,7 +227,7 @@ func TestAnEvaluatorThatTimesOutInALostNetworkIsForgiven(t *testing.T) {
 }
 
 func TestResponsesShowThatTheNetworkIsSteadyWhateverTheirEvaluation(t *testing.T) {
-	for name, result := range map[string]checks.Result{"a verdict": rejected, "a timeout": timedOut} {
+	for name, result := range map[string]check.Result{"a verdict": rejected, "a timeout": timedOut} {
 		loop := newLoopOfEvaluatedServers(1)
 		m := loop.set.all[0]
 

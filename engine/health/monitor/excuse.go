@@ -1,7 +1,7 @@
 package monitor
 
 import (
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 )
 
@@ -16,5 +16,5 @@ func (m *Monitor) PresumesStandby() bool {
 	if !m.check.FallsOnDemotion || evidence.SeverityOf(result) != evidence.SeverityStandby {
 		return false
 	}
-	return m.worsening > 0 || result.Cause != checks.Verdict
+	return m.worsening > 0 || result.Cause != check.Verdict
 }

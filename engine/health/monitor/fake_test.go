@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -17,9 +18,9 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // These results are used by many tests.
 var (
-	passed   = checks.Result{Outcome: checks.Pass}
-	timedOut = checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no reply"}
-	refused  = checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
+	passed   = check.Result{Outcome: check.Pass}
+	timedOut = check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "no reply"}
+	refused  = check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "connection refused"}
 )
 
 // fakeServer is a [Server] that is always ready.
@@ -47,7 +48,7 @@ func newServer(ip string, declared ...model.Check) *fakeServer {
 }
 
 // sharedCheck returns a check that servers can share. It runs every second, and one result changes its state.
-func sharedCheck(probe checks.Check) model.Check {
+func sharedCheck(probe check.Check) model.Check {
 	return model.Check{
 		ID:       "test",
 		Probe:    probe,

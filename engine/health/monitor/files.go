@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 )
 
 // fileProbe is implemented by probes whose result depends on files.
 type fileProbe interface {
-	Files(checks.Target) []string
+	Files(check.Target) []string
 }
 
 // watchFiles makes a check that depends on files run whenever they change. A reload does not renew its wait.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -27,8 +27,8 @@ func (s *Set) suspendDuringWindow(m *Monitor, now time.Time) bool {
 
 	up := model.Health{State: model.StateUp}
 	event := Checked{At: now, First: !m.hasResult, Counted: m.health != up}
-	result := checks.Result{
-		Outcome: checks.Pass,
+	result := check.Result{
+		Outcome: check.Pass,
 		Reason:  "suspended by window " + window.Name,
 		Memory:  m.ownResult().Memory,
 	}
@@ -46,8 +46,8 @@ func (s *Set) suspendDuringWindow(m *Monitor, now time.Time) bool {
 }
 
 // takesWeightAway reports whether an advice leaves nothing of the weight of one of the monitor's servers.
-func (m *Monitor) takesWeightAway(advice checks.Advice) bool {
-	if advice.Kind == checks.NoAdvice {
+func (m *Monitor) takesWeightAway(advice check.Advice) bool {
+	if advice.Kind == check.NoAdvice {
 		return false
 	}
 	return slices.ContainsFunc(m.servers, func(srv Server) bool {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -47,14 +47,14 @@ func TestACheckRunsOnDemandOnlyIfAllowedAndNotSuspended(t *testing.T) {
 
 func TestAWindowDoesNotSuspendACheckThatGivesWeightZero(t *testing.T) {
 	// The server's weight is 1.
-	for advice, wantSuspended := range map[checks.Advice]bool{
-		{Kind: checks.SetWeight, Value: 0}:   false,
-		{Kind: checks.ScaleWeight, Value: 0}: false,
-		{Kind: checks.AddWeight, Value: -1}:  false,
+	for advice, wantSuspended := range map[check.Advice]bool{
+		{Kind: check.SetWeight, Value: 0}:   false,
+		{Kind: check.ScaleWeight, Value: 0}: false,
+		{Kind: check.AddWeight, Value: -1}:  false,
 
-		{}:                                    true,
-		{Kind: checks.ScaleWeight, Value: 10}: true,
-		{Kind: checks.AddWeight, Value: 0}:    true,
+		{}:                                   true,
+		{Kind: check.ScaleWeight, Value: 10}: true,
+		{Kind: check.AddWeight, Value: 0}:    true,
 	} {
 		m := monitorAfter(exceptAtNoon())
 		m.Assume(stateUp, "")

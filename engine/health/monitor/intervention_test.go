@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 )
 
@@ -36,14 +36,14 @@ func TestWhenACronCheckLeavesItsScheduleAfterARepair(t *testing.T) {
 		"it was down in an older crash": {repaired + "pass fail repair", false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			check := tcpCheck()
-			check.Schedule = tenthMinutes{}
-			check.Limits.Fall = 3
-			server := newServer("192.168.0.1", check)
+			decl := tcpCheck()
+			decl.Schedule = tenthMinutes{}
+			decl.Limits.Fall = 3
+			server := newServer("192.168.0.1", decl)
 			loop := newLoop()
 			loop.load(config.Config{}, server)
 			m := server.monitors[0]
-			report := func(result checks.Result, at time.Time) {
+			report := func(result check.Result, at time.Time) {
 				time.Sleep(time.Until(at))
 				loop.set.Report(m, result, at)
 			}

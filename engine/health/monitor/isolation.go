@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -20,7 +20,7 @@ import (
 // replyOf classifies a result of the monitor. With fail_open = true, a slow server is no sign of a lost network. Nor
 // does it prove the opposite, because its connection may be older than the loss. Otherwise it counts as silent, since
 // isolation may be all that keeps a slow site in service.
-func (m *Monitor) replyOf(result checks.Result) evidence.Reply {
+func (m *Monitor) replyOf(result check.Result) evidence.Reply {
 	found := evidence.ReplyOf(result)
 	failsOpen := func(srv Server) bool { return srv.Service().FailOpen == model.FailOpenAll }
 	if found == evidence.NoReply && result.IsLateOrWrong() && slices.ContainsFunc(m.servers, failsOpen) {
@@ -113,7 +113,7 @@ type outage struct {
 
 	// wasUp and advice describe the check before the outage.
 	wasUp  bool
-	advice *checks.Advice
+	advice *check.Advice
 }
 
 // startedAfter reports whether a check that was up stopped getting replies after t. The outage may be nil.
@@ -166,7 +166,7 @@ func (m *Monitor) repeatIgnoredRun(now time.Time) {
 }
 
 // updateIsolation begins or ends isolation after a result.
-func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) {
+func (s *Set) updateIsolation(m *Monitor, result check.Result, now time.Time) {
 	if m.local {
 		return
 	}
@@ -216,7 +216,7 @@ func (m *Monitor) beginOutage(startedAt, now, restoredAt time.Time) {
 	}
 }
 
-func (m *Monitor) wouldGoDown(result checks.Result) bool {
+func (m *Monitor) wouldGoDown(result check.Result) bool {
 	return m.State() == model.StateUp && m.healthAfter(result).State == model.StateDown
 }
 

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -144,7 +144,7 @@ func TestTheProblemCountsTheSilenceFromTheLastReply(t *testing.T) {
 }
 
 func TestSilentServersBeginAnotherHoldUntilAnotherHasRespondedTwiceInARow(t *testing.T) {
-	type results = []checks.Result
+	type results = []check.Result
 	tests := []struct {
 		name string
 
@@ -161,7 +161,7 @@ func TestSilentServersBeginAnotherHoldUntilAnotherHasRespondedTwiceInARow(t *tes
 		t.Run(tt.name, func(t *testing.T) {
 			loop := newLoopOfServers(5)
 			now := noon
-			report := func(result checks.Result, monitors ...*Monitor) {
+			report := func(result check.Result, monitors ...*Monitor) {
 				for _, m := range monitors {
 					now = now.Add(time.Second)
 					loop.set.Report(m, result, now)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/engine/config"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
@@ -42,9 +44,9 @@ func monitorOf(ip string, forward ipvs.ForwardMethod, check model.Check) *Monito
 func TestWhichChecksAreLocal(t *testing.T) {
 	const remote = "192.168.0.1"
 	director := fakeMachine{"10.0.0.1", "fe80::7"}
-	plain := model.Check{Probe: checks.Func(nil)}
+	plain := model.Check{Probe: check.Func(nil)}
 	checkOf := func(ip string) model.Check {
-		return model.Check{Probe: checks.TCP{Route: checks.Route{Addr: netip.MustParseAddr(ip)}}}
+		return model.Check{Probe: checks.TCP{Route: connect.Route{Addr: netip.MustParseAddr(ip)}}}
 	}
 	throughIPVS := checkOf("10.0.0.1")
 	throughIPVS.ViaService = true
@@ -123,15 +125,15 @@ func TestATimeoutIsIgnoredOnlyIfTheDirectorDropsTheReply(t *testing.T) {
 	withVIP := fakeMachine{"10.0.0.1"}
 	withoutVIP := fakeMachine{"10.0.0.2"}
 	throughIPVS := model.Check{ViaService: true}
-	ignored := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: droppedReason}
+	ignored := check.Result{Outcome: check.Unknown, Cause: check.Local, Reason: droppedReason}
 
 	tests := []struct {
 		name     string
 		check    model.Check
 		forward  ipvs.ForwardMethod
 		director fakeMachine
-		result   checks.Result
-		want     checks.Result
+		result   check.Result
+		want     check.Result
 	}{
 		{"direct routing", throughIPVS, ipvs.Direct, withVIP, timedOut, ignored},
 		{"a tunnel", throughIPVS, ipvs.Tunnel, withVIP, timedOut, ignored},
@@ -151,14 +153,14 @@ func TestATimeoutIsIgnoredOnlyIfTheDirectorDropsTheReply(t *testing.T) {
 
 func TestTheReplyForAFirewallMarkComesFromTheAddressOfTheCheck(t *testing.T) {
 	const vip = "10.0.0.7"
-	probe := checks.TCP{Route: checks.Route{Addr: netip.MustParseAddr(vip)}}
+	probe := checks.TCP{Route: connect.Route{Addr: netip.MustParseAddr(vip)}}
 	m := monitorOf("192.168.0.1", ipvs.Direct, model.Check{Probe: probe, ViaService: true})
 	m.servers[0].Service().Spec.ServiceKey = ipvs.MarkKey(5, ipvs.INET)
 	set := &Set{Env: Env{Machine: fakeMachine{vip}}}
 
 	got := set.weigh(evidence.Correct, m, timedOut, noon).Result
 
-	want := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: droppedReason}
+	want := check.Result{Outcome: check.Unknown, Cause: check.Local, Reason: droppedReason}
 	if got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
@@ -30,7 +30,7 @@ type Monitor struct {
 
 	// last is the latest result, or nil if there is none. It is immutable and has no durations, because monitors with
 	// equal results share it through a resultCache.
-	last *checks.Result
+	last *check.Result
 
 	// failures is nil until a run has failed.
 	failures *failureHistory
@@ -49,7 +49,7 @@ type Monitor struct {
 	recent model.Outcomes
 
 	// advice is the weight that the check currently suggests for its servers, or nil.
-	advice *checks.Advice
+	advice *check.Advice
 
 	// voting is nil unless the directors of a cluster vote on this check.
 	voting *voting
@@ -121,7 +121,7 @@ type Monitor struct {
 }
 
 // FromResult returns a monitor that has one result and never runs. Previews of a policy use it.
-func FromResult(check *model.Check, result checks.Result, at time.Time) *Monitor {
+func FromResult(check *model.Check, result check.Result, at time.Time) *Monitor {
 	m := &Monitor{check: check, runs: 1}
 	m.storeResult(result, at, resultCache{})
 	m.health = m.healthAfter(result)
@@ -199,13 +199,13 @@ func (m *Monitor) Passive() (name string, ok bool) {
 
 // Result returns the result of the last run, or the zero Result. If that result does not explain the verdict of a
 // cluster, it returns the result that the other directors voted with.
-func (m *Monitor) Result() checks.Result {
+func (m *Monitor) Result() check.Result {
 	own := m.ownResult()
 	verdict := m.verdict()
 	if verdict == nil {
 		return own
 	}
-	explainsVerdict := m.health.State == verdict.State() && !m.resultIgnored && own.Outcome != checks.Unknown
+	explainsVerdict := m.health.State == verdict.State() && !m.resultIgnored && own.Outcome != check.Unknown
 	if explainsVerdict {
 		return own
 	}
@@ -214,9 +214,9 @@ func (m *Monitor) Result() checks.Result {
 
 // Explanation is like [Monitor.Result], but for a check that is down it returns the latest failure, even if a later run
 // has passed or was cancelled.
-func (m *Monitor) Explanation() checks.Result {
+func (m *Monitor) Explanation() check.Result {
 	last := m.Result()
-	needsEarlierFailure := m.State() == model.StateDown && last.Outcome != checks.Fail
+	needsEarlierFailure := m.State() == model.StateDown && last.Outcome != check.Fail
 	if needsEarlierFailure && m.earlierFailure() != nil {
 		return *m.earlierFailure()
 	}
@@ -224,7 +224,7 @@ func (m *Monitor) Explanation() checks.Result {
 }
 
 // Advice returns the weight that the check currently suggests for its servers.
-func (m *Monitor) Advice() checks.Advice {
+func (m *Monitor) Advice() check.Advice {
 	if verdict := m.verdict(); verdict != nil {
 		return verdict.Advice
 	}
@@ -258,9 +258,9 @@ func (m *Monitor) View() model.CheckView {
 }
 
 // ownResult returns the last result of this director, whatever a cluster has voted.
-func (m *Monitor) ownResult() checks.Result {
+func (m *Monitor) ownResult() check.Result {
 	if m.last == nil {
-		return checks.Result{}
+		return check.Result{}
 	}
 	result := *m.last
 	result.Took = m.lastRun.took
@@ -268,9 +268,9 @@ func (m *Monitor) ownResult() checks.Result {
 }
 
 // ownAdvice returns the weight that the results of this director suggest, whatever a cluster has voted.
-func (m *Monitor) ownAdvice() checks.Advice {
+func (m *Monitor) ownAdvice() check.Advice {
 	if m.advice == nil {
-		return checks.Advice{}
+		return check.Advice{}
 	}
 	return *m.advice
 }
@@ -284,7 +284,7 @@ func (m *Monitor) verdict() *cluster.Vote {
 }
 
 // healthAfter returns the health that the monitor would have after a result, without changing it.
-func (m *Monitor) healthAfter(result checks.Result) model.Health {
+func (m *Monitor) healthAfter(result check.Result) model.Health {
 	return evidence.HealthAfter(m.check, m.health, result)
 }
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
@@ -16,12 +16,12 @@ const (
 )
 
 var (
-	standby     = checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true}
-	busy        = checks.Result{Outcome: checks.Fail, Cause: checks.Status, Busy: true}
-	couldNotRun = checks.Result{Cause: checks.Local}
+	standby     = check.Result{Outcome: check.Fail, Cause: check.Verdict, Standby: true}
+	busy        = check.Result{Outcome: check.Fail, Cause: check.Status, Busy: true}
+	couldNotRun = check.Result{Cause: check.Local}
 )
 
-type results = []checks.Result
+type results = []check.Result
 
 // patientCheck returns a check that needs three results to change its state.
 func patientCheck() model.Check {
@@ -31,14 +31,14 @@ func patientCheck() model.Check {
 }
 
 // monitorAfter returns the only monitor of a new set, which has had some results at noon.
-func monitorAfter(check model.Check, history ...checks.Result) *Monitor {
+func monitorAfter(check model.Check, history ...check.Result) *Monitor {
 	server := newServer("192.168.0.1", check)
 	newLoop().load(config.Config{}, server)
 	report(server.monitors[0], history...)
 	return server.monitors[0]
 }
 
-func report(m *Monitor, all ...checks.Result) {
+func report(m *Monitor, all ...check.Result) {
 	for _, result := range all {
 		m.owningSet().Report(m, result, noon)
 	}
@@ -94,8 +94,8 @@ func TestACheckFallsSlowlyIfItsNextRunIsFarAway(t *testing.T) {
 }
 
 func TestARestoredCheckKeepsItsStateAndAdvice(t *testing.T) {
-	advice := checks.Advice{Kind: checks.SetWeight, Value: 3}
-	saved := monitorAfter(tcpCheck(), checks.Result{Outcome: checks.Pass, Advice: advice}).Saved()
+	advice := check.Advice{Kind: check.SetWeight, Value: 3}
+	saved := monitorAfter(tcpCheck(), check.Result{Outcome: check.Pass, Advice: advice}).Saved()
 	m := monitorAfter(tcpCheck())
 
 	m.Restore([]model.SavedCheck{saved}, stateDown, "assumed")
@@ -109,7 +109,7 @@ func TestOnlyAFirstTimeoutThatWouldTakeACheckDownIsTriedAgain(t *testing.T) {
 		name    string
 		initial model.Initial
 		history results
-		result  checks.Result
+		result  check.Result
 		want    bool
 	}{
 		{"a timeout", model.InitialUnknown, nil, timedOut, true},

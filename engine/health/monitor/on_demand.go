@@ -3,7 +3,7 @@ package monitor
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -20,14 +20,14 @@ func (m *Monitor) OnDemand(now time.Time) *model.Check {
 }
 
 // PrepareRun returns the arguments of [RunCheck] for a run on demand. The check is nil if it cannot run now.
-func (m *Monitor) PrepareRun(now time.Time) (*model.Check, checks.Target) {
+func (m *Monitor) PrepareRun(now time.Time) (*model.Check, check.Target) {
 	if m.OnDemand(now) == nil {
-		return nil, checks.Target{}
+		return nil, check.Target{}
 	}
 	target, err := m.owningSet().targetWithPath(m)
 	if err != nil {
 		// The scheduled runs meet the same error, and report it.
-		return nil, checks.Target{}
+		return nil, check.Target{}
 	}
 	if m.check.Evaluator == nil {
 		return m.check, target
@@ -39,9 +39,9 @@ func (m *Monitor) PrepareRun(now time.Time) (*model.Check, checks.Target) {
 
 // OwnRun returns the result of the run that this director finished at the given time, even if the other directors of a
 // cluster outvote it. It returns false if the last run ended at another time, or if only the others run the check.
-func (m *Monitor) OwnRun(endedAt time.Time) (result checks.Result, ok bool) {
+func (m *Monitor) OwnRun(endedAt time.Time) (result check.Result, ok bool) {
 	if m.isResting() || !m.lastRun.endedAt.Equal(endedAt) {
-		return checks.Result{}, false
+		return check.Result{}, false
 	}
 	return m.ownResult(), true
 }

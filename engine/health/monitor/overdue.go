@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -25,7 +25,7 @@ func (s *Set) failOverdueReport(m *Monitor, now time.Time) {
 		}
 	}
 	reason := fmt.Sprintf("no report within %v", m.check.ReportTimeout())
-	s.handleResult(m, checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: reason}, now)
+	s.handleResult(m, check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: reason}, now)
 	s.Queue.Remove(m)
 }
 
@@ -48,6 +48,6 @@ func (m *Monitor) revertExpiry(now time.Time) {
 		return
 	}
 	s := m.owningSet()
-	m.storeResult(checks.Result{Outcome: checks.Pass, Reason: "report delayed by isolation"}, now, s.results)
+	m.storeResult(check.Result{Outcome: check.Pass, Reason: "report delayed by isolation"}, now, s.results)
 	s.Queue.Schedule(m, now)
 }

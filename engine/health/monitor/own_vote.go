@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
@@ -20,13 +20,13 @@ var plainPass = new(cluster.Vote)
 
 // vote updates what this director reports to its cluster, after a result has been counted. Outside a cluster it does
 // nothing.
-func (m *Monitor) vote(result checks.Result) {
+func (m *Monitor) vote(result check.Result) {
 	v := m.voting
 	if v == nil {
 		return
 	}
 	isDown := m.health.State == model.StateDown
-	isFailure := result.Outcome == checks.Fail
+	isFailure := result.Outcome == check.Fail
 
 	// A check that went down for lack of replies counts as silent until it is up again, or fails with a reply.
 	isStillRecovering := v.isSilent && isDown && !isFailure
@@ -34,7 +34,7 @@ func (m *Monitor) vote(result checks.Result) {
 
 	// The director abstains if it knows nothing about the server: the check could not run, the failure is blamed on the
 	// director's own network, or the check has no state yet.
-	mustAbstain := result.Outcome == checks.Unknown || m.resultIgnored || m.health.State == model.StateUnknown
+	mustAbstain := result.Outcome == check.Unknown || m.resultIgnored || m.health.State == model.StateUnknown
 	supportsHealth := isDown == isFailure
 	switch {
 	case mustAbstain:
@@ -56,11 +56,11 @@ func (m *Monitor) vote(result checks.Result) {
 
 // voteFor returns the vote for a result. It returns the previous vote if only the reason differs, because each new vote
 // costs a write to etcd.
-func (m *Monitor) voteFor(result checks.Result) *cluster.Vote {
+func (m *Monitor) voteFor(result check.Result) *cluster.Vote {
 	previous := cmp.Or(m.voting.ownVote, plainPass)
 	next := cluster.Vote{
-		Down:     result.Outcome == checks.Fail,
-		Degraded: result.Outcome == checks.Degraded,
+		Down:     result.Outcome == check.Fail,
+		Degraded: result.Outcome == check.Degraded,
 		Standby:  result.Standby,
 		Orphan:   result.Orphan,
 		Busy:     result.Busy,
@@ -77,7 +77,7 @@ func (m *Monitor) voteFor(result checks.Result) *cluster.Vote {
 		return previous
 	}
 
-	if result.Outcome != checks.Pass {
+	if result.Outcome != check.Pass {
 		next.Reason = m.last.Reason
 	}
 	return new(next)
@@ -91,11 +91,11 @@ func equalExceptReason(a, b cluster.Vote) bool {
 // contradicts reports whether a result is an error, or whether both the result and this director's health disagree with
 // the cluster's verdict. Requiring both excludes a single stray result, and a director that is merely a few runs behind
 // the others. An error counts because the others have reached a verdict, so the check can run on their machines.
-func (m *Monitor) contradicts(verdict *cluster.Vote, result checks.Result) bool {
-	if result.Outcome == checks.Unknown {
+func (m *Monitor) contradicts(verdict *cluster.Vote, result check.Result) bool {
+	if result.Outcome == check.Unknown {
 		return true
 	}
-	isFailure := result.Outcome == checks.Fail
+	isFailure := result.Outcome == check.Fail
 	return isFailure != verdict.Down && m.health.State != verdict.State()
 }
 
@@ -159,7 +159,7 @@ const voteLag = 5 * time.Second
 //
 // Votes carry no timestamp, so a verdict of up may predate the request. If this director's results do not pass, the
 // request therefore stays open until the others have had enough runs and enough time to change their votes.
-func (m *Monitor) settleVerdictRequest(result checks.Result) {
+func (m *Monitor) settleVerdictRequest(result check.Result) {
 	v := m.voting
 
 	// RunNow sets rerunRequested only if a run is in progress, so this result is from a run older than the request.

@@ -4,24 +4,25 @@ import (
 	"context"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/poller"
 )
 
 // polling tracks the runs that a set has passed to the engine's [checks.Poller], which runs simple checks on
 // non-blocking sockets instead of in a goroutine each.
 type polling struct {
 	// client is the set's handle on the poller. It is nil if there is no poller.
-	client *checks.Asker
+	client *poller.Asker
 
 	// inFlight counts the runs whose results have not been collected.
 	inFlight int
 
 	// answers is kept only to reuse its memory.
-	answers []checks.Answer
+	answers []poller.Answer
 }
 
 // restart abandons the runs in flight, and returns how many there were. Cancelling ctx aborts later runs.
-func (p *polling) restart(ctx context.Context, poller *checks.Poller) (dropped int) {
+func (p *polling) restart(ctx context.Context, poller *poller.Poller) (dropped int) {
 	if poller == nil {
 		return 0
 	}
@@ -32,9 +33,9 @@ func (p *polling) restart(ctx context.Context, poller *checks.Poller) (dropped i
 }
 
 // enqueue passes a run to the poller, which starts it during the next [Set.Flush].
-func (p *polling) enqueue(m *Monitor, target checks.Target) {
+func (p *polling) enqueue(m *Monitor, target check.Target) {
 	p.inFlight++
-	p.client.Ask(checks.Question{Check: m.check.Probe, Target: target, Limit: m.timeout(), For: m})
+	p.client.Ask(poller.Question{Check: m.check.Probe, Target: target, Limit: m.timeout(), For: m})
 }
 
 // abortStopped ends the runs of stopped monitors, which would count towards the concurrency limit until their timeout.
@@ -46,7 +47,7 @@ func (p *polling) abortStopped() {
 	p.client.Abort(func(m any) bool { return m.(*Monitor).stopped })
 }
 
-func (s *Set) canPoll(probe checks.Check) bool { return s.Poller != nil && s.Poller.Takes(probe) }
+func (s *Set) canPoll(probe check.Check) bool { return s.Poller != nil && s.Poller.Takes(probe) }
 
 // Flush has the poller start the runs that have become due. It returns when Flush must be called again, or the zero
 // time if there is no need.

@@ -3,7 +3,6 @@ package monitor
 import (
 	"cmp"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
@@ -30,11 +29,11 @@ func (m *Monitor) WasPromoted() bool {
 }
 
 // trackStandbyRun takes note of a result of this director, before any excuse is applied, or of a cluster's verdict.
-func (m *Monitor) trackStandbyRun(result checks.Result) {
+func (m *Monitor) trackStandbyRun(result check.Result) {
 	m.setStandbyRun(standbyRunAfter(m.standbyRun(), result))
 }
 
-func standbyRunAfter(run model.StandbyRun, result checks.Result) model.StandbyRun {
+func standbyRunAfter(run model.StandbyRun, result check.Result) model.StandbyRun {
 	canCompare := run.ID != check.NoRunID && result.RunID != check.NoRunID
 	switch {
 	case claimsStandby(result):
@@ -43,7 +42,7 @@ func standbyRunAfter(run model.StandbyRun, result checks.Result) model.StandbyRu
 		return model.StandbyRun{}
 	case canCompare:
 		run.MayHaveEnded = false
-	case result.Outcome == checks.Fail:
+	case result.Outcome == check.Fail:
 		run.MayHaveEnded = true
 	}
 	return run
@@ -51,8 +50,8 @@ func standbyRunAfter(run model.StandbyRun, result checks.Result) model.StandbyRu
 
 // claimsStandby reports whether the server itself has said that it is a standby. In a cluster's verdict, the field
 // Standby may be only the excuse of a failure.
-func claimsStandby(result checks.Result) bool {
-	hasNamedRole := result.RunID != check.NoRunID || result.Cause == checks.Verdict
+func claimsStandby(result check.Result) bool {
+	hasNamedRole := result.RunID != check.NoRunID || result.Cause == check.Verdict
 	return result.Standby && !result.Busy && hasNamedRole
 }
 

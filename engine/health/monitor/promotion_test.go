@@ -10,7 +10,7 @@ import (
 	"luavs/engine/model"
 )
 
-func inRun(id check.RunID, result checks.Result) checks.Result {
+func inRun(id check.RunID, result check.Result) check.Result {
 	result.RunID = id
 	return result
 }
@@ -54,7 +54,7 @@ func TestAllDirectorsTellAPromotionFromARestart(t *testing.T) {
 
 func TestAStandbyThatWasSavedWithoutItsRunMayHaveRestarted(t *testing.T) {
 	m := monitorAfter(patientCheck())
-	saved := []model.SavedCheck{{ID: m.check.ID, State: stateDown, Standby: true, Cause: checks.Verdict}}
+	saved := []model.SavedCheck{{ID: m.check.ID, State: stateDown, Standby: true, Cause: check.Verdict}}
 	m.RestoreStandbyRun(saved)
 	m.Restore(saved, stateDown, "")
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/clock/stall"
@@ -68,7 +68,7 @@ func TestOnlyAnExtraRunOfACronCheckIsRetriedUntilItIsUp(t *testing.T) {
 	scheduled := noon.Add(time.Hour)
 	tests := []struct {
 		name          string
-		first, second checks.Result
+		first, second check.Result
 		at            time.Time
 		want          bool
 	}{

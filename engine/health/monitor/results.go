@@ -5,13 +5,14 @@ import (
 	"log/slog"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 )
 
 // handleResult counts a result, schedules the next run and notifies the owner.
-func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
+func (s *Set) handleResult(m *Monitor, result check.Result, now time.Time) {
 	isFirst := !m.hasResult
 	healthBefore := m.health
 	worseningBefore := m.worsening
@@ -46,13 +47,13 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 }
 
 // countResult updates the counters, the health, the advice and the vote of a monitor.
-func (m *Monitor) countResult(result checks.Result, health model.Health) {
+func (m *Monitor) countResult(result check.Result, health model.Health) {
 	m.runs++
 	m.awaitsNewCode = false
-	if result.Outcome == checks.Unknown {
+	if result.Outcome == check.Unknown {
 		m.errors++
 	}
-	if result.Outcome == checks.Fail && !result.Standby {
+	if result.Outcome == check.Fail && !result.Standby {
 		m.ensureFailures().count++
 	}
 	if m.State() == model.StateDown {
@@ -73,7 +74,7 @@ func (s *Set) notifyOwner(m *Monitor, event Checked) {
 	}
 }
 
-func (s *Set) logResult(m *Monitor, result checks.Result) {
+func (s *Set) logResult(m *Monitor, result check.Result) {
 	// The arguments would be allocated for each result, even if the logger discards them.
 	if !s.Log.Enabled(context.Background(), slog.LevelDebug) {
 		return
@@ -85,7 +86,7 @@ func (s *Set) logResult(m *Monitor, result checks.Result) {
 }
 
 // storeResult makes a result the monitor's last one.
-func (m *Monitor) storeResult(result checks.Result, endedAt time.Time, cache resultCache) {
+func (m *Monitor) storeResult(result check.Result, endedAt time.Time, cache resultCache) {
 	if !showsNoFault(result) {
 		m.ensureFailures().lastWell = m.lastWell()
 	}
@@ -101,20 +102,20 @@ func (m *Monitor) storeResult(result checks.Result, endedAt time.Time, cache res
 		return
 	}
 	// The reason may quote the server, which could otherwise forge log lines or send escape sequences to a terminal.
-	result.Reason = checks.OneLine(result.Reason)
+	result.Reason = textfmt.OneLine(result.Reason)
 	m.last = cache.intern(result)
 }
 
 // latestFailure returns the latest result that was a failure, or nil.
-func (m *Monitor) latestFailure() *checks.Result {
-	if m.last != nil && m.last.Outcome == checks.Fail {
+func (m *Monitor) latestFailure() *check.Result {
+	if m.last != nil && m.last.Outcome == check.Fail {
 		return m.last
 	}
 	return m.earlierFailure()
 }
 
 // earlierFailure returns the latest failed result before the last result, or nil.
-func (m *Monitor) earlierFailure() *checks.Result {
+func (m *Monitor) earlierFailure() *check.Result {
 	if m.failures == nil {
 		return nil
 	}
@@ -124,10 +125,10 @@ func (m *Monitor) earlierFailure() *checks.Result {
 // A failureHistory is what a monitor remembers of its failed runs.
 type failureHistory struct {
 	// earlier is the latest failed result before Monitor.last, or nil.
-	earlier *checks.Result
+	earlier *check.Result
 
 	// firstTry is the result that was discarded for a second try, or nil.
-	firstTry *checks.Result
+	firstTry *check.Result
 
 	// count is documented at [model.CheckView.Failures].
 	count uint64
@@ -170,11 +171,11 @@ func (m *Monitor) ensureFailures() *failureHistory {
 
 // applyAdvice updates the suggested weight after a result. The advice of a passing result applies until the next
 // passing result, or until the check is down.
-func (m *Monitor) applyAdvice(result checks.Result) {
-	needsDefault := result.Outcome == checks.Degraded && result.Advice.Kind == checks.NoAdvice
+func (m *Monitor) applyAdvice(result check.Result) {
+	needsDefault := result.Outcome == check.Degraded && result.Advice.Kind == check.NoAdvice
 	switch {
 	case m.health.State == model.StateDown:
-		m.setAdvice(checks.Advice{})
+		m.setAdvice(check.Advice{})
 	case needsDefault:
 		m.setAdvice(m.check.Degraded)
 	case evidence.IsPassing(result.Outcome):
@@ -183,8 +184,8 @@ func (m *Monitor) applyAdvice(result checks.Result) {
 }
 
 // setAdvice never writes through the old pointer, because an outage or another monitor may share it.
-func (m *Monitor) setAdvice(advice checks.Advice) {
-	if advice == (checks.Advice{}) {
+func (m *Monitor) setAdvice(advice check.Advice) {
+	if advice == (check.Advice{}) {
 		m.advice = nil
 		return
 	}
@@ -197,10 +198,10 @@ func (m *Monitor) setAdvice(advice checks.Advice) {
 const maxCachedResults = 64
 
 // A resultCache holds recent results. Most servers have equal results, so their monitors can share one copy.
-type resultCache map[checks.Result]*checks.Result
+type resultCache map[check.Result]*check.Result
 
 // intern returns a pointer to an equal result. The caller must not write through it.
-func (c resultCache) intern(result checks.Result) *checks.Result {
+func (c resultCache) intern(result check.Result) *check.Result {
 	if cached := c[result]; cached != nil {
 		return cached
 	}

@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/textfmt"
 )
 
 func TestResultsThatDifferOnlyInDurationShareTheirMemory(t *testing.T) {
-	fast := checks.Result{Outcome: checks.Pass, Reason: "status 200", Took: time.Second}
+	fast := check.Result{Outcome: check.Pass, Reason: "status 200", Took: time.Second}
 	slow := fast
 	slow.Took = time.Minute
 	cache := resultCache{}
@@ -40,7 +40,7 @@ func TestTheResultCacheIsBoundedAndLosesNoResult(t *testing.T) {
 	steady.storeResult(passed, noon, cache)
 
 	for i := range 10 * maxCachedResults {
-		want := checks.Result{Outcome: checks.Fail, Reason: strconv.Itoa(i)}
+		want := check.Result{Outcome: check.Fail, Reason: strconv.Itoa(i)}
 		changing.storeResult(want, noon, cache)
 		if got := changing.Result(); got != want {
 			t.Fatalf("got %+v, want %+v", got, want)
@@ -70,7 +70,7 @@ func TestAReasonIsReducedToOneShortPrintableLine(t *testing.T) {
 	for _, tt := range tests {
 		var m Monitor
 
-		m.storeResult(checks.Result{Outcome: checks.Fail, Reason: tt.reason}, noon, resultCache{})
+		m.storeResult(check.Result{Outcome: check.Fail, Reason: tt.reason}, noon, resultCache{})
 
 		if got := m.Result().Reason; got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
@@ -105,7 +105,7 @@ func TestASuccessorCountsOnFromTheFailuresOfItsPredecessor(t *testing.T) {
 	successor := Monitor{check: &model.Check{}}
 
 	successor.copyHistory(&old)
-	successor.countResult(checks.Result{Outcome: checks.Fail}, successor.health)
+	successor.countResult(check.Result{Outcome: check.Fail}, successor.health)
 
 	if got, left := successor.failures.total(), old.failures.total(); got != 3 || left != 2 {
 		t.Errorf("got %d failures, and %d for the predecessor; want 3 and 2", got, left)

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -47,7 +47,7 @@ func (m *Monitor) retryAfter(delay time.Duration, now time.Time) {
 
 // countRetry starts, continues or ends the retries of a cron check after a result. Call it before the schedule
 // advances, because it recognises a scheduled run by scheduledAt.
-func (m *Monitor) countRetry(outcome checks.Outcome, isFirst bool, now time.Time) {
+func (m *Monitor) countRetry(outcome check.Outcome, isFirst bool, now time.Time) {
 	if !m.isCron() {
 		m.retries = 0
 		return

@@ -3,9 +3,10 @@ package monitor
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 )
 
 // cancelledRunPollInterval is how often a monitor that is due tests whether its cancelled run has returned.
@@ -58,7 +59,7 @@ func (s *Set) start(m *Monitor, due, now time.Time) {
 	target, err := s.targetWithPath(m)
 	if err != nil {
 		// The error is the director's, so the outcome stays unknown and the server keeps its state.
-		s.runEnded(m, checks.Result{Cause: checks.Local, Reason: checks.OneLine(err.Error())}, now)
+		s.runEnded(m, check.Result{Cause: check.Local, Reason: textfmt.OneLine(err.Error())}, now)
 		return
 	}
 	m.hasLastingRun = m.usesPoller || m.check.BuiltIn
@@ -71,7 +72,7 @@ func (s *Set) start(m *Monitor, due, now time.Time) {
 
 // runEnded starts a waiting run in place of the one that has ended. It then counts the result, unless the result is
 // unreliable, in which case it repeats the run.
-func (s *Set) runEnded(m *Monitor, result checks.Result, now time.Time) {
+func (s *Set) runEnded(m *Monitor, result check.Result, now time.Time) {
 	s.lasting.end(m)
 	s.Counters.Durations.Add(result.Took)
 	s.startNext(now)

@@ -3,7 +3,7 @@ package monitor
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // runTimes says when a finished run began and ended.
@@ -14,7 +14,7 @@ type runTimes struct {
 	took, waited time.Duration
 }
 
-func timesOf(result checks.Result, endedAt time.Time) runTimes {
+func timesOf(result check.Result, endedAt time.Time) runTimes {
 	return runTimes{endedAt: endedAt, took: result.Took, waited: result.Waited}
 }
 

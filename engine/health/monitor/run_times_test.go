@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/pausable"
 	"luavs/internal/clock/schedule"
 )
@@ -14,7 +14,7 @@ import (
 // longWait is how long the runs of these tests wait for a busy policy.
 const longWait = 4 * time.Second
 
-func afterLongWait(result checks.Result) checks.Result {
+func afterLongWait(result check.Result) check.Result {
 	result.Waited = longWait
 	return result
 }
@@ -56,7 +56,7 @@ func TestASecondTryCountsFromTheStartOfTheFirst(t *testing.T) {
 
 func TestAStuckRunReportsItsWaitForThePolicy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		check := trackedCheck(checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+		decl := trackedCheck(check.Func(func(ctx context.Context, _ check.Target) check.Result {
 			clock := pausable.Of(ctx)
 			clock.Pause()
 			time.AfterFunc(longWait, clock.Resume)
@@ -65,7 +65,7 @@ func TestAStuckRunReportsItsWaitForThePolicy(t *testing.T) {
 		}))
 		var stuck stuckRuns
 
-		result := stuck.run(pausable.Start(t.Context()), &Monitor{}, &check, checks.Target{})
+		result := stuck.run(pausable.Start(t.Context()), &Monitor{}, &decl, check.Target{})
 
 		expect(t, "the wait", result.Waited, longWait)
 	})

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -50,7 +50,7 @@ func (m *Monitor) Saved() model.SavedCheck {
 		StandbyRun: m.standbyRun(),
 		HasVerdict: m.failures != nil && m.failures.hasVerdict,
 		Reported:   isReported,
-		Degraded:   isReported && explanation.Outcome == checks.Degraded,
+		Degraded:   isReported && explanation.Outcome == check.Degraded,
 	}
 }
 

@@ -3,7 +3,7 @@ package monitor
 import (
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -24,16 +24,16 @@ func TestAnAssumedReasonDoesNotReachMonitorsWithTheSameResult(t *testing.T) {
 }
 
 func TestACheckThatIsDownSavesItsLatestFailure(t *testing.T) {
-	standby := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "a replica", Standby: true}
-	cancelled := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: "the policy was stopped"}
+	standby := check.Result{Outcome: check.Fail, Cause: check.Verdict, Reason: "a replica", Standby: true}
+	cancelled := check.Result{Outcome: check.Unknown, Cause: check.Local, Reason: "the policy was stopped"}
 	tests := []struct {
 		name  string
-		later []checks.Result
-		want  checks.Result
+		later []check.Result
+		want  check.Result
 	}{
-		{"after cancelled runs", []checks.Result{cancelled, cancelled}, standby},
-		{"while it rises", []checks.Result{passed}, standby},
-		{"after the standby has failed", []checks.Result{refused, cancelled}, refused},
+		{"after cancelled runs", []check.Result{cancelled, cancelled}, standby},
+		{"while it rises", []check.Result{passed}, standby},
+		{"after the standby has failed", []check.Result{refused, cancelled}, refused},
 	}
 	for _, tt := range tests {
 		m := FromResult(&model.Check{Limits: model.HealthLimits{Rise: 2, Fall: 1}}, standby, noon)

@@ -3,7 +3,7 @@ package monitor
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/schedule"
 )
 
@@ -13,7 +13,7 @@ const maxSecondTryTimeout = time.Second
 
 // scheduleSecondTry repeats a first run. If that run failed quickly, for example for lack of a route, the second try
 // waits until its own timeout has passed since the first one began, to give the fault time to clear.
-func (s *Set) scheduleSecondTry(m *Monitor, first checks.Result, now time.Time) {
+func (s *Set) scheduleSecondTry(m *Monitor, first check.Result, now time.Time) {
 	m.triedTwice = true
 	m.ensureFailures().firstTry = &first
 	due := timesOf(first, now).startedAt().Add(m.timeout())

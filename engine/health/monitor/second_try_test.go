@@ -4,17 +4,16 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 )
 
 func TestTwoTimeoutsAtTheStartNameTheDeclaredTimeout(t *testing.T) {
-	long := check.FailResult(checks.Timeout, "no answer within 4s")
-	short := check.FailResult(checks.Timeout, "no answer within 1s")
-	unreachable := check.FailResult(checks.Unreachable, "no route to host")
+	long := check.FailResult(check.Timeout, "no answer within 4s")
+	short := check.FailResult(check.Timeout, "no answer within 1s")
+	unreachable := check.FailResult(check.Unreachable, "no route to host")
 	connected := short
 	connected.Contact = check.Accepted
-	for name, tt := range map[string]struct{ first, second, want checks.Result }{
+	for name, tt := range map[string]struct{ first, second, want check.Result }{
 		"both time out":            {long, short, long},
 		"the second is refused":    {long, refused, refused},
 		"only the second connects": {long, connected, connected},

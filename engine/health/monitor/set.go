@@ -7,7 +7,8 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/poller"
 	"luavs/engine/config"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/datapath"
@@ -73,7 +74,7 @@ type Env struct {
 	Counters *model.PolicyCounters
 
 	// Poller runs simple checks without a goroutine for each. If it is nil, every run gets a goroutine.
-	Poller *checks.Poller
+	Poller *poller.Poller
 
 	// Machine describes the director's network configuration. If it is nil, the director's addresses are unknown.
 	Machine Machine
@@ -175,7 +176,7 @@ func (s *Set) Refresh(now time.Time) {
 }
 
 // Report counts a result that was reported from outside, as the results of passive checks are.
-func (s *Set) Report(m *Monitor, result checks.Result, now time.Time) {
+func (s *Set) Report(m *Monitor, result check.Result, now time.Time) {
 	if m.stopped {
 		return
 	}

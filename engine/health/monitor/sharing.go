@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -26,7 +26,7 @@ type sharingKey struct {
 	private  bool
 	tracked  bool
 	initial  model.Initial
-	degraded checks.Advice
+	degraded check.Advice
 
 	risesOnPromotion bool
 	fallsOnDemotion  bool

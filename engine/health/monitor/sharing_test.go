@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -28,13 +30,13 @@ func sharesMonitor(webCheck, check model.Check, server netip.AddrPort) bool {
 func TestServersShareACheckThatTestsTheSameAddress(t *testing.T) {
 	tests := []struct {
 		name   string
-		probe  checks.Check
+		probe  check.Check
 		server netip.AddrPort
 		want   bool
 	}{
 		{"the same server", checks.TCP{}, webServer, true},
 		{"another port", checks.TCP{}, secureServer, false},
-		{"another port, but the check has its own", checks.TCP{Route: checks.Route{Port: 8080}}, secureServer, true},
+		{"another port, but the check has its own", checks.TCP{Route: connect.Route{Port: 8080}}, secureServer, true},
 		{"another port, but the check uses none", checks.ICMP{}, secureServer, true},
 	}
 	for _, tt := range tests {
@@ -77,12 +79,12 @@ func TestChecksWithDifferentSettingsAreNotShared(t *testing.T) {
 		"Timeout":          func(c *model.Check) { c.Timeout++ },
 		"Limits":           func(c *model.Check) { c.Limits.Fall++ },
 		"Limits.Rise":      func(c *model.Check) { c.Limits.Rise++ },
-		"Limits.Causes":    func(c *model.Check) { c.Limits.Causes = map[checks.Cause]int{checks.TLS: 2} },
+		"Limits.Causes":    func(c *model.Check) { c.Limits.Causes = map[check.Cause]int{check.TLS: 2} },
 		"RisesOnPromotion": func(c *model.Check) { c.RisesOnPromotion = true },
 		"FallsOnDemotion":  func(c *model.Check) { c.FallsOnDemotion = true },
 		"IsPatient":        func(c *model.Check) { c.IsPatient = true },
 		"Initial":          func(c *model.Check) { c.Initial = model.InitialUp },
-		"Degraded":         func(c *model.Check) { c.Degraded = checks.Advice{Kind: checks.SetWeight} },
+		"Degraded":         func(c *model.Check) { c.Degraded = check.Advice{Kind: check.SetWeight} },
 	}
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[model.Check]()) {
 		if changes[field.Name] == nil && notInSharingKey[field.Name] == "" {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
 )
@@ -23,7 +23,7 @@ func (m *Monitor) answerRoleRequest() (wasAsked bool) {
 }
 
 // followSwitchover is called after each result of a monitor, with the result before that, which may be nil.
-func (s *Set) followSwitchover(m *Monitor, before *checks.Result, wasAsked bool, now time.Time) {
+func (s *Set) followSwitchover(m *Monitor, before *check.Result, wasAsked bool, now time.Time) {
 	hasNewRole := before != nil && isRoleChange(*before, *m.last)
 	isInvolved := wasAsked || hasNewRole || m.risesWithNewRole() || m.isDemoted()
 	if !isInvolved || m.check.Role == model.RoleReplica {
@@ -46,7 +46,7 @@ func (s *Set) followSwitchover(m *Monitor, before *checks.Result, wasAsked bool,
 	}
 }
 
-func isRoleChange(before, after checks.Result) bool {
+func isRoleChange(before, after check.Result) bool {
 	if before.Standby {
 		return evidence.IsPassing(after.Outcome)
 	}
@@ -68,7 +68,7 @@ func (m *Monitor) mayBePrimary() bool {
 	if result.Standby {
 		return false
 	}
-	return result.Outcome != checks.Fail || result.Busy || m.resultIgnored
+	return result.Outcome != check.Fail || result.Busy || m.resultIgnored
 }
 
 // rivalsOf returns the monitors that look for the same primary as m in any of its services, including m.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/health/evidence"
 	"luavs/engine/model"
@@ -39,7 +39,7 @@ func TestASwitchoverIsImmediateOnlyIfExactlyOnePrimaryIsKnown(t *testing.T) {
 		name                     string
 		followsRoles             bool
 		ofReplica                results
-		ofPrimary                checks.Result
+		ofPrimary                check.Result
 		wantPrimary, wantReplica model.State
 	}{
 		{"swapped roles", true, results{passed}, standby, stateDown, stateUp},
@@ -87,7 +87,7 @@ func TestAReplacedPrimaryDoesNotCountAsFailedYet(t *testing.T) {
 }
 
 func TestOnlyANewRoleMakesTheOtherServersBeAsked(t *testing.T) {
-	for result, want := range map[checks.Result]bool{standby: true, refused: false, passed: false} {
+	for result, want := range map[check.Result]bool{standby: true, refused: false, passed: false} {
 		primary, replica := databases(true)
 
 		report(primary, result)
@@ -97,7 +97,7 @@ func TestOnlyANewRoleMakesTheOtherServersBeAsked(t *testing.T) {
 }
 
 func TestAReplacedPrimaryIsOnlyPresumedAStandbyUntilItSaysSo(t *testing.T) {
-	for _, failure := range (results{refused, {Outcome: checks.Fail, Cause: checks.Verdict}}) {
+	for _, failure := range (results{refused, {Outcome: check.Fail, Cause: check.Verdict}}) {
 		primary, replica := databases(true)
 
 		report(primary, failure)

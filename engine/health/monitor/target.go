@@ -3,15 +3,15 @@ package monitor
 import (
 	"net/netip"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model"
 )
 
 // TargetOf returns the target for a check of a real server. Memory is the Memory field of the check's previous result.
-func TargetOf(service *model.Service, server *model.Server, memory string) checks.Target {
+func TargetOf(service *model.Service, server *model.Server, memory string) check.Target {
 	key := service.Spec.ServiceKey
-	return checks.Target{
+	return check.Target{
 		Addr:    server.Destination.Addr,
 		Name:    server.Name,
 		Weight:  server.Destination.Weight,
@@ -23,17 +23,17 @@ func TargetOf(service *model.Service, server *model.Server, memory string) check
 }
 
 // target returns the target of the next run.
-func (m *Monitor) target() checks.Target {
+func (m *Monitor) target() check.Target {
 	server := m.servers[0]
 	if m.usesPoller {
 		// The poller needs only addresses, and formatting the name of the virtual server would allocate for each run.
-		return checks.Target{Addr: m.addr(), VIP: server.Service().Spec.Addr}
+		return check.Target{Addr: m.addr(), VIP: server.Service().Spec.Addr}
 	}
 
 	memory := m.ownResult().Memory
 	if m.check.Shared {
 		// The result applies to several servers, so the check must not see the name or the weight of one of them.
-		return checks.Target{Addr: m.addr(), Memory: memory}
+		return check.Target{Addr: m.addr(), Memory: memory}
 	}
 	target := TargetOf(server.Service(), server.Declared(), memory)
 	target.Weight = server.Weight()
@@ -42,7 +42,7 @@ func (m *Monitor) target() checks.Target {
 
 // targetWithPath returns the target of the next run. If the check goes through IPVS, as client traffic does, the target
 // includes the firewall mark that steers its packets to the one server. Package checkpath maintains these marks.
-func (s *Set) targetWithPath(m *Monitor) (checks.Target, error) {
+func (s *Set) targetWithPath(m *Monitor) (check.Target, error) {
 	target := m.target()
 	if !m.check.ViaService {
 		return target, nil

@@ -3,7 +3,7 @@ package monitor_test
 import (
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -12,7 +12,7 @@ import (
 
 func TestATargetDescribesTheRealAndTheVirtualServer(t *testing.T) {
 	server := model.Server{Name: "web1", Destination: ipvs.Destination{Addr: ipvstest.RIP(2), Weight: 3}}
-	common := checks.Target{Addr: ipvstest.RIP(2), Name: "web1", Weight: 3, Memory: "remembered"}
+	common := check.Target{Addr: ipvstest.RIP(2), Name: "web1", Weight: 3, Memory: "remembered"}
 
 	withVIP := common
 	withVIP.Service = "tcp 10.0.0.1:80"
@@ -24,7 +24,7 @@ func TestATargetDescribesTheRealAndTheVirtualServer(t *testing.T) {
 
 	tests := []struct {
 		key  ipvs.ServiceKey
-		want checks.Target
+		want check.Target
 	}{
 		{ipvstest.VIP(1), withVIP},
 		{ipvs.MarkKey(5, ipvs.INET), withMark},

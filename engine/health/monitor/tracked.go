@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/pausable"
 )
@@ -23,28 +23,28 @@ const stuckGrace = 3 * time.Second
 type stuckRuns struct{ monitors sync.Map }
 
 // run runs the probe of a check under [stuckRuns.watch].
-func (s *stuckRuns) run(ctx context.Context, m *Monitor, check *model.Check, target checks.Target) checks.Result {
-	ctx = pausable.With(ctx, pausable.For(check.Probe))
-	return s.watch(ctx, m, check, func(ctx context.Context) checks.Result { return runProbe(ctx, check, target) })
+func (s *stuckRuns) run(ctx context.Context, m *Monitor, decl *model.Check, target check.Target) check.Result {
+	ctx = pausable.With(ctx, pausable.For(decl.Probe))
+	return s.watch(ctx, m, decl, func(ctx context.Context) check.Result { return runProbe(ctx, decl, target) })
 }
 
 // A stage is the probe or the evaluator of one run.
-type stage func(context.Context) checks.Result
+type stage func(context.Context) check.Result
 
 // watch runs a stage. For a tracked check it returns a failure even if the stage never returns. Until that stage has
 // returned, further ones fail without starting, so that blocked goroutines do not pile up.
-func (s *stuckRuns) watch(ctx context.Context, m *Monitor, check *model.Check, run stage) checks.Result {
-	if !check.Tracked {
+func (s *stuckRuns) watch(ctx context.Context, m *Monitor, decl *model.Check, run stage) check.Result {
+	if !decl.Tracked {
 		return run(ctx)
 	}
 	if _, isStuck := s.monitors.Load(m); isStuck {
-		return stuckResult(check)
+		return stuckResult(decl)
 	}
 
 	// The wait does not end with ctx. The probe gets ctx itself, and a cancelled program has to exit before the next
 	// run starts or the daemon stops. A stuck probe delays either by no more than the limit.
-	ended := make(chan checks.Result, 1)
-	limit := check.Timeout + stuckGrace
+	ended := make(chan check.Result, 1)
+	limit := decl.Timeout + stuckGrace
 	patience, cancel := pausable.WithTimeout(context.WithoutCancel(ctx), limit, context.DeadlineExceeded)
 	defer cancel()
 	go func() { ended <- run(ctx) }()
@@ -60,16 +60,16 @@ func (s *stuckRuns) watch(ctx context.Context, m *Monitor, check *model.Check, r
 		<-ended
 		s.monitors.Delete(m)
 	}()
-	result := stuckResult(check)
+	result := stuckResult(decl)
 	result.Took = limit
 	result.Waited = pausable.Of(ctx).Waited()
 	return result
 }
 
-func stuckResult(check *model.Check) checks.Result {
-	return checks.Result{
-		Outcome: checks.Fail,
-		Cause:   checks.Timeout,
-		Reason:  fmt.Sprintf("no answer within %v (the check is stuck)", check.Timeout),
+func stuckResult(decl *model.Check) check.Result {
+	return check.Result{
+		Outcome: check.Fail,
+		Cause:   check.Timeout,
+		Reason:  fmt.Sprintf("no answer within %v (the check is stuck)", decl.Timeout),
 	}
 }

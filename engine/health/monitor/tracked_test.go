@@ -8,11 +8,12 @@ import (
 	"testing/synctest"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
 )
 
-func trackedCheck(probe checks.Check) model.Check {
+func trackedCheck(probe check.Check) model.Check {
 	check := sharedCheck(probe)
 	check.Tracked = true
 	return check
@@ -40,7 +41,7 @@ func TestAStuckTrackedCheckFailsAndDoesNotPileUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var started atomic.Int32
 		unblock := make(chan struct{})
-		check := trackedCheck(checks.Func(func(context.Context, checks.Target) checks.Result {
+		decl := trackedCheck(check.Func(func(context.Context, check.Target) check.Result {
 			started.Add(1)
 			<-unblock
 			return passed
@@ -49,8 +50,8 @@ func TestAStuckTrackedCheckFailsAndDoesNotPileUp(t *testing.T) {
 		m := &Monitor{}
 
 		for range 3 {
-			result := stuck.run(t.Context(), m, &check, checks.Target{})
-			if result.Outcome != checks.Fail {
+			result := stuck.run(t.Context(), m, &decl, check.Target{})
+			if result.Outcome != check.Fail {
 				t.Errorf("got %+v while the probe is stuck, want a failure", result)
 			}
 			if !strings.Contains(result.Reason, "the check is stuck") {
@@ -63,8 +64,8 @@ func TestAStuckTrackedCheckFailsAndDoesNotPileUp(t *testing.T) {
 
 		close(unblock)
 		synctest.Wait()
-		result := stuck.run(t.Context(), m, &check, checks.Target{})
-		if result.Outcome != checks.Pass {
+		result := stuck.run(t.Context(), m, &decl, check.Target{})
+		if result.Outcome != check.Pass {
 			t.Errorf("got %+v after the probe has returned, want a pass", result)
 		}
 	})

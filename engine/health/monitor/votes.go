@@ -263,15 +263,15 @@ func (s *Set) leaveToOtherDirectors(m *Monitor, now time.Time) bool {
 }
 
 // resultOf returns the check result that a verdict stands for.
-func resultOf(verdict *cluster.Vote) checks.Result {
-	outcome := checks.Pass
+func resultOf(verdict *cluster.Vote) check.Result {
+	outcome := check.Pass
 	switch {
 	case verdict.Down:
-		outcome = checks.Fail
+		outcome = check.Fail
 	case verdict.Degraded:
-		outcome = checks.Degraded
+		outcome = check.Degraded
 	}
-	return checks.Result{
+	return check.Result{
 		Outcome: outcome,
 		Standby: verdict.Standby,
 		Orphan:  verdict.Orphan,

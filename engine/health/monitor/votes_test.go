@@ -27,13 +27,13 @@ func (forgetfulSaver) Recall() map[string][]byte { return nil }
 type director struct {
 	*fakeLoop
 	monitor *Monitor
-	finds   checks.Result
+	finds   check.Result
 	runs    int
 }
 
 func (d *director) String() string { return "test" }
 
-func (d *director) Check(context.Context, checks.Target) checks.Result {
+func (d *director) Check(context.Context, check.Target) check.Result {
 	d.runs++
 	return d.finds
 }
@@ -41,12 +41,12 @@ func (d *director) Check(context.Context, checks.Target) checks.Result {
 type voters []*director
 
 // newCluster returns a director for each result. Two of them vote, and both must agree to take the server down.
-func newCluster(t *testing.T, finds ...checks.Result) voters {
+func newCluster(t *testing.T, finds ...check.Result) voters {
 	return newClusterDownIf(t, 2, finds...)
 }
 
 // newClusterDownIf is like newCluster, with the number of votes that take the check down.
-func newClusterDownIf(t *testing.T, votes int, finds ...checks.Result) (c voters) {
+func newClusterDownIf(t *testing.T, votes int, finds ...check.Result) (c voters) {
 	etcd := etcdtest.NewMemory()
 	for i, result := range finds {
 		d := &director{fakeLoop: newLoop(), finds: result}
@@ -98,7 +98,7 @@ func TestAnOutvotedDirectorShowsTheVerdict(t *testing.T) {
 		m := newCluster(t, refused, passed)[0].monitor
 
 		expect(t, "the state", m.State(), stateUp)
-		expect(t, "the outcome", m.Result().Outcome, checks.Pass)
+		expect(t, "the outcome", m.Result().Outcome, check.Pass)
 		own, _ := m.OwnRun(m.At())
 		expect(t, "its own result", own, refused)
 	})
@@ -170,10 +170,10 @@ func TestWhichChangesInTheClusterCallForARun(t *testing.T) {
 
 func TestACheckSavesItsMemoryWhileTheVerdictReplacesItsResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		drained := checks.Result{Outcome: checks.Pass, Memory: "drain"}
+		drained := check.Result{Outcome: check.Pass, Memory: "drain"}
 		c := newCluster(t, drained, drained)
 
-		c[0].finds = checks.Result{Outcome: checks.Unknown, Memory: "drain"}
+		c[0].finds = check.Result{Outcome: check.Unknown, Memory: "drain"}
 		c.settle()
 
 		expect(t, "the saved memory", c[0].monitor.Saved().Memory, "drain")
@@ -214,7 +214,7 @@ func TestNoDirectorLeavesAnAgentToTheOthers(t *testing.T) {
 
 func TestACheckKeepsItsMemoryWhenItAdoptsAVerdict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		drained := checks.Result{Outcome: checks.Pass, Memory: "drain"}
+		drained := check.Result{Outcome: check.Pass, Memory: "drain"}
 		m := monitorAfter(tcpCheck(), drained)
 
 		m.owningSet().adoptVerdict(m, plainPass)
@@ -225,10 +225,10 @@ func TestACheckKeepsItsMemoryWhenItAdoptsAVerdict(t *testing.T) {
 
 func TestASparedDirectorLearnsThatACheckConnectsAfterAVerdict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		verdict := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict}
+		verdict := check.Result{Outcome: check.Fail, Cause: check.Verdict}
 		c := newCluster(t, verdict, verdict, verdict)
 		for _, d := range c {
-			d.finds = checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted}
+			d.finds = check.Result{Outcome: check.Fail, Cause: check.Timeout, Contact: check.Accepted}
 		}
 
 		c.settle()

@@ -3,13 +3,13 @@ package monitor
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 )
 
 // weigh applies one stage of the rules of evidence to a result, and stores what they need to remember. The caller acts
 // on their conclusions, which are valid until the next call.
-func (s *Set) weigh(stage evidence.RunStage, m *Monitor, result checks.Result, now time.Time) *evidence.Run {
+func (s *Set) weigh(stage evidence.RunStage, m *Monitor, result check.Result, now time.Time) *evidence.Run {
 	run := &s.weighed
 	*run = evidence.Run{
 		Result:      result,

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -66,15 +66,15 @@ func (s *Set) Handshake(srv *server.Server, now time.Time) {
 	history.began = now
 	history.isPending = true
 
-	check := history.nextCheck(settings)
+	decl := history.nextCheck(settings)
 	s.Background(func(ctx context.Context) func() {
-		result := tryHandshakes(ctx, &check, addr)
+		result := tryHandshakes(ctx, &decl, addr)
 		return func() {
 			history.isPending = false
 			if ctx.Err() != nil {
 				return // A reload has cancelled the probe, so its result says nothing about the server.
 			}
-			hasStoppedAnswering := result.Outcome == checks.Fail && history.isReliable()
+			hasStoppedAnswering := result.Outcome == check.Fail && history.isReliable()
 			history.record(result)
 			if hasStoppedAnswering {
 				s.Suspect(srv, FailedHandshake, time.Now())
@@ -105,15 +105,15 @@ func (s *Set) handshakeAddr(srv *server.Server, now time.Time) (netip.AddrPort, 
 
 // A handshakeResult is the result of the last try of a probe.
 type handshakeResult struct {
-	checks.Result
+	check.Result
 	hasFailedTry bool
 }
 
-func tryHandshakes(ctx context.Context, check *model.Check, addr netip.AddrPort) handshakeResult {
+func tryHandshakes(ctx context.Context, decl *model.Check, addr netip.AddrPort) handshakeResult {
 	var result handshakeResult
 	for range handshakeTries {
-		result.Result = monitor.RunCheck(ctx, check, checks.Target{Addr: addr})
-		if result.Outcome != checks.Fail {
+		result.Result = monitor.RunCheck(ctx, decl, check.Target{Addr: addr})
+		if result.Outcome != check.Fail {
 			break
 		}
 		result.hasFailedTry = true
@@ -152,7 +152,7 @@ func (h *handshakeHistory) record(result handshakeResult) {
 	case isPass(result.Outcome):
 		h.passDurations.add(result.Took)
 		h.failures = 0
-	case result.Outcome == checks.Fail:
+	case result.Outcome == check.Fail:
 		h.passDurations = nil
 		h.failures++
 	}

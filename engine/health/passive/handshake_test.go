@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/engine/model"
 )
 
@@ -31,7 +33,7 @@ func (p *pool) handshakeFirst(span time.Duration) {
 
 func TestOnlyAServerThatStopsAnsweringHandshakesIsChecked(t *testing.T) {
 	distant := passesAfter(2 * patience)
-	cannotRun := response{time.Millisecond, checks.Result{Outcome: checks.Unknown}}
+	cannotRun := response{time.Millisecond, check.Result{Outcome: check.Unknown}}
 	for name, c := range map[string]struct {
 		before, after response
 		checks        int32
@@ -98,24 +100,24 @@ func TestAClosedPortGetsOneHandshakeProbeAMinute(t *testing.T) {
 // A portRecorder is a handshake probe that passes, and notes its port.
 type portRecorder struct{ port uint16 }
 
-func (r *portRecorder) Check(_ context.Context, t checks.Target) checks.Result {
+func (r *portRecorder) Check(_ context.Context, t check.Target) check.Result {
 	r.port = t.Addr.Port()
 	return passes.result
 }
 
 func TestWhichPortGetsTheHandshakes(t *testing.T) {
 	const none, ownPort, healthPort = 0, 1, 8080
-	checking := func(route checks.Route) func(*model.Server) {
+	checking := func(route connect.Route) func(*model.Server) {
 		return func(s *model.Server) { s.Checks[0].Probe = checks.TCP{Route: route} }
 	}
-	otherHost := checks.Route{Addr: netip.MustParseAddr("2001:db8::1"), Port: healthPort}
+	otherHost := connect.Route{Addr: netip.MustParseAddr("2001:db8::1"), Port: healthPort}
 	for name, c := range map[string]struct {
 		change       func(*model.Server)
 		isPortProven bool
 		want         uint16
 	}{
-		"a check of its port":       {checking(checks.Route{}), false, ownPort},
-		"a check of another port":   {checking(checks.Route{Port: healthPort}), true, healthPort},
+		"a check of its port":       {checking(connect.Route{}), false, ownPort},
+		"a check of another port":   {checking(connect.Route{Port: healthPort}), true, healthPort},
 		"a check of another host":   {checking(otherHost), true, ownPort},
 		"no check on demand":        {withoutOnDemandChecks, true, ownPort},
 		"its port has never passed": {withoutOnDemandChecks, false, none},

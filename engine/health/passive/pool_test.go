@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -22,13 +22,13 @@ const patience = 200 * time.Millisecond
 // A response is how a server responds to a check.
 type response struct {
 	after  time.Duration
-	result checks.Result
+	result check.Result
 }
 
 var (
-	passes  = response{time.Millisecond, checks.Result{Outcome: checks.Pass}}
-	refuses = response{time.Millisecond, checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "refused"}}
-	hangs   = response{time.Hour, checks.Result{}}
+	passes  = response{time.Millisecond, check.Result{Outcome: check.Pass}}
+	refuses = response{time.Millisecond, check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "refused"}}
+	hangs   = response{time.Hour, check.Result{}}
 )
 
 func passesAfter(d time.Duration) response { return response{d, passes.result} }
@@ -39,14 +39,14 @@ type application struct {
 	runs     atomic.Int32
 }
 
-func (a *application) Check(ctx context.Context, _ checks.Target) checks.Result {
+func (a *application) Check(ctx context.Context, _ check.Target) check.Result {
 	a.runs.Add(1)
 	r := a.response.Load()
 	select {
 	case <-time.After(r.after):
 		return r.result
 	case <-ctx.Done():
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "timeout"}
+		return check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "timeout"}
 	}
 }
 
@@ -134,7 +134,7 @@ func (p *pool) add(r response, change func(*model.Server)) {
 func (p *pool) respond(server int, r response) { p.apps[server].response.Store(&r) }
 
 // reportScheduled acts as if a scheduled check of a server had just ended with a result.
-func (p *pool) reportScheduled(server int, result checks.Result) {
+func (p *pool) reportScheduled(server int, result check.Result) {
 	p.monitors.Report(p.servers[server].Checks()[0], result, time.Now())
 }
 

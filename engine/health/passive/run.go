@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -31,7 +31,7 @@ type run struct {
 	limits model.HealthLimits
 
 	// result is nil while the run is pending.
-	result *checks.Result
+	result *check.Result
 
 	// refusalClaimedFor lists the servers whose Refusal signal was attributed to this run, and not to a client.
 	refusalClaimedFor []*server.Server
@@ -47,20 +47,20 @@ func (s *Set) startRun(p *probe, srv *server.Server, now time.Time) *run {
 		return nil
 	}
 
-	check := srv.Service().Observe.Port
-	target := checks.Target{Addr: p.port}
+	decl := srv.Service().Observe.Port
+	target := check.Target{Addr: p.port}
 	if !p.isPortProbe() {
-		check, target = p.monitor.PrepareRun(now)
+		decl, target = p.monitor.PrepareRun(now)
 	}
-	if check == nil {
+	if decl == nil {
 		return nil
 	}
 
-	r := &run{probe: p, began: now, clock: pausable.For(check.Probe), limits: check.Limits}
+	r := &run{probe: p, began: now, clock: pausable.For(decl.Probe), limits: decl.Limits}
 	p.lastRun = r
 	s.running++
 	s.Background(func(ctx context.Context) func() {
-		result := monitor.RunCheck(pausable.With(ctx, r.clock), check, target)
+		result := monitor.RunCheck(pausable.With(ctx, r.clock), decl, target)
 		return func() {
 			s.running--
 			if ctx.Err() != nil {
@@ -73,7 +73,7 @@ func (s *Set) startRun(p *probe, srv *server.Server, now time.Time) *run {
 	return r
 }
 
-func (r *run) finish(result checks.Result) {
+func (r *run) finish(result check.Result) {
 	r.result = &result
 	if r.hasPassed() {
 		r.probe.recordPass(result.Took)
@@ -83,7 +83,7 @@ func (r *run) finish(result checks.Result) {
 	}
 }
 
-func isPass(o checks.Outcome) bool { return o == checks.Pass || o == checks.Degraded }
+func isPass(o check.Outcome) bool { return o == check.Pass || o == check.Degraded }
 
 func (r *run) isPending() bool { return r.result == nil }
 
@@ -91,7 +91,7 @@ func (r *run) hasPassed() bool { return !r.isPending() && isPass(r.result.Outcom
 
 func (r *run) hasEndedWithoutPass() bool { return !r.isPending() && !r.hasPassed() }
 
-func (r *run) hasTimedOut() bool { return !r.isPending() && r.result.Cause == checks.Timeout }
+func (r *run) hasTimedOut() bool { return !r.isPending() && r.result.Cause == check.Timeout }
 
 // isUnanswered reports whether the server has not responded to the run, as opposed to responding badly.
 func (r *run) isUnanswered() bool { return r.isPending() || r.hasTimedOut() }
@@ -121,8 +121,8 @@ func (r *run) isFailing(patience time.Duration, now time.Time) bool {
 
 // countsAsFault reports whether a result counts against the server. A policy can make a check ignore a cause, such as
 // timeouts, by setting the number of failures needed (fall) to 0 for that cause.
-func (r *run) countsAsFault(outcome checks.Outcome, cause checks.Cause) bool {
-	if outcome != checks.Fail {
+func (r *run) countsAsFault(outcome check.Outcome, cause check.Cause) bool {
+	if outcome != check.Fail {
 		return false
 	}
 	if r.probe.isPortProbe() {
@@ -140,7 +140,7 @@ func (r *run) showsFault(patience time.Duration, now time.Time) bool {
 		return false
 	}
 	if r.isPending() {
-		return r.isLate(patience, now) && r.countsAsFault(checks.Fail, checks.Timeout)
+		return r.isLate(patience, now) && r.countsAsFault(check.Fail, check.Timeout)
 	}
 
 	// If the run had ended without a fault, finish would have advanced clearedAt, and isRefuted would be true.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
@@ -124,7 +124,7 @@ func (s *Set) Checked(srv *server.Server, now time.Time) {
 		}
 
 		// A timeout of a scheduled check cannot begin an overload, but it prolongs one.
-		isStillSlow := result.Cause == checks.Timeout && srv.State() == model.StateUp
+		isStillSlow := result.Cause == check.Timeout && srv.State() == model.StateUp
 		if isStillSlow && s.isOverloaded(srv, now) {
 			s.recordOverload(srv, now)
 		}

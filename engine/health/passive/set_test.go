@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -21,10 +23,10 @@ const (
 
 func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 	type all = []response
-	degraded := response{time.Millisecond, checks.Result{Outcome: checks.Degraded}}
-	cannotRun := response{time.Millisecond, checks.Result{Outcome: checks.Unknown}}
-	ignore := func(c checks.Cause) func(*model.Server) {
-		return func(s *model.Server) { s.Checks[0].Limits.Causes = map[checks.Cause]int{c: 0} }
+	degraded := response{time.Millisecond, check.Result{Outcome: check.Degraded}}
+	cannotRun := response{time.Millisecond, check.Result{Outcome: check.Unknown}}
+	ignore := func(c check.Cause) func(*model.Server) {
+		return func(s *model.Server) { s.Checks[0].Limits.Causes = map[check.Cause]int{c: 0} }
 	}
 	for name, c := range map[string]struct {
 		responses all
@@ -45,8 +47,8 @@ func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 		"two hang":              {all{hangs, hangs, passes}, nil, ""},
 		"two refuse":            {all{refuses, refuses, passes}, nil, refusedByA + "; b: the check failed: refused"},
 
-		"refusals do not count":      {all{refuses, passes}, ignore(checks.Refused), ""},
-		"timeouts do not count":      {all{hangs, passes}, ignore(checks.Timeout), ""},
+		"refusals do not count":      {all{refuses, passes}, ignore(check.Refused), ""},
+		"timeouts do not count":      {all{hangs, passes}, ignore(check.Timeout), ""},
 		"the check has side effects": {all{refuses, passes}, withoutOnDemandChecks, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -171,7 +173,7 @@ func TestAFailedScheduledCheckRaisesSuspicion(t *testing.T) {
 
 func TestAServerThatIsUsuallySlowGetsMoreTime(t *testing.T) {
 	inPool(t, []response{hangs, passes}, nil, func(p *pool) {
-		p.reportScheduled(0, checks.Result{Outcome: checks.Pass, Took: 150 * time.Millisecond})
+		p.reportScheduled(0, check.Result{Outcome: check.Pass, Took: 150 * time.Millisecond})
 		p.signalFirst(Doubt, time.Second)
 		p.expectVerdicts(lateA + "600ms")
 	})
@@ -196,7 +198,7 @@ func TestOneSlowPassDoesNotMultiplyTheWaitForAFrozenServer(t *testing.T) {
 			inPool(t, []response{hangs, passes}, nil, func(p *pool) {
 				for _, took := range c.passes {
 					p.run(time.Second)
-					p.reportScheduled(0, checks.Result{Outcome: checks.Pass, Took: took})
+					p.reportScheduled(0, check.Result{Outcome: check.Pass, Took: took})
 					for range c.services - 1 {
 						p.Checked(p.servers[0], time.Now())
 					}
@@ -297,7 +299,7 @@ func TestAPassJustAfterThatOfThePeerComesInTime(t *testing.T) {
 	// A scheduled check of the peer has just been delayed by a stall of the director.
 	const stall = 3 * patience / 4
 	inPool(t, []response{passesAfter(patience + stall/2), passes}, nil, func(p *pool) {
-		p.reportScheduled(1, checks.Result{Outcome: checks.Pass, Took: stall})
+		p.reportScheduled(1, check.Result{Outcome: check.Pass, Took: stall})
 		p.signalFirst(Doubt, time.Second)
 		p.expectChanges(0)
 	})
@@ -327,7 +329,7 @@ func TestAReloadDropsInquiriesWithoutAVerdict(t *testing.T) {
 // ports is a port probe, to which each server of a pool responds as its application does.
 type ports struct{ *pool }
 
-func (p ports) Check(ctx context.Context, t checks.Target) checks.Result {
+func (p ports) Check(ctx context.Context, t check.Target) check.Result {
 	return p.apps[t.Addr.Port()-1].Check(ctx, t)
 }
 
@@ -375,7 +377,7 @@ func TestOurOwnProbeIsNoRefusedClient(t *testing.T) {
 func TestTimeoutsOfScheduledChecksProlongOverload(t *testing.T) {
 	inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
 		p.signalFirst(Doubt, overloadTime/2)
-		p.reportScheduled(0, checks.Result{Outcome: checks.Fail, Cause: checks.Timeout})
+		p.reportScheduled(0, check.Result{Outcome: check.Fail, Cause: check.Timeout})
 		p.run(overloadTime - time.Second)
 		p.signalFirst(Doubt, time.Second)
 		p.expectRuns(1)
@@ -383,7 +385,7 @@ func TestTimeoutsOfScheduledChecksProlongOverload(t *testing.T) {
 }
 
 func TestWhichProbesAServerHas(t *testing.T) {
-	ofOtherPort := func(s *model.Server) { s.Checks[0].Probe = checks.TCP{Route: checks.Route{Port: 8080}} }
+	ofOtherPort := func(s *model.Server) { s.Checks[0].Probe = checks.TCP{Route: connect.Route{Port: 8080}} }
 	viaService := func(s *model.Server) {
 		ofOtherPort(s)
 		s.Checks[0].ViaService = true

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/internal/clock/pausable"
@@ -15,11 +15,11 @@ import (
 // user code, so the loop calls it in another goroutine, and check results can arrive while it runs.
 type combinerState struct {
 	state  model.State
-	advice checks.Advice
+	advice check.Advice
 
 	// result is what the Combiner returned last, and lastFailure is the latest failure among its earlier results.
-	result      checks.Result
-	lastFailure checks.Result
+	result      check.Result
+	lastFailure check.Result
 
 	// hasResult is true once the Combiner has returned for the first time.
 	hasResult bool
@@ -63,7 +63,7 @@ func (srv *Server) StartCombiner() bool {
 }
 
 // Combined records the result of a call of the Combiner, and reports whether the Combiner had no result before.
-func (srv *Server) Combined(r checks.Result, now time.Time) (first bool) {
+func (srv *Server) Combined(r check.Result, now time.Time) (first bool) {
 	c := srv.combined
 	first = !c.hasResult
 	if !c.discardNext {
@@ -79,25 +79,25 @@ func (srv *Server) Combined(r checks.Result, now time.Time) (first bool) {
 func (srv *Server) CombineAgain() bool { return srv.combined != nil && srv.combined.needsRerun }
 
 // update applies a result of the Combiner. An unknown result leaves the state and the advice as they are.
-func (c *combinerState) update(r checks.Result, now time.Time) {
-	goesDown := r.Outcome == checks.Fail && c.state == model.StateUp
+func (c *combinerState) update(r check.Result, now time.Time) {
+	goesDown := r.Outcome == check.Fail && c.state == model.StateUp
 	if goesDown {
 		c.wentDownAt = now
 		c.previous = &combinerState{result: c.result, advice: c.advice}
 	}
-	if c.result.Outcome == checks.Fail {
+	if c.result.Outcome == check.Fail {
 		c.lastFailure = c.result
 	}
 
 	c.hasResult = true
 	c.result = r
 	switch r.Outcome {
-	case checks.Pass, checks.Degraded:
+	case check.Pass, check.Degraded:
 		c.state = model.StateUp
 		c.advice = r.Advice
-	case checks.Fail:
+	case check.Fail:
 		c.state = model.StateDown
-		c.advice = checks.Advice{}
+		c.advice = check.Advice{}
 	}
 }
 
@@ -118,24 +118,24 @@ func (c *combinerState) forgetCall() {
 
 // resultToSave returns the result that explains the state. The state down is restored as a failure, so it is
 // saved with the reason of its last failure, and not with that of a later call that could not decide.
-func (c *combinerState) resultToSave() checks.Result {
-	isDownUnexplained := c.state == model.StateDown && c.result.Outcome == checks.Unknown
-	if isDownUnexplained && c.lastFailure.Outcome == checks.Fail {
+func (c *combinerState) resultToSave() check.Result {
+	isDownUnexplained := c.state == model.StateDown && c.result.Outcome == check.Unknown
+	if isDownUnexplained && c.lastFailure.Outcome == check.Fail {
 		return c.lastFailure
 	}
 	return c.result
 }
 
 // Combine calls a Combiner with a deadline. A panic is no evidence about the server, so it gives an unknown result.
-func Combine(ctx context.Context, c model.Combiner, v *model.ServerView) checks.Result {
-	var result checks.Result
+func Combine(ctx context.Context, c model.Combiner, v *model.ServerView) check.Result {
+	var result check.Result
 	ctx = pausable.Start(ctx)
 	err := model.Guard(ctx, model.DecisionTimeout, "combine function", "verdict", func(ctx context.Context) error {
 		result = c.Combine(ctx, v)
 		return nil
 	})
 	if err != nil {
-		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: err.Error()}
+		return check.Result{Outcome: check.Unknown, Cause: check.Local, Reason: err.Error()}
 	}
 	return result
 }

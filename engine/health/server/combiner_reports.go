@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 )
@@ -48,7 +48,7 @@ func (c *combinerState) ignoresFailure(all []*monitor.Monitor) bool {
 func hasCurrentReport(saved []model.SavedCheck, id string, lifetime time.Duration, now time.Time) bool {
 	return slices.ContainsFunc(saved, func(kept model.SavedCheck) bool {
 		// The time of a timeout is when the report expired, not when it arrived.
-		hasExpired := kept.Cause == checks.Timeout || now.Sub(kept.At).Abs() >= lifetime
+		hasExpired := kept.Cause == check.Timeout || now.Sub(kept.At).Abs() >= lifetime
 		return kept.Reported && kept.ID == id && !hasExpired
 	})
 }

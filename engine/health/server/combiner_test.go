@@ -7,21 +7,21 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 )
 
 // fixedCombiner always returns the same result.
-type fixedCombiner checks.Result
+type fixedCombiner check.Result
 
-func (c fixedCombiner) Combine(context.Context, *model.ServerView) checks.Result {
-	return checks.Result(c)
+func (c fixedCombiner) Combine(context.Context, *model.ServerView) check.Result {
+	return check.Result(c)
 }
 
 type panickingCombiner struct{}
 
-func (panickingCombiner) Combine(context.Context, *model.ServerView) checks.Result { panic("odd") }
+func (panickingCombiner) Combine(context.Context, *model.ServerView) check.Result { panic("odd") }
 
 func TestACombinerRunsOnceAtATimeAfterAllChecksHaveRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestACombinerDecidesStateAndWeight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := after(t, results(pass), withCombiner)
 		for i, step := range []struct {
-			result   checks.Result
+			result   check.Result
 			state    model.State
 			weight   int
 			troubled bool
@@ -90,7 +90,7 @@ func TestAReloadCanAddAndRemoveACombiner(t *testing.T) {
 func TestAPanicOfACombinerSaysNothingAboutTheServer(t *testing.T) {
 	got := Combine(t.Context(), panickingCombiner{}, nil)
 
-	want := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: "combine function panicked: odd"}
+	want := check.Result{Outcome: check.Unknown, Cause: check.Local, Reason: "combine function panicked: odd"}
 	expect(t, "result", got, want)
 }
 

@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 )
@@ -25,8 +25,8 @@ func (srv *Server) IsDead() bool {
 // IsGone reports whether the server is dead, and its address refuses connections or has no route. A timeout does not
 // count, because the full listen queue of an overloaded server causes one too.
 func (srv *Server) IsGone() bool {
-	return srv.isDeadBy(func(_ model.Check, r checks.Result) bool {
-		return r.Cause == checks.Refused || r.Cause == checks.Unreachable
+	return srv.isDeadBy(func(_ model.Check, r check.Result) bool {
+		return r.Cause == check.Refused || r.Cause == check.Unreachable
 	})
 }
 
@@ -37,29 +37,29 @@ func (srv *Server) HasStoppedServing() bool {
 
 // ShowsNoService reports whether a result shows that even open connections get nothing of use: the server is silent, or
 // its application is broken or gone. A refusal or a 503 does not show that, because a graceful stop begins with one.
-func ShowsNoService(r checks.Result) bool {
-	return isTimeout(r) || r.Cause == checks.Unreachable || r.Broken
+func ShowsNoService(r check.Result) bool {
+	return isTimeout(r) || r.Cause == check.Unreachable || r.Broken
 }
 
 // RefusesClients reports whether the server is dead according to a check of the port that clients use.
 func (srv *Server) RefusesClients() bool {
-	return srv.isDeadBy(func(c model.Check, _ checks.Result) bool { return srv.connectsToPort(c) })
+	return srv.isDeadBy(func(c model.Check, _ check.Result) bool { return srv.connectsToPort(c) })
 }
 
 // MayRefuseClients is like [Server.RefusesClients], but believes every check except one that another port refuses. That
 // refusal shows that the machine and the path to it work, unless the clients' port refuses the probes of a force too.
 func (srv *Server) MayRefuseClients() bool {
-	return srv.isDeadBy(func(c model.Check, r checks.Result) bool {
+	return srv.isDeadBy(func(c model.Check, r check.Result) bool {
 		return !srv.isRefusedElsewhere(c, r) || srv.refusesForcedProbes()
 	})
 }
 
-func (srv *Server) isRefusedElsewhere(c model.Check, r checks.Result) bool {
-	return srv.connectsElsewhere(c) && r.Cause == checks.Refused
+func (srv *Server) isRefusedElsewhere(c model.Check, r check.Result) bool {
+	return srv.connectsElsewhere(c) && r.Cause == check.Refused
 }
 
 // isDeadBy reports whether the server is dead, and one of the checks that count cannot connect.
-func (srv *Server) isDeadBy(counts func(model.Check, checks.Result) bool) bool {
+func (srv *Server) isDeadBy(counts func(model.Check, check.Result) bool) bool {
 	for i, m := range srv.checks {
 		r := m.Result().Observed()
 		if cannotConnect(r) && counts(srv.decl.Checks[i], r) {
@@ -69,7 +69,7 @@ func (srv *Server) isDeadBy(counts func(model.Check, checks.Result) bool) bool {
 	return false
 }
 
-func (srv *Server) showsDeath(r checks.Result) bool {
+func (srv *Server) showsDeath(r check.Result) bool {
 	switch {
 	case srv.HasForce(), srv.WasOverruled():
 		// The operator has overruled any earlier verdict too.

@@ -4,24 +4,23 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
 func TestWhichFailuresShowThatAServerIsDead(t *testing.T) {
-	failure := func(cause checks.Cause, contact check.Contact) checks.Result {
-		return checks.Result{Outcome: checks.Fail, Cause: cause, Contact: contact}
+	failure := func(cause check.Cause, contact check.Contact) check.Result {
+		return check.Result{Outcome: check.Fail, Cause: cause, Contact: contact}
 	}
-	late := failure(checks.Timeout, check.Accepted)
-	wrong := failure(checks.Status, check.Accepted)
-	verdict := failure(checks.Verdict, check.NoContact)
-	unreachable := failure(checks.Unreachable, check.NoContact)
-	reset := failure(checks.Refused, check.Accepted)
-	mismatched := failure(checks.Timeout, check.Mismatched)
+	late := failure(check.Timeout, check.Accepted)
+	wrong := failure(check.Status, check.Accepted)
+	verdict := failure(check.Verdict, check.NoContact)
+	unreachable := failure(check.Unreachable, check.NoContact)
+	reset := failure(check.Refused, check.Accepted)
+	mismatched := failure(check.Timeout, check.Mismatched)
 
 	for name, tt := range map[string]struct {
-		results            []checks.Result
+		results            []check.Result
 		want, wantFailOpen bool
 	}{
 		"refused once":           {results(fail), false, false},

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
@@ -94,7 +94,7 @@ func (srv *Server) applyDoubt(found rawHealth) rawHealth {
 		cause = found.result.Reason
 		rule = &reason.Undecided
 	}
-	result := checks.Result{Outcome: checks.Degraded, Cause: found.result.Cause, Reason: cause}
+	result := check.Result{Outcome: check.Degraded, Cause: found.result.Cause, Reason: cause}
 	return rawHealth{state: srv.doubt.health, result: result, overruledBy: rule}
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/evidence"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
@@ -51,7 +51,7 @@ func (srv *Server) updateResponse(before model.State, now time.Time) {
 		srv.ensureHistory().passesAgain = srv.passes(hasPassed)
 	}
 	if o := srv.overload(); o != nil {
-		o.dropsHandshakes = srv.stillResponds && !srv.failsOnlyBy(checks.Result.IsLateOrWrong)
+		o.dropsHandshakes = srv.stillResponds && !srv.failsOnlyBy(check.Result.IsLateOrWrong)
 	}
 }
 
@@ -75,7 +75,7 @@ func (srv *Server) HasHealthPage() bool {
 }
 
 // mayDoubt reports whether the scope of fail_open covers a failure of the server's check with the given index.
-func (srv *Server) mayDoubt(index int, r checks.Result) bool {
+func (srv *Server) mayDoubt(index int, r check.Result) bool {
 	scope := srv.service.FailOpen
 	switch {
 	case scope == model.FailOpenAll:
@@ -90,7 +90,7 @@ func (srv *Server) mayDoubt(index int, r checks.Result) bool {
 
 // obstacleToFailOpen says what rules out that a server that is down keeps clients, whatever the other servers do.
 func (srv *Server) obstacleToFailOpen(now time.Time) reason.Reason {
-	isTolerable := func(r checks.Result) bool { return r.IsLateOrWrong() || srv.overload().explains(r, now) }
+	isTolerable := func(r check.Result) bool { return r.IsLateOrWrong() || srv.overload().explains(r, now) }
 	_, obstacle := evidence.Judge(evidence.Respond, evidence.Server{
 		FailsInRegistry:   srv.FailsInRegistry(),
 		MayNotBePrimary:   srv.WasStandby() || srv.isDistrusted,
@@ -124,7 +124,7 @@ func (srv *Server) updateWrongResult() {
 	}
 	for _, m := range srv.checks {
 		result := m.Result()
-		if m.Answered() && result.Outcome == checks.Fail && !result.IsLate() {
+		if m.Answered() && result.Outcome == check.Fail && !result.IsLate() {
 			srv.hasWrongResult = true
 		}
 	}
@@ -132,7 +132,7 @@ func (srv *Server) updateWrongResult() {
 
 // failsOnlyBy reports whether the server's checks would be up if they accepted some failures. That includes a server
 // that passes them again, and only waits for rise or for the end of its hold-down.
-func (srv *Server) failsOnlyBy(isTolerable func(checks.Result) bool) bool {
+func (srv *Server) failsOnlyBy(isTolerable func(check.Result) bool) bool {
 	if c := srv.combined; c != nil {
 		// By default, the function of check.combine has the last word.
 		if c.state == model.StateUp {
@@ -155,7 +155,7 @@ func (srv *Server) failsOnlyBy(isTolerable func(checks.Result) bool) bool {
 
 func hasPassed(m *monitor.Monitor) bool {
 	outcome := m.Result().Outcome
-	return outcome == checks.Pass || outcome == checks.Degraded
+	return outcome == check.Pass || outcome == check.Degraded
 }
 
 // Passes reports whether the server has checks, and their latest results would make it up. Unlike the health, that does

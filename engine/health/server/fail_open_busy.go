@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 )
@@ -101,7 +101,7 @@ func (o *overload) hasExpired(now time.Time) bool {
 }
 
 // explains reports whether a failure is a handshake that a full listen queue may have dropped.
-func (o *overload) explains(r checks.Result, now time.Time) bool {
+func (o *overload) explains(r check.Result, now time.Time) bool {
 	return o != nil && isLostHandshake(r) && o.contact.isWithin(overloadTime, now)
 }
 
@@ -123,7 +123,7 @@ func (srv *Server) DropsHandshakes() bool {
 }
 
 // hasResult reports whether the latest result of any check that the director runs meets a condition.
-func (srv *Server) hasResult(meets func(checks.Result) bool) bool {
+func (srv *Server) hasResult(meets func(check.Result) bool) bool {
 	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool {
 		return m.Answered() && meets(m.Result()) && !isPassive(m)
 	})

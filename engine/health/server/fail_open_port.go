@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -33,13 +33,13 @@ func (srv *Server) StartPortProbe(needsFailedServers bool) bool {
 }
 
 // PortProbed records the result of a probe. A timeout does not close the port, because a full listen queue causes one.
-func (srv *Server) PortProbed(r checks.Result) {
+func (srv *Server) PortProbed(r check.Result) {
 	srv.isProbingPort = false
 	switch {
-	case r.Outcome == checks.Pass:
+	case r.Outcome == check.Pass:
 		srv.port = model.PortOpen
 		srv.forgetRefusedProbes()
-	case r.Outcome == checks.Fail && !srv.isPortVisible():
+	case r.Outcome == check.Fail && !srv.isPortVisible():
 		srv.port = model.PortHidden
 	case isRefusal(r) && srv.mayHaveDeadAgent():
 		srv.history.force.refusedProbes++

@@ -3,7 +3,6 @@ package server
 import (
 	"slices"
 
-	"luavs/checks"
 	"luavs/checks/check"
 )
 
@@ -35,17 +34,17 @@ const (
 	failureVerdict
 )
 
-func failureOf(r checks.Result) failure {
-	if r.Outcome != checks.Fail {
+func failureOf(r check.Result) failure {
+	if r.Outcome != check.Fail {
 		return noFailure
 	}
 	switch r.Cause {
-	case checks.Refused, checks.Unreachable:
+	case check.Refused, check.Unreachable:
 		if r.Contact == check.NoContact {
 			return failureClosed
 		}
 		return failureReset
-	case checks.Timeout:
+	case check.Timeout:
 		return failureOfTimeout(r.Contact)
 	case check.TLS, check.Protocol, check.Status, check.Header, check.Body:
 		return failureWrong
@@ -63,7 +62,7 @@ func failureOfTimeout(contact check.Contact) failure {
 	return failureLate
 }
 
-func failsAs(r checks.Result, classes ...failure) bool {
+func failsAs(r check.Result, classes ...failure) bool {
 	return slices.Contains(classes, failureOf(r))
 }
 
@@ -84,39 +83,39 @@ func failsAs(r checks.Result, classes ...failure) bool {
 //	hasNotReached       x       r      x      r      r       .     and without a failure; wrong only after a timeout
 
 // isTimeout reports whether a run has timed out with nothing wrong in what the server has sent, as happens under load.
-func isTimeout(r checks.Result) bool { return failsAs(r, failureSilent, failureLate) }
+func isTimeout(r check.Result) bool { return failsAs(r, failureSilent, failureLate) }
 
 // isRefusal reports whether the checked port has turned the run away. If that is a separate health port, the port of
 // the clients may still work.
-func isRefusal(r checks.Result) bool { return failsAs(r, failureClosed, failureReset) }
+func isRefusal(r check.Result) bool { return failsAs(r, failureClosed, failureReset) }
 
 // isLostHandshake reports whether the server has not answered the attempt to connect. A dead machine looks like that, and
 // so does a busy one whose backlog is full.
-func isLostHandshake(r checks.Result) bool { return failsAs(r, failureSilent) }
+func isLostHandshake(r check.Result) bool { return failsAs(r, failureSilent) }
 
 // lacksContact reports whether a run gives no sign that the server's machine is running.
-func lacksContact(r checks.Result) bool { return isLostHandshake(r) || r.Outcome == checks.Unknown }
+func lacksContact(r check.Result) bool { return isLostHandshake(r) || r.Outcome == check.Unknown }
 
 // isWrong reports whether the server has reacted to the request, but not as the check expects.
-func isWrong(r checks.Result) bool {
+func isWrong(r check.Result) bool {
 	return failsAs(r, failureReset, failureWrong) && r.IsLateOrWrong()
 }
 
 // lacksResponse reports whether the server has sent nothing that the check could evaluate.
-func lacksResponse(r checks.Result) bool {
+func lacksResponse(r check.Result) bool {
 	return failsAs(r, failureClosed, failureReset, failureSilent, failureLate)
 }
 
 // cannotConnect reports whether not even fail_open or a force could get a client served.
-func cannotConnect(r checks.Result) bool { return lacksResponse(r) && !r.IsLateOrWrong() }
+func cannotConnect(r check.Result) bool { return lacksResponse(r) && !r.IsLateOrWrong() }
 
 // rulesOutOverload reports whether a result is a failure that load cannot cause, such as a refusal or a verdict.
-func rulesOutOverload(r checks.Result) bool {
+func rulesOutOverload(r check.Result) bool {
 	return failsAs(r, failureClosed, failureReset, failureWrong, failureVerdict) && !r.IsLateOrWrong()
 }
 
 // hasNotReached reports whether a run has had no response that could have been a verdict.
-func hasNotReached(r checks.Result) bool {
-	isCutShort := failsAs(r, noFailure, failureClosed, failureReset) || r.Cause == checks.Timeout
+func hasNotReached(r check.Result) bool {
+	isCutShort := failsAs(r, noFailure, failureClosed, failureReset) || r.Cause == check.Timeout
 	return isCutShort && !r.IsLateOrWrong()
 }

@@ -3,17 +3,16 @@ package server
 import (
 	"testing"
 
-	"luavs/checks"
 	"luavs/checks/check"
 )
 
 // allResults returns every combination of what the rules read of a result.
-func allResults() []checks.Result {
-	var all []checks.Result
-	for _, outcome := range []checks.Outcome{checks.Unknown, checks.Pass, checks.Fail, checks.Degraded} {
+func allResults() []check.Result {
+	var all []check.Result
+	for _, outcome := range []check.Outcome{check.Unknown, check.Pass, check.Fail, check.Degraded} {
 		for _, cause := range append(check.FailCauses(), check.NoCause, check.Script, check.Local) {
 			for _, contact := range []check.Contact{check.NoContact, check.Accepted, check.Mismatched} {
-				for _, r := range []checks.Result{{}, {Standby: true}, {Orphan: true}, {Standby: true, Orphan: true}} {
+				for _, r := range []check.Result{{}, {Standby: true}, {Orphan: true}, {Standby: true, Orphan: true}} {
 					r.Outcome, r.Cause, r.Contact = outcome, cause, contact
 					all = append(all, r)
 				}
@@ -26,13 +25,13 @@ func allResults() []checks.Result {
 // This states each rule a second time, by cause and contact instead of by class.
 func TestTheClassesOfFailureExpressEveryRule(t *testing.T) {
 	for _, r := range allResults() {
-		fails := r.Outcome == checks.Fail
+		fails := r.Outcome == check.Fail
 		hasRole := r.Standby || r.Orphan
-		refuses := r.Cause == checks.Refused || r.Cause == checks.Unreachable
-		timesOut := fails && r.Cause == checks.Timeout && r.Contact != check.Mismatched
+		refuses := r.Cause == check.Refused || r.Cause == check.Unreachable
+		timesOut := fails && r.Cause == check.Timeout && r.Contact != check.Mismatched
 		losesHandshake := timesOut && r.Contact == check.NoContact
 		showsDeath := fails && (refuses || timesOut)
-		isNetworkFailure := refuses || r.Cause == checks.Timeout
+		isNetworkFailure := refuses || r.Cause == check.Timeout
 
 		for name, rule := range map[string]struct{ got, want bool }{
 			"IsLate":           {failsAs(r, failureLate) && !hasRole, r.IsLate()},
@@ -40,7 +39,7 @@ func TestTheClassesOfFailureExpressEveryRule(t *testing.T) {
 			"isTimeout":        {isTimeout(r), timesOut},
 			"isRefusal":        {isRefusal(r), fails && refuses},
 			"isLostHandshake":  {isLostHandshake(r), losesHandshake},
-			"lacksContact":     {lacksContact(r), losesHandshake || r.Outcome == checks.Unknown},
+			"lacksContact":     {lacksContact(r), losesHandshake || r.Outcome == check.Unknown},
 			"isWrong":          {isWrong(r), r.IsLateOrWrong() && !r.IsLate()},
 			"lacksResponse":    {lacksResponse(r), showsDeath},
 			"cannotConnect":    {cannotConnect(r), showsDeath && !r.IsLateOrWrong()},

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
@@ -25,15 +25,15 @@ func expect[T any](t *testing.T, what string, got, want T) {
 }
 
 var (
-	pass    = checks.Result{Outcome: checks.Pass, Reason: "ok"}
-	fail    = checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "refused"}
-	timeout = checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "timeout"}
-	standby = checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true, Reason: "standby"}
-	orphan  = checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Orphan: true, Reason: "orphan"}
-	unknown = checks.Result{Outcome: checks.Unknown, Reason: "cannot run"}
+	pass    = check.Result{Outcome: check.Pass, Reason: "ok"}
+	fail    = check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "refused"}
+	timeout = check.Result{Outcome: check.Fail, Cause: check.Timeout, Reason: "timeout"}
+	standby = check.Result{Outcome: check.Fail, Cause: check.Verdict, Standby: true, Reason: "standby"}
+	orphan  = check.Result{Outcome: check.Fail, Cause: check.Verdict, Orphan: true, Reason: "orphan"}
+	unknown = check.Result{Outcome: check.Unknown, Reason: "cannot run"}
 
 	// halfWeight is a pass that advises half of the configured weight.
-	halfWeight = checks.Result{Outcome: checks.Pass, Advice: checks.Advice{Kind: checks.ScaleWeight, Value: 50}}
+	halfWeight = check.Result{Outcome: check.Pass, Advice: check.Advice{Kind: check.ScaleWeight, Value: 50}}
 
 	noAdminState = model.AdminState{}
 	drain        = model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator, Why: "deploy"}
@@ -124,7 +124,7 @@ func newFixture(t *testing.T, d Declaration) *fixture {
 }
 
 // after returns the server web1 after its first check has had the given results.
-func after(t *testing.T, results []checks.Result, options ...option) *fixture {
+func after(t *testing.T, results []check.Result, options ...option) *fixture {
 	f := newFixture(t, declare(1, options...))
 	f.wait(0)
 	for _, result := range results {
@@ -134,7 +134,7 @@ func after(t *testing.T, results []checks.Result, options ...option) *fixture {
 }
 
 // results is short for a slice literal.
-func results(all ...checks.Result) []checks.Result { return all }
+func results(all ...check.Result) []check.Result { return all }
 
 func (f *fixture) assign(t *testing.T) {
 	f.monitors.Cancel(t.Context())
@@ -157,7 +157,7 @@ func (f *fixture) wait(d time.Duration) Change {
 }
 
 // report gives the first result to the first check, the second to the second, and so on.
-func (f *fixture) report(perCheck ...checks.Result) Change {
+func (f *fixture) report(perCheck ...check.Result) Change {
 	time.Sleep(time.Second)
 	for i, result := range perCheck {
 		f.monitors.Report(f.checks[i], result, time.Now())
@@ -178,7 +178,7 @@ func (f *fixture) list(failing bool) Change {
 }
 
 // combine simulates a call of the Combiner that returns result.
-func (f *fixture) combine(result checks.Result) Change {
+func (f *fixture) combine(result check.Result) Change {
 	f.StartCombiner()
 	f.Combined(result, time.Now())
 	return f.wait(0)

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/ipvs"
@@ -17,13 +16,13 @@ func (f *fixture) force() {
 }
 
 func TestAnEarlierVerdictDoesNotMakeAForcedServerDead(t *testing.T) {
-	verdict := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict}
-	late := checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted}
-	reset := checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Contact: check.Accepted}
-	mismatched := checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Mismatched}
+	verdict := check.Result{Outcome: check.Fail, Cause: check.Verdict}
+	late := check.Result{Outcome: check.Fail, Cause: check.Timeout, Contact: check.Accepted}
+	reset := check.Result{Outcome: check.Fail, Cause: check.Refused, Contact: check.Accepted}
+	mismatched := check.Result{Outcome: check.Fail, Cause: check.Timeout, Contact: check.Mismatched}
 
 	for name, tt := range map[string]struct {
-		results  []checks.Result
+		results  []check.Result
 		wantDead bool
 	}{
 		"late":                  {results(late), false},
@@ -48,7 +47,7 @@ func TestAnEarlierVerdictDoesNotMakeAForcedServerDead(t *testing.T) {
 }
 
 // An agentProbe connects to another port than clients do.
-type agentProbe struct{ checks.Func }
+type agentProbe struct{ check.Func }
 
 func (agentProbe) Asks(addr netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(addr.Addr(), 9200)
@@ -68,7 +67,7 @@ func withDeadAgent(t *testing.T, fall int, options ...option) *fixture {
 }
 
 // probePort gives results to the probes of the clients' port, as far as the server asks for them.
-func (f *fixture) probePort(all ...checks.Result) {
+func (f *fixture) probePort(all ...check.Result) {
 	for _, result := range all {
 		isWanted := f.StartPortProbe(true)
 		if isWanted {
@@ -83,7 +82,7 @@ func TestThePortOfAForcedServerTellsADeadAgentFromADeadServer(t *testing.T) {
 	for name, tt := range map[string]struct {
 		fall        int
 		options     []option
-		probes      []checks.Result
+		probes      []check.Result
 		wantRefusal bool
 	}{
 		"open":                       {3, nil, results(pass, pass, pass), false},

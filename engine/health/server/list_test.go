@@ -4,13 +4,13 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/ipvs"
 )
 
 // listOf returns the servers web1, web2 and so on. Each has had the results of one history, with checks that need two
 // results to change their state.
-func listOf(t *testing.T, histories ...[]checks.Result) List {
+func listOf(t *testing.T, histories ...[]check.Result) List {
 	var list List
 	for i, history := range histories {
 		f := newFixture(t, declare(i+1, needingTwoResults))
@@ -94,7 +94,7 @@ func TestASummaryGivesShortReasons(t *testing.T) {
 			"(odd)":                "(odd)",
 			"":                     "down",
 		} {
-			failed := results(checks.Result{Outcome: checks.Fail, Reason: reason})
+			failed := results(check.Result{Outcome: check.Fail, Reason: reason})
 			summary := listOf(t, healthy, failed, unchecked).Summary()
 			expect(t, "summary", summary, "1 of 3 up; not up: web2 "+want+", web3 unknown")
 		}
@@ -104,7 +104,7 @@ func TestASummaryGivesShortReasons(t *testing.T) {
 func TestASummaryCountsTheServersThatDoNotFit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const reason = "the server has accepted the connection but has not answered in time"
-		failed := results(checks.Result{Outcome: checks.Fail, Reason: reason})
+		failed := results(check.Result{Outcome: check.Fail, Reason: reason})
 
 		summary := listOf(t, failed, failed, failed, failed).Summary()
 

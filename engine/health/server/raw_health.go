@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
@@ -12,7 +12,7 @@ import (
 // A rawHealth is the state that a server's checks give it before any hold-down, and the result that explains it.
 type rawHealth struct {
 	state  model.State
-	result checks.Result
+	result check.Result
 
 	// overruledBy is the rule that has replaced the verdict of the server's own checks, or nil.
 	overruledBy *reason.Reason
@@ -22,7 +22,7 @@ type rawHealth struct {
 const noCheck = -1
 
 // Result returns the result of a check, of the Combiner or of the registry that explains the server's health.
-func (srv *Server) Result() checks.Result { return srv.currentRawHealth().result }
+func (srv *Server) Result() check.Result { return srv.currentRawHealth().result }
 
 // currentRawHealth evaluates the server's own checks and its registry together.
 func (srv *Server) currentRawHealth() rawHealth {
@@ -33,10 +33,10 @@ func (srv *Server) currentRawHealth() rawHealth {
 func (srv *Server) checkedHealth() rawHealth {
 	if len(srv.checks) == 0 && srv.removed && srv.failed {
 		// Losing its checks or its registry does not repair a server.
-		return rawHealth{state: model.StateDown, result: checks.Result{Outcome: checks.Fail, Reason: "failed when it was last checked"}}
+		return rawHealth{state: model.StateDown, result: check.Result{Outcome: check.Fail, Reason: "failed when it was last checked"}}
 	}
 	if len(srv.checks) == 0 {
-		return rawHealth{state: model.StateUp, result: checks.Result{Outcome: checks.Pass, Reason: "has no checks"}}
+		return rawHealth{state: model.StateUp, result: check.Result{Outcome: check.Pass, Reason: "has no checks"}}
 	}
 	if srv.combined != nil {
 		result := srv.combined.result
@@ -144,8 +144,8 @@ func (srv *Server) IsTroubled() bool {
 	if srv.State() != model.StateUp || srv.suspension != nil || srv.doubt != nil || srv.IsForced() {
 		return true
 	}
-	if srv.combined != nil && srv.combined.result.Outcome != checks.Pass {
+	if srv.combined != nil && srv.combined.result.Outcome != check.Pass {
 		return true
 	}
-	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool { return m.Result().Outcome != checks.Pass })
+	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool { return m.Result().Outcome != check.Pass })
 }

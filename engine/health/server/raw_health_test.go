@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -53,13 +53,13 @@ func TestTheDefaultRuleMatchesKeepalived(t *testing.T) {
 
 	for range 5000 {
 		i := random.IntN(len(all))
-		outcome := checks.Fail
+		outcome := check.Fail
 		failuresInARow[i]++
 		if random.IntN(3) > 0 {
-			outcome = checks.Pass
+			outcome = check.Pass
 			failuresInARow[i] = 0
 		}
-		all[i] = all[i].Observe(outcome, checks.NoCause, limits)
+		all[i] = all[i].Observe(outcome, check.NoCause, limits)
 
 		want := model.StateUp
 		if slices.Max(failuresInARow) >= limits.Fall {

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
@@ -73,11 +73,11 @@ func ruleOfAdminState(adminState model.AdminState) reason.Reason {
 }
 
 // ruleOfResult returns the rule by which the server's own checks keep it from being up, given the responsible result.
-func (srv *Server) ruleOfResult(result checks.Result) reason.Reason {
+func (srv *Server) ruleOfResult(result check.Result) reason.Reason {
 	switch {
-	case result.Outcome == checks.Unknown:
+	case result.Outcome == check.Unknown:
 		return reason.CheckBroken
-	case result.Outcome != checks.Fail:
+	case result.Outcome != check.Fail:
 		return reason.Rising
 	case srv.roleReason == model.OtherRole:
 		return reason.OtherRole
@@ -102,9 +102,9 @@ func (srv *Server) reasonsWhileUp() (all reason.List) {
 	}
 	switch {
 	case c == nil || !c.hasResult:
-	case c.result.Outcome == checks.Degraded:
+	case c.result.Outcome == check.Degraded:
 		all.Add(reason.Degraded.With(c.result.Reason))
-	case c.result.Outcome == checks.Unknown:
+	case c.result.Outcome == check.Unknown:
 		all.Add(reason.CheckBroken.With(c.result.Reason))
 	}
 	return all
@@ -112,11 +112,11 @@ func (srv *Server) reasonsWhileUp() (all reason.List) {
 
 func ruleWhileUp(m *monitor.Monitor) reason.Reason {
 	switch outcome := m.Result().Outcome; {
-	case outcome == checks.Pass:
+	case outcome == check.Pass:
 		return reason.None
-	case outcome == checks.Degraded:
+	case outcome == check.Degraded:
 		return reason.Degraded
-	case outcome == checks.Unknown:
+	case outcome == check.Unknown:
 		return reason.CheckBroken
 	case m.State() == model.StateDown:
 		return reason.Outweighed

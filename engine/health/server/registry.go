@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
 	"luavs/internal/clock/schedule"
@@ -164,7 +164,7 @@ func (srv *Server) applyRegistry(own rawHealth) rawHealth {
 		if srv.FailsInRegistry() {
 			cause = "starting; " + srv.Origin() + " has not found it healthy yet"
 		}
-		return rawHealth{state: model.StateUnknown, result: checks.Result{Reason: cause}, overruledBy: &reason.Starting}
+		return rawHealth{state: model.StateUnknown, result: check.Result{Reason: cause}, overruledBy: &reason.Starting}
 	}
 	if !srv.FailsInRegistry() {
 		return own
@@ -172,13 +172,13 @@ func (srv *Server) applyRegistry(own rawHealth) rawHealth {
 
 	// The server's own failure takes precedence, because it names the cause. The first results of its own checks are
 	// awaited too, because they may show that the server is a standby and has not failed at all.
-	hasOwnFailure := own.state == model.StateDown && own.result.Outcome == checks.Fail
+	hasOwnFailure := own.state == model.StateDown && own.result.Outcome == check.Fail
 	awaitsFirstResult := own.state != model.StateUp && !srv.Answered()
 	if hasOwnFailure || awaitsFirstResult {
 		return own
 	}
 
-	failure := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: srv.registryReason()}
+	failure := check.Result{Outcome: check.Fail, Cause: check.Verdict, Reason: srv.registryReason()}
 	rule := &reason.Registry
 	if srv.doubt != nil {
 		rule = &reason.NotNeeded

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 )
@@ -30,8 +30,8 @@ func (srv *Server) AwaitsResultSince(t time.Time) bool {
 // hadNoResponse reports whether the last run of a check failed because the server was silent.
 func hadNoResponse(m *monitor.Monitor) bool {
 	last := m.Result()
-	isSilence := last.Cause == checks.Timeout || last.Cause == checks.Unreachable
-	return last.Outcome == checks.Fail && isSilence
+	isSilence := last.Cause == check.Timeout || last.Cause == check.Unreachable
+	return last.Outcome == check.Fail && isSilence
 }
 
 // updateResuming updates [Server.IsResuming] just before next replaces the admin state in effect.

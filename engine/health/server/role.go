@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 )
@@ -68,7 +68,7 @@ func (srv *Server) failureKinds() failureKinds {
 			found.standby = true
 		case result.Busy:
 			found.busy = true
-		case result.Outcome == checks.Fail:
+		case result.Outcome == check.Fail:
 			found.other = true
 		}
 	}
@@ -76,7 +76,7 @@ func (srv *Server) failureKinds() failureKinds {
 }
 
 // isRoleFailure reports whether a check has failed because the server is a standby or an orphan.
-func isRoleFailure(r checks.Result) bool { return r.Standby || r.Orphan }
+func isRoleFailure(r check.Result) bool { return r.Standby || r.Orphan }
 
 // isDownBy reports whether the last result of a check helps to explain why the server is down. Normally the check must
 // be down for that. If the registry lists the server as failing, one result that finds a standby or an orphan is

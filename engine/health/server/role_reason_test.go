@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -15,13 +15,13 @@ func TestAServerGetsTheReasonOfTheCheckForItsOwnRole(t *testing.T) {
 	at := func(i int) model.CheckGroupItem { return model.CheckGroupItem{Check: i} }
 	either := needing(1, at(0), at(1))
 	eitherPair := needing(1, model.CheckGroupItem{Rule: needing(2, at(0), at(1))}, model.CheckGroupItem{Rule: needing(2, at(2), at(3))})
-	lags := checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: "lags"}
+	lags := check.Result{Outcome: check.Fail, Cause: check.Status, Reason: "lags"}
 	orphanedStandby := orphan
 	orphanedStandby.Standby = true
 
 	for name, tt := range map[string]struct {
 		rule    *model.CheckGroup
-		results []checks.Result
+		results []check.Result
 		want    string
 	}{
 		"the other role comes first":    {either, results(standby, lags), "lags"},

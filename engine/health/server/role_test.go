@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -14,7 +14,7 @@ func TestAServerIsAStandbyOnlyIfNothingElseFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := after(t, nil, withChecks(2))
 		for i, step := range []struct {
-			first, second        checks.Result
+			first, second        check.Result
 			want                 model.DownReason
 			changed, changedRole bool
 		}{
@@ -55,7 +55,7 @@ func TestTheOutageOfAStandbyBeginsWhenItFails(t *testing.T) {
 func TestAStandbyIsRememberedUntilTheServerIsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, tt := range map[string]struct {
-			results []checks.Result
+			results []check.Result
 			want    bool
 		}{
 			"failed":               {results(fail), false},

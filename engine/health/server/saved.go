@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
@@ -289,10 +289,10 @@ func (srv *Server) RestoreMonitored(saved *model.SavedServer, now time.Time) {
 
 // agentKeepsOut reports whether the saved check with an ID remembers a response that gives its server no clients.
 func agentKeepsOut(saved []model.SavedCheck, id string) bool {
-	for _, check := range saved {
-		if check.ID == id && check.Memory != "" {
-			isDrained := check.Advice.Kind != checks.NoAdvice && check.Advice.Value == 0
-			return check.State == model.StateDown || isDrained
+	for _, c := range saved {
+		if c.ID == id && c.Memory != "" {
+			isDrained := c.Advice.Kind != check.NoAdvice && c.Advice.Value == 0
+			return c.State == model.StateDown || isDrained
 		}
 	}
 	return false

@@ -17,7 +17,7 @@ func TestAnAgentKeepsItsServerOutAfterAColdStart(t *testing.T) {
 		"ready": model.StateUnknown, "50%": model.StateUnknown,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			said := checks.Agent{}.Simulate(t.Context(), checks.Target{}, check.Reply{Text: line})
+			said := checks.Agent{}.Simulate(t.Context(), check.Target{}, check.Reply{Text: line})
 			saved := after(t, results(said)).Saved(nil)
 			f := newFixture(t, declare(1, withChecks(1)))
 

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -150,7 +150,7 @@ func TestASuspendedCheckThatWasDownStaysDownAfterAColdStart(t *testing.T) {
 		neverOpen := model.Gate{During: &model.Window{Starts: schedule.Once{}}}
 		suspended := func(d *Declaration) { d.Checks[0].Gate = neverOpen }
 		for name, tt := range map[string]struct {
-			last checks.Result
+			last check.Result
 			gate option
 			want model.State
 		}{

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
 )
@@ -146,7 +146,7 @@ func (srv *Server) updateHealth(now time.Time) {
 	}
 
 	// The flag stays set for as long as the server is down, even if its latest results are passes.
-	hasFailure := srv.failed || current.result.Outcome == checks.Fail
+	hasFailure := srv.failed || current.result.Outcome == check.Fail
 	srv.failed = srv.health == model.StateDown && hasFailure
 	srv.compareWithRegistry(own.state)
 }

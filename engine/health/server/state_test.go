@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
 	"luavs/ipvs"
@@ -57,7 +57,7 @@ func TestTheLatestResultExplainsAServerThatIsUp(t *testing.T) {
 		f := after(t, nil, withChecks(2))
 		f.report(pass, pass)
 
-		f.report(checks.Result{Outcome: checks.Pass, Reason: "newer"})
+		f.report(check.Result{Outcome: check.Pass, Reason: "newer"})
 
 		expect(t, "reason", f.Reason(), "newer")
 	})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/internal/textfmt"
 )
@@ -40,7 +39,7 @@ func (l List) Summary() string {
 		summary = longer
 		separator = ", "
 	}
-	return checks.OneLine(summary)
+	return textfmt.OneLine(summary)
 }
 
 // shortReason says in a few words why the server is not up. For a server that is down, that is its reason up to the

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
@@ -77,7 +77,7 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		v.Combined = new(c.result)
 	}
 	if c := srv.combined; c != nil && c.ignoresFailure(srv.checks) {
-		v.Combined = &checks.Result{Outcome: checks.Unknown, Reason: missingReport(srv.checks)}
+		v.Combined = &check.Result{Outcome: check.Unknown, Reason: missingReport(srv.checks)}
 	}
 	if h := srv.history; h != nil {
 		v.Startup = h.startup

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/reason"
 )
@@ -17,14 +17,14 @@ func (srv *Server) SetWeight(weight int, now time.Time) {
 
 // Advice returns the adjustments of the weight that the server's checks and its Combiner currently ask for. It is
 // called at every update, so it allocates nothing in the usual case that there are none.
-func (srv *Server) Advice() []checks.Advice {
-	var all []checks.Advice
+func (srv *Server) Advice() []check.Advice {
+	var all []check.Advice
 	for _, m := range srv.checks {
-		if advice := m.Advice(); advice.Kind != checks.NoAdvice {
+		if advice := m.Advice(); advice.Kind != check.NoAdvice {
 			all = append(all, advice)
 		}
 	}
-	if c := srv.combined; c != nil && c.advice.Kind != checks.NoAdvice {
+	if c := srv.combined; c != nil && c.advice.Kind != check.NoAdvice {
 		all = append(all, c.advice)
 	}
 	return all

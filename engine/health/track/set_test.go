@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/monitor"
@@ -17,12 +17,12 @@ import (
 const up, down, unknown = model.StateUp, model.StateDown, model.StateUnknown
 
 var (
-	pass = checks.Result{Outcome: checks.Pass}
-	fail = checks.Result{Outcome: checks.Fail, Reason: "refused"}
+	pass = check.Result{Outcome: check.Pass}
+	fail = check.Result{Outcome: check.Fail, Reason: "refused"}
 )
 
-func advises(n int) checks.Result {
-	return checks.Result{Outcome: checks.Pass, Reason: "advised", Advice: checks.Advice{Kind: checks.AddWeight, Value: n}}
+func advises(n int) check.Result {
+	return check.Result{Outcome: check.Pass, Reason: "advised", Advice: check.Advice{Kind: check.AddWeight, Value: n}}
 }
 
 // A policy stands in for the loop. Its checks never run: the test reports their results.
@@ -50,7 +50,7 @@ func (p *policy) load(decls ...config.Track) {
 }
 
 // report gives results to the first check of a track.
-func (p *policy) report(track int, results ...checks.Result) {
+func (p *policy) report(track int, results ...check.Result) {
 	for _, r := range results {
 		p.monitors.Report(p.All()[track].Checks()[0], r, time.Now())
 	}
@@ -70,7 +70,7 @@ func declare(of, name, checkID string) config.Track {
 
 func TestWhatATrackPublishes(t *testing.T) {
 	const isReversed = "its check passes, and reverse is set"
-	type results = []checks.Result
+	type results = []check.Result
 	type state = vrrp.Tracked
 	plain, weighted := config.Track{}, config.Track{Weight: -20}
 	reverse, advised := config.Track{Reverse: true}, config.Track{WeightAdvised: true}
@@ -152,21 +152,21 @@ func TestAReloadContinuesTracks(t *testing.T) {
 }
 
 // A fixedCombiner always has the same result.
-type fixedCombiner checks.Result
+type fixedCombiner check.Result
 
-func (c fixedCombiner) Combine(context.Context, *model.ServerView) checks.Result {
-	return checks.Result(c)
+func (c fixedCombiner) Combine(context.Context, *model.ServerView) check.Result {
+	return check.Result(c)
 }
 
-func combined(r checks.Result) config.Track {
+func combined(r check.Result) config.Track {
 	decl := declare("web", "a", "ping")
 	decl.Server.Combiner = fixedCombiner(r)
 	return decl
 }
 
 func TestACombinerDecides(t *testing.T) {
-	for outcome, want := range map[checks.Outcome]model.State{checks.Pass: up, checks.Fail: down, checks.Unknown: down} {
-		p, decl := newPolicy(t), combined(checks.Result{Outcome: outcome})
+	for outcome, want := range map[check.Outcome]model.State{check.Pass: up, check.Fail: down, check.Unknown: down} {
+		p, decl := newPolicy(t), combined(check.Result{Outcome: outcome})
 		p.load(decl)
 		p.report(0, pass, pass)
 		if len(p.pending) != 1 {

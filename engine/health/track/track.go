@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/monitor"
@@ -86,9 +86,9 @@ func (t *Track) updateFailure() {
 	switch r := t.server.Result(); {
 	case t.server.Health() != model.StateDown:
 		t.failure = ""
-	case r.Outcome == checks.Fail:
+	case r.Outcome == check.Fail:
 		t.failure = r.Reason
-	case r.Outcome == checks.Unknown: // it has not run yet
+	case r.Outcome == check.Unknown: // it has not run yet
 		t.failure = cmp.Or(t.failure, r.Reason)
 	default:
 		t.failure = cmp.Or(t.failure, "has not passed often enough yet")

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 )
 
 // saveInterval keeps frequent jobs from writing to the disk all the time. It does not apply to jobs that
@@ -115,7 +115,7 @@ func (r *Record) End(err error, now time.Time) status.JobRun {
 		Result:  resultOf(err),
 	}
 	if err != nil {
-		run.Error = checks.OneLine(err.Error())
+		run.Error = textfmt.OneLine(err.Error())
 	}
 	r.finish(run, now)
 	isUndeclared := !r.releasedAt.IsZero()

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 )
 
 const (
@@ -94,7 +94,7 @@ func (j *Log) AddRoutine(now time.Time, policy string, to Subject, kind Kind, re
 }
 
 func (j *Log) addAt(now time.Time, policy string, to Subject, c cause) {
-	c.reason = checks.Printable(c.reason, maxReason)
+	c.reason = textfmt.Printable(c.reason, maxReason)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if kinds[c.kind].omitsRepeats && j.isRepeat(to, c) {

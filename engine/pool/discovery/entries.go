@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/internal/dns"
+	"luavs/internal/textfmt"
 )
 
 // maxReasonBytes limits the reason why an entry is skipped.
@@ -42,7 +42,7 @@ type Entries struct {
 
 // Skip notes why the entry at a place such as "entry 3" is left out.
 func (e *Entries) Skip(place string, why error) {
-	e.Skipped = append(e.Skipped, checks.Printable(place+": "+why.Error(), maxReasonBytes))
+	e.Skipped = append(e.Skipped, textfmt.Printable(place+": "+why.Error(), maxReasonBytes))
 }
 
 // Strict returns an error for the first entry that was skipped, if there is one.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/go-resty/resty/v2"
 
-	"luavs/checks"
 	"luavs/checks/credential"
+	"luavs/checks/httpcheck"
 	"luavs/checks/tlsclient"
 	"luavs/engine/model"
 	"luavs/internal/dns"
@@ -24,7 +24,7 @@ const maxPages = 1000
 // HTTP reads a JSON list from an HTTP endpoint. Create one with [NewHTTP].
 type HTTP struct {
 	options HTTPOptions
-	auth    checks.Auth
+	auth    httpcheck.Auth
 	client  *resty.Client
 
 	// first is the first page of the last list, if it is reusable.
@@ -49,7 +49,7 @@ type HTTPOptions struct {
 	BearerFile, PasswordFile credential.SecretFile
 
 	// TLS must be valid.
-	TLS checks.TLSSettings
+	TLS tlsclient.TLSSettings
 
 	// Proxy is nil for direct connections.
 	Proxy *url.URL
@@ -69,7 +69,7 @@ func NewHTTP(o HTTPOptions) *HTTP {
 		SetHeader("Accept", "application/json").
 		SetHeaders(o.Headers).
 		SetRedirectPolicy(resty.RedirectPolicyFunc(refuseRedirect))
-	auth := checks.Auth{
+	auth := httpcheck.Auth{
 		User:         o.User,
 		Password:     o.Password,
 		PasswordFile: o.PasswordFile,

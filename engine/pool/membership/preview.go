@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -22,11 +22,11 @@ func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, kn
 			if err == nil {
 				s.servers, s.skipped, err = s.validate(listing)
 			}
-			v := model.SourceView{Name: decl.ID, Servers: len(s.servers), Problem: cmp.Or(checks.Printable(listing.Warning, maxProblem), s.skipped)}
+			v := model.SourceView{Name: decl.ID, Servers: len(s.servers), Problem: cmp.Or(textfmt.Printable(listing.Warning, maxProblem), s.skipped)}
 			s.hasList = err == nil
 			v.Complete = s.hasList && s.skipped == "" && !listing.Partial
 			if err != nil {
-				v.Problem = checks.Printable(err.Error(), maxProblem)
+				v.Problem = textfmt.Printable(err.Error(), maxProblem)
 			}
 			sources = append(sources, v)
 		}

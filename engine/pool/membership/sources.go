@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/internal/clock/pausable"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/files/filewatch"
+	"luavs/internal/textfmt"
 )
 
 const (
@@ -234,7 +234,7 @@ func (s *Source) Receive(listing model.Listing, err error, now time.Time) {
 		return
 	}
 	if err != nil {
-		servers, problem = s.servers.asStale(), checks.Printable(err.Error(), maxProblem)
+		servers, problem = s.servers.asStale(), textfmt.Printable(err.Error(), maxProblem)
 		if problem != s.problem {
 			s.logFailure(problem)
 			ss.Failed(s.service, s.decl.ID+": "+problem)

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 )
 
@@ -166,7 +166,7 @@ func describeSkipped(reasons []string) string {
 		count = fmt.Sprintf("%d entries", len(reasons))
 	}
 	named := strings.Join(reasons[:min(len(reasons), maxNamed)], "; ")
-	return checks.Printable("skipped "+count+": "+named, maxProblem)
+	return textfmt.Printable("skipped "+count+": "+named, maxProblem)
 }
 
 // setSkipped stores what the last valid list has left out. It reports whether that has changed, and logs it then.
@@ -182,7 +182,7 @@ func (s *Source) setSkipped(skipped string) (changed bool) {
 
 // setWarning stores the warning of the last valid list. It reports whether that has changed, and logs it then.
 func (s *Source) setWarning(warning string) (changed bool) {
-	warning = checks.Printable(warning, maxProblem)
+	warning = textfmt.Printable(warning, maxProblem)
 	changed = warning != s.warning
 	s.warning = warning
 	if changed && warning != "" {

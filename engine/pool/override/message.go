@@ -6,9 +6,9 @@ import (
 	"math"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 )
 
 // A message is the value of a shared record. It is stored and replicated, so fields are never renamed.
@@ -135,8 +135,8 @@ func parseEntry(k Key, shared cluster.Record) entry {
 }
 
 func printable(c model.Override) model.Override {
-	c.By, c.Why, c.Name = checks.OneLine(c.By), checks.OneLine(c.Why), checks.OneLine(c.Name)
-	c.RollStopped = checks.OneLine(c.RollStopped)
+	c.By, c.Why, c.Name = textfmt.OneLine(c.By), textfmt.OneLine(c.Why), textfmt.OneLine(c.Name)
+	c.RollStopped = textfmt.OneLine(c.RollStopped)
 	return c
 }
 

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/checks"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
 )
 
 // A drain, a maintenance or a closure knows the run that has set it. Its record names the run and is saved, whereas the
@@ -128,7 +128,7 @@ func (sc *Service) settleRun(k Key) *Unfinished {
 }
 
 func (sc *Service) warn(r Record, failure string) {
-	warning := r.Run.Title + " did not finish: " + checks.OneLine(server.Truncate(failure))
+	warning := r.Run.Title + " did not finish: " + textfmt.OneLine(server.Truncate(failure))
 	sc.setRun(r, nil, warning)
 }
 

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
 )
 
 // An admin state is replicated, but its run is known only to the director that has set it. If that director dies, the
@@ -143,9 +143,9 @@ func (s SharedRuns) evidence(r *Record, run sharedRun) string {
 	case director == s.Group.Name, run.IsDismissed:
 		return ""
 	case run.Warning != "":
-		return "on " + director + ", " + checks.OneLine(run.Warning)
+		return "on " + director + ", " + textfmt.OneLine(run.Warning)
 	case s.isGone(director):
-		return checks.OneLine(run.Title) + " has not finished on " + director + ", which cannot be reached"
+		return textfmt.OneLine(run.Title) + " has not finished on " + director + ", which cannot be reached"
 	}
 	return ""
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"luavs/checks"
 	"luavs/engine/status"
 	"luavs/internal/textfmt"
 )
@@ -38,7 +37,7 @@ func failingOpenEffect(s *status.ServiceStatus) string {
 	if reason == "" {
 		return FailsOpen
 	}
-	cause := checks.Printable(reason, maxLeadingCause)
+	cause := textfmt.Printable(reason, maxLeadingCause)
 	if downFor[reason] < down {
 		cause += fmt.Sprintf(", on %d of them", downFor[reason])
 	}

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
@@ -180,7 +180,7 @@ func isTCP(s *status.ServiceStatus) bool {
 }
 
 func cannotConnect(c status.CheckStatus) bool {
-	return c.Cause == string(checks.Refused) || c.Cause == string(checks.Unreachable)
+	return c.Cause == string(check.Refused) || c.Cause == string(check.Unreachable)
 }
 
 // awaitsDecision reports whether the policy function has yet to see the state of a server. Every server that fails is in

@@ -1,9 +1,6 @@
 package phrase
 
-import (
-	"luavs/checks"
-	"luavs/internal/textfmt"
-)
+import "luavs/internal/textfmt"
 
 // A Detail is how much a text says. Each level includes the ones before it.
 type Detail int
@@ -63,4 +60,4 @@ func (g ServerGroup) List() string {
 }
 
 // PolicyText attributes the reason of a decision to the policy.
-func PolicyText(reason string) string { return "policy: " + checks.Printable(reason, MaxGroupReason) }
+func PolicyText(reason string) string { return "policy: " + textfmt.Printable(reason, MaxGroupReason) }

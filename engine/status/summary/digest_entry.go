@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/model/problem"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/phrase"
+	"luavs/internal/textfmt"
 )
 
 // maxEvidence limits the evidence of an entry, in bytes.
@@ -35,7 +35,7 @@ func (e *entry) addServer(s Statement) {
 	if s.problem == problem.ServerDown && slices.Contains(e.explained, s.Evidence) {
 		return
 	}
-	next := phrase.ServerGroup{State: s.Effect, Reason: checks.Printable(s.Evidence, phrase.MaxGroupReason)}
+	next := phrase.ServerGroup{State: s.Effect, Reason: textfmt.Printable(s.Evidence, phrase.MaxGroupReason)}
 	isSame := func(g phrase.ServerGroup) bool { return g.State == next.State && g.Reason == next.Reason }
 	overflows := len(e.groups) >= assess.MaxTroubles && !slices.ContainsFunc(e.groups, isSame)
 	if overflows && next.Reason != "" {

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/phrase"
+	"luavs/internal/textfmt"
 )
 
 func (r *ServiceSummary) entry(now time.Time) entry {
@@ -25,7 +25,7 @@ func (r *ServiceSummary) entry(now time.Time) entry {
 			e.groups = append(e.groups, phrase.ServerGroup{State: g.Effect, Reason: g.Evidence, Names: g.servers, Count: g.Count})
 		}
 	}
-	e.evidence = checks.Printable(strings.Join(evidence, "; "), maxEvidence)
+	e.evidence = textfmt.Printable(strings.Join(evidence, "; "), maxEvidence)
 	return e
 }
 

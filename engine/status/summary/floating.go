@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
@@ -35,7 +34,7 @@ func trackedText(vip vrrp.Status) string {
 			failed = append(failed, text)
 		}
 	}
-	return checks.OneLine(textfmt.ShortList(append(failed, others...), maxTracked, ", "))
+	return textfmt.OneLine(textfmt.ShortList(append(failed, others...), maxTracked, ", "))
 }
 
 // addTracked adds the states of the tracked checks to the lines of this director and its peers.

@@ -3,11 +3,11 @@ package summary
 import (
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/phrase"
+	"luavs/internal/textfmt"
 )
 
 // simulatedReason is why a director whose vrrp is simulated can never take over.
@@ -27,7 +27,7 @@ func Routers(vips []vrrp.Status) []cluster.Router {
 			IsMaster:    vip.State == vrrp.Master && !vip.Simulated,
 			IsSimulated: vip.Simulated,
 			Readiness:   readiness,
-			Reason:      checks.OneLine(reason),
+			Reason:      textfmt.OneLine(reason),
 			Tracked:     trackedText(vip),
 		})
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/problem"
@@ -34,7 +34,7 @@ func TestAreClientsServed(t *testing.T) {
 			}
 		}
 	}
-	proxied := func(protocol string, cause checks.Cause) edit {
+	proxied := func(protocol string, cause check.Cause) edit {
 		return func(s *status.Status) {
 			service := &s.Policies[0].Services[0]
 			service.Service, service.ServedAt = protocol+" 10.0.0.1:80", "127.0.0.1:80"
@@ -53,7 +53,7 @@ func TestAreClientsServed(t *testing.T) {
 			other(s)
 			service := &s.Policies[0].Services[0]
 			service.Postponed, service.PostponedFailed = []string{"0"}, []string{"0"}
-			refused := []status.CheckStatus{{Cause: string(checks.Refused)}}
+			refused := []status.CheckStatus{{Cause: string(check.Refused)}}
 			service.Removed = []status.ServerStatus{{Addr: "0", Serving: true, Failed: true, Checks: refused}}
 		}
 	}
@@ -113,15 +113,15 @@ func TestAreClientsServed(t *testing.T) {
 		{name: "rr with a heavy minority", servers: "X..", edit: scheduled("rr", 9), row: assess.Warn, director: assess.Warn},
 		{name: "rr with a light majority", servers: ".XX", edit: scheduled("rr", 9), row: assess.Bad, director: assess.Bad, critical: affected},
 
-		{name: "the proxy retries", servers: "X.", edit: proxied("tcp", checks.Refused), row: assess.Warn, director: assess.Warn},
-		{name: "it retries twice", servers: "XX.", edit: proxied("tcp", checks.Refused), row: assess.Warn, director: assess.Warn},
-		{name: "it runs out of attempts", servers: "XXX.", edit: proxied("tcp", checks.Refused), row: assess.Bad, director: assess.Bad, critical: affected},
-		{name: "it retries for a removed server", servers: "S.x", edit: droppedWhileDown(proxied("tcp", checks.Refused)), row: assess.Warn, director: assess.Warn},
-		{name: "it passes on an error page", servers: "X.", edit: proxied("tcp", checks.Status), row: assess.Bad, director: assess.Bad, critical: affected},
-		{name: "it loses datagrams", servers: "X.", edit: proxied("udp", checks.Refused), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "the proxy retries", servers: "X.", edit: proxied("tcp", check.Refused), row: assess.Warn, director: assess.Warn},
+		{name: "it retries twice", servers: "XX.", edit: proxied("tcp", check.Refused), row: assess.Warn, director: assess.Warn},
+		{name: "it runs out of attempts", servers: "XXX.", edit: proxied("tcp", check.Refused), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "it retries for a removed server", servers: "S.x", edit: droppedWhileDown(proxied("tcp", check.Refused)), row: assess.Warn, director: assess.Warn},
+		{name: "it passes on an error page", servers: "X.", edit: proxied("tcp", check.Status), row: assess.Bad, director: assess.Bad, critical: affected},
+		{name: "it loses datagrams", servers: "X.", edit: proxied("udp", check.Refused), row: assess.Bad, director: assess.Bad, critical: affected},
 		{name: "it has failed some clients", servers: ".", edit: reported(proxy.Report{Failed: 9}), row: assess.Well, director: assess.Well},
 		{name: "it fails most", servers: ".", edit: reported(proxy.Report{Outage: "fails"}), row: assess.Bad, director: assess.Bad, critical: affected},
-		{name: "it has no other server", servers: "X", edit: proxied("tcp", checks.Refused), row: assess.Bad, director: assess.Bad, critical: affected, isUnfit: true},
+		{name: "it has no other server", servers: "X", edit: proxied("tcp", check.Refused), row: assess.Bad, director: assess.Bad, critical: affected, isUnfit: true},
 
 		{name: "both directors are barred", servers: ".", edit: noMaster(ownVIP, barred, nil), row: assess.Bad, director: assess.Bad, critical: vacant},
 		{name: "from another VIP", servers: ".", edit: noMaster("10.0.0.9/32", barred, nil), row: assess.Well, director: assess.Bad, critical: vacant},

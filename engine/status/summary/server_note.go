@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/reason"
@@ -167,7 +167,7 @@ func (w noteWriter) drainText(addr string) string {
 	return phrase.JoinPhrases(sessions, deadline)
 }
 
-func hasFailed(c status.CheckStatus) bool { return c.Outcome == checks.Fail.String() }
+func hasFailed(c status.CheckStatus) bool { return c.Outcome == check.Fail.String() }
 
 // withCheckedPorts adds the port to each failure in a text, unless that is only the server's own. "Connection refused"
 // would otherwise send the operator to a port that works.

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"strings"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status/phrase"
+	"luavs/internal/textfmt"
 )
 
 // A Statement is one thing that a message has to say, such as that a server is down or up again.
@@ -42,15 +42,15 @@ func (s Statement) String() string { return s.entry().text(phrase.WithHosts) }
 func (s Statement) entry() entry {
 	e := entry{
 		subjects: []string{s.Subject}, effect: s.Effect, facts: s.Facts, isSentence: s.IsSentence,
-		evidence: checks.Printable(s.Evidence, maxEvidence), policyReason: s.Row.Reason, advice: s.Advice,
+		evidence: textfmt.Printable(s.Evidence, maxEvidence), policyReason: s.Row.Reason, advice: s.Advice,
 	}
 	if s.Server != "" {
 		e.subjects = []string{s.Server + " in " + s.Subject}
 	}
 	if s.problem == problem.ServiceAffected && s.Row.BriefOutage != "" {
 		// This evidence has the main troubles and the reason of the policy, so it gets their room too.
-		e.evidence = checks.Printable(s.Evidence, maxDigestLine)
-		e.briefEvidence = checks.Printable(s.Row.BriefOutage, maxDigestLine)
+		e.evidence = textfmt.Printable(s.Evidence, maxDigestLine)
+		e.briefEvidence = textfmt.Printable(s.Row.BriefOutage, maxDigestLine)
 		e.explained = s.Row.Explained
 		e.policyReason = ""
 	}
@@ -96,7 +96,7 @@ func OpeningLine(p problem.Problem, row model.RowSummary, addresses map[string]s
 	if namesPrimary(p, row) {
 		line += "; " + row.Primary + " is the primary"
 	}
-	return checks.Printable(line, room)
+	return textfmt.Printable(line, room)
 }
 
 // namesPrimary reports whether a problem is the failure of a database server, which makes a reader ask for the primary.

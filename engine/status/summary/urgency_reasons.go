@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -20,7 +20,7 @@ func IsObviousRefusal(r status.Reason) bool { return r.Rule == notKeptPrefix+"un
 
 // WithoutRoleFailure returns a check of a server for a terminal, where a healthy replica must not read like an error.
 func WithoutRoleFailure(c status.CheckStatus, srv status.ServerStatus) status.CheckStatus {
-	hasOtherRole := srv.Standby && c.Outcome == checks.Fail.String()
+	hasOtherRole := srv.Standby && c.Outcome == check.Fail.String()
 	switch {
 	case hasOtherRole && srv.Replica:
 		c.Outcome, c.Reason = "standby", "it is a replica"

@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/poller"
 	"luavs/engine/model"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/servertest"
@@ -35,37 +36,37 @@ const Hosts = 2
 
 // IsPolled reports whether the poller runs a check that is written in Lua.
 func IsPolled(check model.Check) bool {
-	return policy.IsScript(check.Probe) && checks.NewPoller().Takes(check.Probe)
+	return policy.IsScript(check.Probe) && poller.NewPoller().Takes(check.Probe)
 }
 
 // RunCheckWithin runs a check with the given timeout instead of its own. A check with two [Hosts] runs on both, and the
 // test fails unless they have the same result. They get further attempts, because a server may change between the runs.
-func RunCheckWithin(t *testing.T, check model.Check, addr string, timeout time.Duration) checks.Result {
+func RunCheckWithin(t *testing.T, decl model.Check, addr string, timeout time.Duration) check.Result {
 	t.Helper()
-	if !IsPolled(check) {
-		return runDirectly(t, check, addr, timeout)
+	if !IsPolled(decl) {
+		return runDirectly(t, decl, addr, timeout)
 	}
 
-	var polled checks.Result
+	var polled check.Result
 	servertest.Await(t, func() error {
-		polled = checktest.Ask(t, check.Probe, netip.MustParseAddrPort(addr), timeout)
-		direct := runDirectly(t, check, addr, timeout)
+		polled = checktest.Ask(t, decl.Probe, netip.MustParseAddrPort(addr), timeout)
+		direct := runDirectly(t, decl, addr, timeout)
 		isSame := reflect.DeepEqual(polled, direct)
-		return servertest.Want(isSame, "%s: got %#v on the poller, and %#v in its policy", check.ID, polled, direct)
+		return servertest.Want(isSame, "%s: got %#v on the poller, and %#v in its policy", decl.ID, polled, direct)
 	})
 	return polled
 }
 
 // runDirectly runs a check once, by its method Check.
-func runDirectly(t *testing.T, check model.Check, addr string, timeout time.Duration) checks.Result {
+func runDirectly(t *testing.T, decl model.Check, addr string, timeout time.Duration) check.Result {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("no answer within %v", timeout))
 	defer cancel()
 
-	target := checks.Target{Addr: netip.MustParseAddrPort(addr), Service: "tcp 10.0.0.1:80"}
-	result := check.Probe.Check(ctx, target)
+	target := check.Target{Addr: netip.MustParseAddrPort(addr), Service: "tcp 10.0.0.1:80"}
+	result := decl.Probe.Check(ctx, target)
 	if result.Response == nil {
 		return result
 	}
-	check.Timeout = timeout
-	return check.Evaluate(t.Context(), target, result)
+	decl.Timeout = timeout
+	return decl.Evaluate(t.Context(), target, result)
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/doctest"
 	"luavs/internal/testkit/servertest"
 	"luavs/luaapi/policy"
@@ -23,16 +23,16 @@ func TestExtendedSetupForAPIServers(t *testing.T) {
 	defer p.Close(t.Context())
 	cluster := r.backend.(*kubernetes).cluster.(*realCluster)
 	probe := p.Config().Services[0].Servers[0].Checks[0].Probe
-	await := func(outcome checks.Outcome, reason string) {
+	await := func(outcome check.Outcome, reason string) {
 		t.Helper()
 		servertest.Await(t, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
 			defer cancel()
-			got := probe.Check(ctx, checks.Target{Addr: cluster.server.Addr})
+			got := probe.Check(ctx, check.Target{Addr: cluster.server.Addr})
 			return servertest.Want(got.Outcome == outcome && strings.HasPrefix(got.Reason, reason), "the result is %+v", got)
 		})
 	}
-	await(checks.Pass, "")
+	await(check.Pass, "")
 	cluster.etcd.kill()
-	await(checks.Fail, "status 500")
+	await(check.Fail, "status 500")
 }

@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/vm"
@@ -49,7 +49,7 @@ func (e *Env) CallWatch(ctx context.Context, f *lua.LFunction, publish lua.LGFun
 		return nil
 	})
 	if failure, ok := errors.AsType[*host.Failure](err); ok {
-		return errors.New(checks.OneLine(failure.Reason))
+		return errors.New(textfmt.OneLine(failure.Reason))
 	}
 	if errors.Is(err, vm.ErrClosed) {
 		return nil // the policy ends, and the registry is not at fault
@@ -63,7 +63,7 @@ func (e *Env) CallWatch(ctx context.Context, f *lua.LFunction, publish lua.LGFun
 // FailureOf returns the error for the Lua values nil and a reason, and nil for others.
 func FailureOf(value, reason lua.LValue) error {
 	if lua.LVIsFalse(value) && lua.LVCanConvToString(reason) {
-		return errors.New(checks.OneLine(reason.String()))
+		return errors.New(textfmt.OneLine(reason.String()))
 	}
 	return nil
 }

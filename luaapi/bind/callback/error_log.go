@@ -9,8 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"luavs/checks"
 	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/lua/vm"
@@ -89,7 +89,7 @@ func (l *ErrorLog) Problems() []problem.Problem {
 	var problems []problem.Problem
 	for _, what := range slices.Sorted(maps.Keys(l.last)) {
 		f := l.last[what]
-		problem := problem.New(f.problem, what+" failed: "+checks.OneLine(f.text))
+		problem := problem.New(f.problem, what+" failed: "+textfmt.OneLine(f.text))
 		problems = append(problems, problem.About(what))
 	}
 	return problems
@@ -117,7 +117,7 @@ func (e *Env) LogInRun(ctx context.Context, what func() string, err error) {
 	if err == nil {
 		e.Work.NoteSuccess(ctx)
 	} else if !e.wasStopped(err) {
-		e.Work.NoteFailure(ctx, what()+" failed in an old version of the policy: "+checks.OneLine(err.Error()))
+		e.Work.NoteFailure(ctx, what()+" failed in an old version of the policy: "+textfmt.OneLine(err.Error()))
 	}
 }
 

@@ -7,8 +7,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/pausable"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/lua/vm"
 )
@@ -16,7 +17,7 @@ import (
 // A Failure is an error outside the policy, such as a refused connection, with its
 // cause. Lua functions return its reason and its cause; try ends the task with it.
 type Failure struct {
-	Cause  checks.Cause
+	Cause  check.Cause
 	Reason string
 
 	// Killed is as in [checks.Result].
@@ -28,12 +29,12 @@ func (f *Failure) Error() string { return f.Reason }
 
 // Result returns the check result for a check that ends with this failure. A local
 // failure says nothing about the server: the result is unknown.
-func (f *Failure) Result() checks.Result {
-	outcome := checks.Fail
-	if f.Cause == checks.Local {
-		outcome = checks.Unknown
+func (f *Failure) Result() check.Result {
+	outcome := check.Fail
+	if f.Cause == check.Local {
+		outcome = check.Unknown
 	}
-	return checks.Result{Outcome: outcome, Cause: f.Cause, Reason: checks.OneLine(f.Reason), Killed: f.Killed}
+	return check.Result{Outcome: outcome, Cause: f.Cause, Reason: textfmt.OneLine(f.Reason), Killed: f.Killed}
 }
 
 // ReturnError returns nil and the reason to Lua, and the cause if there is one.
@@ -59,14 +60,14 @@ func noteFailure(ctx context.Context, f *Failure) {
 
 // ValidCauses are the causes that Lua code can return.
 var ValidCauses = []string{
-	string(checks.Body), string(checks.Local), string(checks.Protocol), string(checks.Refused),
-	string(checks.Status), string(checks.TLS), string(checks.Timeout), string(checks.Unreachable),
-	string(checks.Verdict),
+	string(check.Body), string(check.Local), string(check.Protocol), string(check.Refused),
+	string(check.Status), string(check.TLS), string(check.Timeout), string(check.Unreachable),
+	string(check.Verdict),
 }
 
 // ReadFailure returns the failure for a reason and a cause, both of which may be nil.
 func ReadFailure(reason, cause lua.LValue) (*Failure, error) {
-	f := &Failure{Cause: checks.Verdict, Reason: "no reason given"}
+	f := &Failure{Cause: check.Verdict, Reason: "no reason given"}
 	if lua.LVCanConvToString(reason) {
 		f.Reason = reason.String()
 	}
@@ -77,7 +78,7 @@ func ReadFailure(reason, cause lua.LValue) (*Failure, error) {
 	if !slices.Contains(ValidCauses, word) {
 		return nil, errors.New("unknown cause " + args.Show(cause) + args.Hint(word, ValidCauses))
 	}
-	f.Cause = checks.Cause(word)
+	f.Cause = check.Cause(word)
 	return f, nil
 }
 

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // This file turns the errors of connections into the failures that Lua code sees.
@@ -19,21 +19,21 @@ func NetworkFailure(err error, timeout time.Duration) error {
 	case err == nil:
 		return nil
 	case IsConnectionLost(err):
-		return &Failure{Cause: checks.Unreachable, Reason: "the connection is lost: the server has stopped responding"}
+		return &Failure{Cause: check.Unreachable, Reason: "the connection is lost: the server has stopped responding"}
 	case IsTimeout(err):
 		return NoAnswer(timeout, "")
 	case errors.Is(err, net.ErrClosed):
-		return &Failure{Cause: checks.Local, Reason: "the connection is closed"}
+		return &Failure{Cause: check.Local, Reason: "the connection is closed"}
 	case errors.Is(err, io.EOF):
-		return &Failure{Cause: checks.Protocol, Reason: "the server closed the connection"}
+		return &Failure{Cause: check.Protocol, Reason: "the server closed the connection"}
 	}
-	cause, reason := checks.Blame(err)
+	cause, reason := check.Blame(err)
 	return &Failure{Cause: cause, Reason: reason}
 }
 
 // NoAnswer returns the failure of a call that has timed out. The note is appended to its reason.
 func NoAnswer(timeout time.Duration, note string) error {
-	return &Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v%s", timeout, note)}
+	return &Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no answer within %v%s", timeout, note)}
 }
 
 // IsTimeout reports whether an error calls itself a timeout.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"luavs/checks"
+	"luavs/checks/check"
 )
 
 // limits bound the resources of a policy; its VM has the limits of its code. They are
@@ -41,7 +41,7 @@ func (s *Slots) Take(n int) error {
 	}
 	s.Free(n)
 	reason := fmt.Sprintf("this policy has %d %s, which is the limit; to raise it, set limits { %s = ... }", s.Most, s.Of, s.Field)
-	return &Failure{Cause: checks.Local, Reason: reason}
+	return &Failure{Cause: check.Local, Reason: reason}
 }
 
 // Taken returns how many slots are in use.

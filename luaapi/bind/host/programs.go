@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"luavs/checks"
+	"luavs/checks/program"
 	"luavs/internal/files/ownership"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/lua/compile"
@@ -33,7 +33,7 @@ type Programs struct {
 	Users []string
 
 	// Named receives each program that a policy names, so that luavs check can examine it. It may be nil.
-	Named func(checks.Command)
+	Named func(program.Command)
 }
 
 // AddFolder adds a directory whose programs policies may start. It fails unless the path
@@ -59,7 +59,7 @@ const noPrograms = "programs are not allowed here: start luavs with --allow-exec
 
 // Command reads a program and its arguments from the list part of a table, and its
 // settings from the fields. Messages refer to the Lua function as funcName.
-func (p Programs) Command(f *args.Fields, funcName string) checks.Command {
+func (p Programs) Command(f *args.Fields, funcName string) program.Command {
 	command := p.Settings(f)
 	command.Args = f.TextItems()
 	if size(command.Args) > maxArguments {
@@ -73,11 +73,11 @@ func (p Programs) Command(f *args.Fields, funcName string) checks.Command {
 }
 
 // Settings reads the settings of a program: its directory, input, user and environment.
-func (p Programs) Settings(f *args.Fields) checks.Command {
+func (p Programs) Settings(f *args.Fields) program.Command {
 	if !p.Allowed {
 		f.Mistake("", noPrograms)
 	}
-	command := checks.Command{
+	command := program.Command{
 		Dir:     f.String("dir", ""),
 		Stdin:   []byte(f.String("stdin", "")),
 		Folders: p.Folders,
@@ -122,7 +122,7 @@ func checkNotWritable(path string) error {
 }
 
 // runAs sets the user of a command. An empty name is the default.
-func (p Programs) runAs(command *checks.Command, name string) {
+func (p Programs) runAs(command *program.Command, name string) {
 	command.User = p.orDefaultUser(name)
 	if isDaemon(command.User) {
 		command.Vet = checkNotWritable
@@ -155,11 +155,11 @@ func (p Programs) forbidsUser(name string) error {
 }
 
 // forbids returns an error if a program may not run as a user. An empty program is unknown.
-func (p Programs) forbids(program, user string) error {
-	if err := p.forbidsUser(user); err != nil || program == "" {
+func (p Programs) forbids(executable, user string) error {
+	if err := p.forbidsUser(user); err != nil || executable == "" {
 		return err
 	}
-	command := checks.Command{Args: []string{program}, User: p.orDefaultUser(user), Folders: p.Folders}
+	command := program.Command{Args: []string{executable}, User: p.orDefaultUser(user), Folders: p.Folders}
 	p.report(command)
 	return command.Forbidden()
 }
@@ -167,11 +167,11 @@ func (p Programs) forbids(program, user string) error {
 // CannotStart returns why the program that a call names would not start now. It returns nil if the function, such as
 // "exec.run", starts no program, or if the code computes the name.
 func (p Programs) CannotStart(function string, call compile.ModuleCall) error {
-	program := programOf(function, call)
-	if program == "" {
+	executable := programOf(function, call)
+	if executable == "" {
 		return nil
 	}
-	command := checks.Command{Args: []string{program}, Dir: call.Options["dir"]}
+	command := program.Command{Args: []string{executable}, Dir: call.Options["dir"]}
 	name, hasUser := call.Options["user"]
 	isUserComputed := hasUser && name == ""
 	if !isUserComputed {
@@ -199,7 +199,7 @@ func programOf(function string, call compile.ModuleCall) string {
 }
 
 // report passes a program to Named.
-func (p Programs) report(command checks.Command) {
+func (p Programs) report(command program.Command) {
 	if p.Named != nil {
 		p.Named(command)
 	}

@@ -5,7 +5,7 @@ import (
 	"os/user"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/program"
 	"luavs/internal/testkit/fieldtest"
 	"luavs/luaapi/bind/args"
 )
@@ -32,7 +32,7 @@ func TestOnlyProgramsOfTheDaemonsUserAreVetted(t *testing.T) {
 }
 
 func TestACommandIsAListOfStrings(t *testing.T) {
-	read := func(f *args.Fields) checks.Command { return asNobody.Command(f, "exec.run") }
+	read := func(f *args.Fields) program.Command { return asNobody.Command(f, "exec.run") }
 	fieldtest.WantMistakes(t, read, map[string]string{
 		`"sleep", "1", env = { A = "b" }`: "",
 		`"sleep", true`:                   "want a string",

@@ -6,7 +6,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/vm"
@@ -118,5 +118,5 @@ func failureAt(L *lua.LState, first int, examine Examiner) *host.Failure {
 	if lua.LVAsBool(L.Get(first)) {
 		return examine(L, L.Get(first))
 	}
-	return &host.Failure{Reason: L.Get(first + 1).String(), Cause: checks.Cause(lua.LVAsString(L.Get(first + 2)))}
+	return &host.Failure{Reason: L.Get(first + 1).String(), Cause: check.Cause(lua.LVAsString(L.Get(first + 2)))}
 }

@@ -5,8 +5,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/credential"
+	"luavs/checks/httpcheck"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 )
@@ -45,7 +45,7 @@ func ReadSecret(f *args.Fields, name string) (inline string, file credential.Sec
 }
 
 // ReadAuth reads the credentials for HTTP: auth, bearer and bearer_file.
-func ReadAuth(f *args.Fields) checks.Auth {
+func ReadAuth(f *args.Fields) httpcheck.Auth {
 	auth := ReadUser(f, "auth")
 	auth.Bearer, auth.BearerFile = ReadSecret(f, "bearer")
 	if auth.BearerFile.IsSet() && f.Has("auth") {
@@ -55,7 +55,7 @@ func ReadAuth(f *args.Fields) checks.Auth {
 }
 
 // ReadUser reads a field that is a table with a user and a password.
-func ReadUser(f *args.Fields, name string) (auth checks.Auth) {
+func ReadUser(f *args.Fields, name string) (auth httpcheck.Auth) {
 	if sub := f.Sub(name); sub != nil {
 		auth.User = sub.String("user", "")
 		auth.Password, auth.PasswordFile = ReadSecret(sub, "password")
@@ -65,7 +65,7 @@ func ReadUser(f *args.Fields, name string) (auth checks.Auth) {
 
 // RequireUser returns the credentials that were read from a field. If the field is a table without a
 // user, it notes that and returns none.
-func RequireUser(f *args.Fields, name string, auth checks.Auth) checks.Auth {
+func RequireUser(f *args.Fields, name string, auth httpcheck.Auth) httpcheck.Auth {
 	if auth.User != "" {
 		return auth
 	}
@@ -73,15 +73,15 @@ func RequireUser(f *args.Fields, name string, auth checks.Auth) checks.Auth {
 		return auth
 	}
 	f.Sub(name).Mistake("user", "is missing")
-	return checks.Auth{}
+	return httpcheck.Auth{}
 }
 
 // ReadStrictAuth is [ReadAuth], but also rejects auth without a user, or together with bearer.
-func ReadStrictAuth(f *args.Fields) checks.Auth {
+func ReadStrictAuth(f *args.Fields) httpcheck.Auth {
 	auth := RequireUser(f, "auth", ReadAuth(f))
 	if auth.User != "" && auth.Bearer != "" {
 		f.Mistake("bearer", "want one of auth and bearer, not both")
-		return checks.Auth{}
+		return httpcheck.Auth{}
 	}
 	return auth
 }

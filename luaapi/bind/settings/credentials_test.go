@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/fieldtest"
 	"luavs/internal/undo"
@@ -48,7 +48,7 @@ func TestALoadingPolicyNeedsItsSecretFile(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			test.policy.Loading.Store(true)
-			read := func(f *args.Fields) checks.Auth {
+			read := func(f *args.Fields) httpcheck.Auth {
 				test.policy.Bind(f.State())
 				return ReadAuth(f)
 			}

@@ -1,8 +1,8 @@
 package settings
 
 import (
-	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/luaapi/bind/args"
 )
 
@@ -29,6 +29,6 @@ func NoteSettings(f *args.Fields, err error) bool {
 }
 
 // ReadProxyProtocol reads which version of the PROXY protocol header to send first.
-func ReadProxyProtocol(f *args.Fields) checks.ProxyProtocol {
-	return checks.ProxyProtocol(f.Enum("proxy_protocol", "", string(checks.ProxyV1), string(checks.ProxyV2)))
+func ReadProxyProtocol(f *args.Fields) connect.ProxyProtocol {
+	return connect.ProxyProtocol(f.Enum("proxy_protocol", "", string(connect.ProxyV1), string(connect.ProxyV2)))
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/credential"
 	"luavs/checks/tlsclient"
 	"luavs/luaapi/bind/args"
@@ -21,7 +20,7 @@ var tlsVersions = map[string]uint16{
 }
 
 // ReadTLSSettings reads the TLS settings of a check, with its demands on certificates.
-func ReadTLSSettings(f *args.Fields) checks.TLSSettings {
+func ReadTLSSettings(f *args.Fields) tlsclient.TLSSettings {
 	set := ReadTrust(f)
 	set.ALPN = f.Strings("alpn")
 	set.WarnBefore = f.Duration("warn_before", 0, time.Minute)
@@ -31,7 +30,7 @@ func ReadTLSSettings(f *args.Fields) checks.TLSSettings {
 
 // ReadTrust reads which servers a TLS client trusts, and the client's own certificate. It is for
 // declarations, and reads the files too, because their content is part of a check's identity.
-func ReadTrust(f *args.Fields) checks.TLSSettings {
+func ReadTrust(f *args.Fields) tlsclient.TLSSettings {
 	set := ReadTrustFields(f)
 	if excuseFiles(f, set) {
 		set.AwaitsFiles = true
@@ -49,14 +48,14 @@ func ReadTrust(f *args.Fields) checks.TLSSettings {
 }
 
 // excuseFiles reports whether the TLS files of a declaration are unusable, and the policy is to run without them.
-func excuseFiles(f *args.Fields, set checks.TLSSettings) bool {
+func excuseFiles(f *args.Fields, set tlsclient.TLSSettings) bool {
 	paths := []string{set.Files.RootCAs, set.Files.Certificate, set.Files.Key}
 	paths = slices.DeleteFunc(paths, func(path string) bool { return path == "" })
 	key := strings.Join(paths, " and ")
 	if key == "" || !ExcusesCredential(f.State(), key) {
 		return false
 	}
-	files := checks.TLSSettings{RootCAs: set.RootCAs, Certificate: set.Certificate, Key: set.Key, Files: set.Files}
+	files := tlsclient.TLSSettings{RootCAs: set.RootCAs, Certificate: set.Certificate, Key: set.Key, Files: set.Files}
 	verify := func() error {
 		if err := tlsclient.Mistakes(files); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
@@ -75,8 +74,8 @@ func excuseFiles(f *args.Fields, set checks.TLSSettings) bool {
 var TrustFields = []string{"server_name", "verify", "verify_name", "roots", "certificate", "key", "min_version"}
 
 // ReadTrustFields is [ReadTrust] without reading any file.
-func ReadTrustFields(f *args.Fields) checks.TLSSettings {
-	set := checks.TLSSettings{
+func ReadTrustFields(f *args.Fields) tlsclient.TLSSettings {
+	set := tlsclient.TLSSettings{
 		ServerName:         f.String("server_name", ""),
 		InsecureSkipVerify: !f.Bool("verify", true),
 		SkipName:           !f.Bool("verify_name", true),

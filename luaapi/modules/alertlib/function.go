@@ -9,7 +9,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 )
 
@@ -54,7 +54,7 @@ func (a *alert) evaluate(ctx context.Context, isFiring bool) (result, error) {
 
 func readResult(values []lua.LValue) (result, error) {
 	values = append(values, lua.LNil, lua.LNil)
-	text := checks.OneLine(lua.LVAsString(values[1]))
+	text := textfmt.OneLine(lua.LVAsString(values[1]))
 	switch values[0] {
 	case lua.LTrue:
 		return result{condition: holds, text: cmp.Or(text, defaultText)}, nil

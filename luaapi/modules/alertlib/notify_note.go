@@ -8,11 +8,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/alert/notify"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/vm"
 )
@@ -79,7 +79,7 @@ func (n *Notifier) addToActiveVersion(note string) {
 	}
 	if active == nil {
 		n.host.Log().Info("note was not sent, because a reload has removed its notifier",
-			"in", n.String(), "note", checks.Printable(note, notify.MaxSummary))
+			"in", n.String(), "note", textfmt.Printable(note, notify.MaxSummary))
 		return
 	}
 	active.Add(note)

@@ -7,19 +7,20 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 )
 
 // readHex reads bytes in hexadecimal digits. A dot matches any digit.
-func readHex(f *args.Fields, name string) checks.Hex {
+func readHex(f *args.Fields, name string) check.Hex {
 	if !f.Has(name) {
-		return checks.Hex{}
+		return check.Hex{}
 	}
 	return parseHex(f, name, f.String(name, "00"))
 }
 
 // readExpectedHex reads expect_hex: one sequence of bytes, or a list of which all must be found.
-func readExpectedHex(f *args.Fields) checks.Hex {
+func readExpectedHex(f *args.Fields) check.Hex {
 	const name = "expect_hex"
 	if f.Value(name).Type() != lua.LTTable {
 		return readHex(f, name)
@@ -27,7 +28,7 @@ func readExpectedHex(f *args.Fields) checks.Hex {
 	texts := f.Strings(name)
 	if len(texts) == 0 {
 		f.Mistake(name, `want bytes such as "0d0a", or a list of them`)
-		return checks.Hex{}
+		return check.Hex{}
 	}
 	all := parseHex(f, name, texts[0])
 	for _, text := range texts[1:] {
@@ -36,8 +37,8 @@ func readExpectedHex(f *args.Fields) checks.Hex {
 	return all
 }
 
-func parseHex(f *args.Fields, name, text string) checks.Hex {
-	h, err := checks.ParseHex(text)
+func parseHex(f *args.Fields, name, text string) check.Hex {
+	h, err := check.ParseHex(text)
 	if err != nil {
 		f.Mistake(name, "%v", err)
 	}

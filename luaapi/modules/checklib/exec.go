@@ -1,7 +1,7 @@
 package checklib
 
 import (
-	"luavs/checks"
+	"luavs/checks/program"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 )
@@ -9,15 +9,15 @@ import (
 // readExec reads check.exec { "prog", "arg", ... }.
 func readExec(f *args.Fields, programs host.Programs) Probe {
 	command := programs.Command(f, "check.exec")
-	convention := checks.Convention(f.Enum("convention", "keepalived", "keepalived", "ldirectord", "haproxy"))
+	convention := program.Convention(f.Enum("convention", "keepalived", "keepalived", "ldirectord", "haproxy"))
 	if convention == "keepalived" {
-		convention = checks.KeepalivedConvention
+		convention = program.KeepalivedConvention
 	}
-	weight := checks.WeightSource(f.Enum("weight_from", "", "exit", "output"))
+	weight := program.WeightSource(f.Enum("weight_from", "", "exit", "output"))
 	if len(command.Args) == 0 {
 		return nil // Command noted it
 	}
-	exec, err := checks.NewExec(command, convention, weight)
+	exec, err := program.NewExec(command, convention, weight)
 	if err != nil {
 		f.Mistake("", "%v", err)
 		return nil

@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/settings"
 )
@@ -25,24 +25,24 @@ func readHTTPS(f *args.Fields, to Route) Probe {
 	return newHTTP(f, to, set)
 }
 
-func newHTTP(f *args.Fields, to Route, set checks.HTTP) Probe {
+func newHTTP(f *args.Fields, to Route, set httpcheck.HTTP) Probe {
 	if to.ViaService && set.Through.IsValid() {
 		f.Mistake("through", `cannot be combined with via = "service"`)
 	}
-	probe, err := checks.NewHTTP(set)
+	probe, err := httpcheck.NewHTTP(set)
 	return accepted(f, probe, err)
 }
 
 // readRequest reads the request, and the conditions for its response.
-func readRequest(f *args.Fields, to Route) checks.HTTP {
+func readRequest(f *args.Fields, to Route) httpcheck.HTTP {
 	rules := readAnswerRules(f)
-	return checks.HTTP{
+	return httpcheck.HTTP{
 		Route:           to.Route,
 		Proxy:           settings.ReadProxyProtocol(f),
 		Through:         settings.ReadProxyAddr(f),
 		ProxyFor:        f.String("proxy_for", ""),
 		ProxyAuth:       settings.RequireUser(f, "proxy_auth", settings.ReadUser(f, "proxy_auth")),
-		Version:         checks.HTTPVersion(f.Enum("version", "", "1.0", "1.1", "2")),
+		Version:         httpcheck.HTTPVersion(f.Enum("version", "", "1.0", "1.1", "2")),
 		Method:          f.String("method", ""),
 		Path:            f.String("path", ""),
 		AnyPath:         rules.anyPath,
@@ -50,7 +50,7 @@ func readRequest(f *args.Fields, to Route) checks.HTTP {
 		Header:          readHeaders(f),
 		Auth:            settings.ReadStrictAuth(f),
 		RequestBody:     []byte(f.String("request_body", "")),
-		Redirects:       f.Int("redirects", rules.redirects, 0, checks.MaxRedirects),
+		Redirects:       f.Int("redirects", rules.redirects, 0, httpcheck.MaxRedirects),
 		Reuse:           f.Bool("reuse", false),
 		Status:          readStatus(f, "status", rules.status),
 		DegradedStatus:  readStatus(f, "degraded_status", ""),
@@ -77,12 +77,12 @@ func readHeaders(f *args.Fields) http.Header {
 
 // readStatus reads a set of status codes: 200, "200-299,301", or a list of
 // these. Without the field it reads def; empty is no set.
-func readStatus(f *args.Fields, name, def string) checks.StatusSet {
+func readStatus(f *args.Fields, name, def string) httpcheck.StatusSet {
 	text := def
 	switch v := f.Value(name).(type) {
 	case *lua.LNilType:
 		if def == "" {
-			return checks.StatusSet{}
+			return httpcheck.StatusSet{}
 		}
 	case lua.LString:
 		text = string(v)
@@ -99,7 +99,7 @@ func readStatus(f *args.Fields, name, def string) checks.StatusSet {
 		}
 		text = strings.Join(items, ",")
 	}
-	set, err := checks.ParseStatusSet(text)
+	set, err := httpcheck.ParseStatusSet(text)
 	if err != nil {
 		f.Mistake(name, "%v", err)
 	}

@@ -6,17 +6,17 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 	"luavs/luaapi/bind/args"
 )
 
 // readHeaderWants reads response_headers. By name, it has the expected value, true for
 // any value, false for a missing header, or { match = PATTERN }.
-func readHeaderWants(f *args.Fields) []checks.HeaderWant {
-	var wants []checks.HeaderWant
+func readHeaderWants(f *args.Fields) []httpcheck.HeaderWant {
+	var wants []httpcheck.HeaderWant
 	sub := f.Sub("response_headers")
 	for _, name := range namesIn(sub) {
-		w := checks.HeaderWant{Name: name}
+		w := httpcheck.HeaderWant{Name: name}
 		switch v := sub.Value(name).(type) {
 		case lua.LString, lua.LNumber:
 			w.Equal = sub.Text(name)
@@ -44,11 +44,11 @@ func readMatch(f *args.Fields) *regexp.Regexp {
 }
 
 // readJSONWants reads json. By path, it has the expected value or a table of conditions.
-func readJSONWants(f *args.Fields) []checks.JSONWant {
-	var wants []checks.JSONWant
+func readJSONWants(f *args.Fields) []httpcheck.JSONWant {
+	var wants []httpcheck.JSONWant
 	sub := f.Sub("json")
 	for _, path := range namesIn(sub) {
-		w := checks.JSONWant{Path: path}
+		w := httpcheck.JSONWant{Path: path}
 		switch v := sub.Value(path).(type) {
 		case lua.LString:
 			w.Equal = string(v)
@@ -67,7 +67,7 @@ func readJSONWants(f *args.Fields) []checks.JSONWant {
 }
 
 // readConditions reads { min, max, match, exists }.
-func readConditions(f *args.Fields, w *checks.JSONWant) {
+func readConditions(f *args.Fields, w *httpcheck.JSONWant) {
 	w.Min, w.Max = readBound(f, "min"), readBound(f, "max")
 	w.Match = readPattern(f, "match")
 	w.Absent = !f.Bool("exists", true)

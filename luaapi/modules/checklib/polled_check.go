@@ -3,7 +3,7 @@ package checklib
 import (
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/connect"
 	"luavs/checks/poller"
 )
 
@@ -17,11 +17,11 @@ var PolledKinds = []string{"amqp", "ftp", "imap", "ldap", "memcached", "nntp", "
 type PolledCheck struct {
 	probe    lua.LValue
 	settings *lua.LTable
-	route    checks.Route
+	route    connect.Route
 }
 
 // NewPolledCheck returns the check that a file of the library defines. It takes over the table of settings.
-func NewPolledCheck(file *lua.FunctionProto, settings *lua.LTable, route checks.Route) (*PolledCheck, error) {
+func NewPolledCheck(file *lua.FunctionProto, settings *lua.LTable, route connect.Route) (*PolledCheck, error) {
 	probe, err := sharedInterpreter().probeOf(file)
 	if err != nil {
 		return nil, err

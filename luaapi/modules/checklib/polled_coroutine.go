@@ -5,7 +5,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/modules/stdlib"
 )
@@ -86,12 +87,12 @@ func (s *session) resume(values ...lua.LValue) {
 
 // resultOf returns the result for an error that has ended a probe. Anything but a failure, such as that of try, is a
 // fault of the probe, and says nothing about the server.
-func resultOf(err error) checks.Result {
+func resultOf(err error) check.Result {
 	failure, isFailure := causeOf(err).(*host.Failure)
 	if isFailure {
 		return failure.Result()
 	}
-	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}
+	return check.Result{Outcome: check.Unknown, Cause: check.Script, Reason: textfmt.OneLine(err.Error())}
 }
 
 // causeOf returns the Go error that Lua code has raised, or else err itself.

@@ -9,8 +9,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/checks/poller"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/modules/stdlib"
@@ -45,12 +45,12 @@ type session struct {
 	hasMismatched bool
 
 	// verdict is the result of a probe that has finished.
-	verdict checks.Result
+	verdict check.Result
 }
 
 var idleSessions = sync.Pool{New: func() any { return new(session) }}
 
-func (s *session) Route() *checks.Route { return &s.check.route }
+func (s *session) Route() *connect.Route { return &s.check.route }
 
 // AppendOutput starts the probe at its first call.
 func (s *session) AppendOutput(buf []byte, to netip.AddrPort) []byte {
@@ -94,12 +94,12 @@ func (s *session) Closed(brokeOff bool) error {
 }
 
 // Result returns the result that the probe would have in its policy. The poller calls it once, when the run has ended.
-func (s *session) Result(err error, timeout time.Duration, isConnected bool) checks.Result {
+func (s *session) Result(err error, timeout time.Duration, isConnected bool) check.Result {
 	if !isConnected {
 		return resultOf(s.connectFailure(err, timeout))
 	}
 	result := s.conclude(err, timeout)
-	if result.Outcome != checks.Fail || result.Cause == checks.Unreachable {
+	if result.Outcome != check.Fail || result.Cause == check.Unreachable {
 		return result
 	}
 	result.Contact = check.Accepted
@@ -121,7 +121,7 @@ func (s *session) connectFailure(err error, timeout time.Duration) error {
 }
 
 // conclude returns the result of a run that has connected. A probe that still waits sees its receive fail, and finishes.
-func (s *session) conclude(err error, timeout time.Duration) checks.Result {
+func (s *session) conclude(err error, timeout time.Duration) check.Result {
 	isWaiting := s.phase == running
 	needsData := isWaiting && !s.isOptional
 	needsMore := s.mustSend || needsData

@@ -10,8 +10,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 )
@@ -35,9 +35,9 @@ const (
 // After a pass or a standby, the fourth value may be a table with the field run_id.
 //
 // No value at all is an error: the function may have ended without return.
-func ParseResult(results []lua.LValue) (checks.Result, error) {
+func ParseResult(results []lua.LValue) (check.Result, error) {
 	r, err := parseOutcome(results)
-	if r.Outcome != checks.Fail || r.Standby {
+	if r.Outcome != check.Fail || r.Standby {
 		r.RunID = readRunID(results)
 	}
 	return r, err
@@ -57,7 +57,7 @@ func readRunID(results []lua.LValue) check.RunID {
 }
 
 // parseOutcome converts the first three values.
-func parseOutcome(results []lua.LValue) (checks.Result, error) {
+func parseOutcome(results []lua.LValue) (check.Result, error) {
 	if r, ok, err := parsePass(results); ok {
 		return r, err
 	}
@@ -68,18 +68,18 @@ func parseOutcome(results []lua.LValue) (checks.Result, error) {
 	switch {
 	case results[0] == standby:
 		reason := cmp.Or(lua.LVAsString(results[1]), "it is a standby")
-		return checks.Result{Outcome: checks.Fail, Standby: true, Cause: checks.Verdict, Reason: checks.OneLine(reason)}, nil
+		return check.Result{Outcome: check.Fail, Standby: true, Cause: check.Verdict, Reason: textfmt.OneLine(reason)}, nil
 	case results[0] == busy:
 		reason := cmp.Or(lua.LVAsString(results[1]), "too many connections")
 		r := readFailure(lua.LString(reason), results[2]).Result()
-		r.Busy = r.Outcome == checks.Fail
+		r.Busy = r.Outcome == check.Fail
 		return r, nil
 	case results[0] == lua.LFalse, needsReason && reasoned:
 		r := readFailure(results[1], results[2]).Result()
 		r.Orphan, r.Standby = isOrphan, results[0] == orphanedStandby
 		return r, nil
 	}
-	return checks.Result{}, fmt.Errorf("a check's function returned %s, %s; want true, or false and a reason", args.Show(results[0]), args.Show(results[1]))
+	return check.Result{}, fmt.Errorf("a check's function returned %s, %s; want true, or false and a reason", args.Show(results[0]), args.Show(results[1]))
 }
 
 // readFailure converts the values after false. None of them can make the failure an error, which would keep the
@@ -91,14 +91,14 @@ func readFailure(reason, third lua.LValue) *host.Failure {
 		}
 	}
 	if !lua.LVCanConvToString(reason) {
-		return &host.Failure{Cause: checks.Verdict, Reason: "the check's function returned false"}
+		return &host.Failure{Cause: check.Verdict, Reason: "the check's function returned false"}
 	}
 	if isWeight(third) { // "return healthy, reason, weight" has a weight also if healthy is false
 		third = lua.LNil
 	}
 	f, err := host.ReadFailure(reason, third)
 	if err != nil {
-		return &host.Failure{Cause: checks.Verdict, Reason: fmt.Sprintf("%s; the check's function also returned an %v", reason, err)}
+		return &host.Failure{Cause: check.Verdict, Reason: fmt.Sprintf("%s; the check's function also returned an %v", reason, err)}
 	}
 	return f
 }
@@ -110,18 +110,18 @@ func isWeight(v lua.LValue) bool {
 
 // parsePass converts the returned values if they are a pass or degraded; otherwise ok is
 // false.
-func parsePass(results []lua.LValue) (r checks.Result, ok bool, err error) {
+func parsePass(results []lua.LValue) (r check.Result, ok bool, err error) {
 	results = append(results, lua.LNil, lua.LNil, lua.LNil)[:3]
 	switch results[0] {
 	case lua.LTrue:
-		r.Outcome = checks.Pass
-	case lua.LString(checks.Degraded.String()):
-		r.Outcome, r.Cause = checks.Degraded, checks.Verdict
+		r.Outcome = check.Pass
+	case lua.LString(check.Degraded.String()):
+		r.Outcome, r.Cause = check.Degraded, check.Verdict
 	default:
 		return r, false, nil
 	}
 	if lua.LVCanConvToString(results[1]) {
-		r.Reason = checks.OneLine(results[1].String())
+		r.Reason = textfmt.OneLine(results[1].String())
 	}
 	if results[2] == lua.LNil || slices.Contains(host.ValidCauses, lua.LVAsString(results[2])) {
 		return r, true, nil // "return ok, reason, cause" has a cause also if ok is true
@@ -138,27 +138,27 @@ func parsePass(results []lua.LValue) (r checks.Result, ok bool, err error) {
 }
 
 // withWeight adds a computed weight to a pass. A division by zero does not make the pass an error.
-func withWeight(r checks.Result, weight float64) checks.Result {
+func withWeight(r check.Result, weight float64) check.Result {
 	if math.IsNaN(weight) || weight > math.MaxInt32 {
 		r.Reason = fmt.Sprintf("ignoring weight %v: want a number up to %d", weight, math.MaxInt32)
 		return r
 	}
-	r.Advice = checks.Advice{Kind: checks.SetWeight, Value: int(check.RoundWeight(weight))}
+	r.Advice = check.Advice{Kind: check.SetWeight, Value: int(check.RoundWeight(weight))}
 	return r
 }
 
 // readAdvice reads a weight: "5", "50%" of the configured weight, or "+5" and
 // "-5" that are added to it.
-func readAdvice(v lua.LValue) (checks.Advice, error) {
+func readAdvice(v lua.LValue) (check.Advice, error) {
 	if !lua.LVCanConvToString(v) {
-		return checks.Advice{}, fmt.Errorf(`want a weight such as 5 or "50%%", got %s`, args.Show(v))
+		return check.Advice{}, fmt.Errorf(`want a weight such as 5 or "50%%", got %s`, args.Show(v))
 	}
 	text := lua.LVAsString(v)
 	isDecrease := strings.HasPrefix(text, "-") && v.Type() == lua.LTString
 	if strings.HasPrefix(text, "+") || isDecrease {
 		if n, err := strconv.ParseFloat(text, 64); err == nil && n >= -math.MaxInt32 && n <= math.MaxInt32 {
-			return checks.Advice{Kind: checks.AddWeight, Value: int(math.Round(n))}, nil
+			return check.Advice{Kind: check.AddWeight, Value: int(math.Round(n))}, nil
 		}
 	}
-	return checks.ParseAdvice(text)
+	return check.ParseAdvice(text)
 }

@@ -3,14 +3,14 @@ package checklib
 import (
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/connect"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/settings"
 )
 
 // A Route is where a check connects, and how.
 type Route struct {
-	checks.Route
+	connect.Route
 
 	// ViaService is set if the check connects to the virtual server's address, and
 	// reaches its server through IPVS as clients do.

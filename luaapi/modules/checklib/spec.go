@@ -6,6 +6,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
@@ -27,7 +28,7 @@ type Spec struct {
 
 // A Probe is a check whose text names the kind and all settings.
 type Probe interface {
-	checks.Check
+	check.Check
 	String() string
 }
 

@@ -7,7 +7,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
@@ -38,7 +38,7 @@ type Timing struct {
 	timeout  time.Duration
 	limits   model.HealthLimits
 	initial  model.Initial
-	degraded checks.Advice
+	degraded check.Advice
 	private  bool // see [model.Check]
 
 	isPatient bool // see [model.Check]
@@ -115,17 +115,17 @@ func (t *Timing) readPauses(f *args.Fields, rules checkDefaults, every time.Dura
 }
 
 // readDegraded reads degraded_weight: a weight, or a share such as "50%".
-func readDegraded(f *args.Fields) checks.Advice {
+func readDegraded(f *args.Fields) check.Advice {
 	const name = "degraded_weight"
 	v := f.Value(name)
 	if v == lua.LNil {
-		return checks.Advice{}
+		return check.Advice{}
 	}
 	if !lua.LVCanConvToString(v) {
 		f.Mistake(name, `want a weight such as 5 or "50%%", got %s`, args.Show(v))
-		return checks.Advice{}
+		return check.Advice{}
 	}
-	advice, err := checks.ParseAdvice(v.String())
+	advice, err := check.ParseAdvice(v.String())
 	if err != nil {
 		f.Mistake(name, "%v", err)
 	}
@@ -183,7 +183,7 @@ func readLimits(f *args.Fields, rules checkDefaults) model.HealthLimits {
 
 // readCauses reads fall = { 3, timeout = 5, refused = 1 }.
 func readCauses(f *args.Fields, l *model.HealthLimits) {
-	l.Causes = map[checks.Cause]int{}
+	l.Causes = map[check.Cause]int{}
 	items := f.List()
 	if len(items) > 0 {
 		n, ok := args.Whole(items[0], 1, maxCount)
@@ -193,7 +193,7 @@ func readCauses(f *args.Fields, l *model.HealthLimits) {
 		}
 		l.Fall = n
 	}
-	for _, c := range checks.FailCauses() {
+	for _, c := range check.FailCauses() {
 		if f.Has(string(c)) {
 			l.Causes[c] = f.Int(string(c), l.Fall, 0, maxCount)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 )
 
@@ -18,7 +19,7 @@ func readTTL(f *args.Fields, _ Route) Probe {
 	if !f.Has("ttl") {
 		f.Mistake("ttl", `is missing: how long a report is valid, as in ttl = "30s"`)
 	}
-	if ttl.Name != checks.OneLine(ttl.Name) {
+	if ttl.Name != textfmt.OneLine(ttl.Name) {
 		f.Mistake("name", "want a short string on one line, got %q", ttl.Name)
 	}
 	return ttl

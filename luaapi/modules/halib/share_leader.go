@@ -8,10 +8,10 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/leadership"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
@@ -54,7 +54,7 @@ func (l Leader) Run(L *lua.LState) int {
 	text, _ := L.Get(1).(lua.LString)
 	f, ok := L.Get(2).(*lua.LFunction)
 	name := string(text)
-	if !ok || name == "" || name != checks.OneLine(name) {
+	if !ok || name == "" || name != textfmt.OneLine(name) {
 		L.RaiseError(`%s: want a short name and a function, as in %[1]s("dns", function(token) ... end), got %s and %s`, what, args.Show(L.Get(1)), args.Show(L.Get(2)))
 	}
 	if !l.Host.Loading.Load() {

@@ -9,9 +9,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/settings"
@@ -71,7 +71,7 @@ func (s *Scheduler) startTracked(L *lua.LState, what, when string, schedule sche
 		name:     fmt.Sprintf("%s %s at %s", what, cmp.Or(o.name, when), at),
 		schedule: schedule, timeout: o.timeout, isNamed: o.name != "", isOnce: o.isOnce,
 	}
-	when = checks.OneLine(what + " " + strings.Join(strings.Fields(when), " "))
+	when = textfmt.OneLine(what + " " + strings.Join(strings.Fields(when), " "))
 	if o.zone != nil {
 		when += " in " + o.zone.String()
 	}

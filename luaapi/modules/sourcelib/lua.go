@@ -6,9 +6,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/pool/discovery"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/callback"
 )
@@ -43,7 +43,7 @@ func readScript(env *callback.Env, f *args.Fields, s *spec) {
 // readScriptID reads the field id. Without it, a function is known only by its place, because it has no text to compare.
 func readScriptID(f *args.Fields, s *spec) {
 	id := f.String("id", "lua")
-	if id == "" || id == model.OriginAdded || id == "declared" || id != checks.OneLine(id) {
+	if id == "" || id == model.OriginAdded || id == "declared" || id != textfmt.OneLine(id) {
 		f.Mistake("id", `want a short name on one line, other than "added" and "declared", got %q`, id)
 	}
 	s.discovery.ID, s.discovery.ByPlace = id, !f.Has("id")

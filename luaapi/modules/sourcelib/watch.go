@@ -8,10 +8,10 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/pool/discovery"
 	"luavs/internal/feed"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/callback"
 	"luavs/luaapi/lua/vm"
@@ -66,7 +66,7 @@ func (w *scriptWatcher) luaPublish(publish func(publishedList, error)) lua.LGFun
 		list := publishedList{
 			allowEmpty: f.Bool("allow_empty", false),
 			partial:    f.Bool("partial", false),
-			warning:    checks.OneLine(f.String("warning", "")),
+			warning:    textfmt.OneLine(f.String("warning", "")),
 		}
 		skipped := f.Strings("skipped")
 		read := readEntry
@@ -83,7 +83,7 @@ func (w *scriptWatcher) luaPublish(publish func(publishedList, error)) lua.LGFun
 		cache.trim(len(list.entries.List))
 		list.entries.Names = w.names
 		for _, reason := range skipped {
-			list.entries.Skipped = append(list.entries.Skipped, checks.OneLine(reason))
+			list.entries.Skipped = append(list.entries.Skipped, textfmt.OneLine(reason))
 		}
 		publish(list, err)
 		vm.Wait(L, func(context.Context) {}) // other tasks may run, and the time budget starts again

@@ -6,7 +6,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -64,7 +64,7 @@ func luaUnpack(L *lua.LState) int {
 	}
 	values, next, err := unpackBinary(items, data, from-1)
 	if err != nil {
-		return host.ReturnError(L, &host.Failure{Cause: checks.Protocol, Reason: err.Error()})
+		return host.ReturnError(L, &host.Failure{Cause: check.Protocol, Reason: err.Error()})
 	}
 	for _, v := range values {
 		switch v := v.(type) {

@@ -10,8 +10,9 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/dns"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -85,11 +86,11 @@ func (q dnsQuestion) ask(ctx context.Context) (dnsAnswer, error) {
 		}
 	}
 	if _, err := dns.NewName(q.queryName()); err != nil {
-		return dnsAnswer{}, &host.Failure{Cause: checks.Status, Reason: q.name + " is not a domain name: " + err.Error()}
+		return dnsAnswer{}, &host.Failure{Cause: check.Status, Reason: q.name + " is not a domain name: " + err.Error()}
 	}
 	resolver, err := q.resolver()
 	if err != nil {
-		return dnsAnswer{}, &host.Failure{Cause: checks.Local, Reason: err.Error()}
+		return dnsAnswer{}, &host.Failure{Cause: check.Local, Reason: err.Error()}
 	}
 	found, err := resolver.Find(ctx, q.queryName(), dns.TypeOf(q.kind))
 	if err != nil {
@@ -102,7 +103,7 @@ func (q dnsQuestion) ask(ctx context.Context) (dnsAnswer, error) {
 }
 
 func (q dnsQuestion) noRecords() error {
-	return &host.Failure{Cause: checks.Status, Reason: fmt.Sprintf("%s has no %s records", q.name, q.kind)}
+	return &host.Failure{Cause: check.Status, Reason: fmt.Sprintf("%s has no %s records", q.name, q.kind)}
 }
 
 // resolver returns a resolver for the given server, or for the machine's. It always uses
@@ -151,12 +152,12 @@ func (q dnsQuestion) localAnswer() (records []any, err error) {
 // failure returns the reason and the cause of a failed lookup.
 func (q dnsQuestion) failure(err error) error {
 	if errors.Is(err, dns.ErrSilent) {
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer about %s within %v", q.name, q.timeout)}
+		return &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no answer about %s within %v", q.name, q.timeout)}
 	}
-	cause, reason := checks.Protocol, err.Error()
+	cause, reason := check.Protocol, err.Error()
 	var e *net.OpError
 	if errors.As(err, &e) {
-		cause, reason = checks.Blame(err)
+		cause, reason = check.Blame(err)
 	}
-	return &host.Failure{Cause: cause, Reason: checks.OneLine(q.name + ": " + reason)}
+	return &host.Failure{Cause: cause, Reason: textfmt.OneLine(q.name + ": " + reason)}
 }

@@ -11,7 +11,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 	"golang.org/x/sys/unix"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/program"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
@@ -55,7 +56,7 @@ func newExec(h *host.Host, L *lua.LState) *lua.LTable {
 
 // A timedCommand is a program to start, with the time for which its caller waits.
 type timedCommand struct {
-	checks.Command
+	program.Command
 	wait time.Duration
 
 	// hasTimeout is true if the policy has written that time as the option timeout.
@@ -145,7 +146,7 @@ func (m *execModule) takeSlot(ctx context.Context, command timedCommand) error {
 func (m *execModule) run(L *lua.LState, command timedCommand) int {
 	command.OutputLimit = cmp.Or(command.OutputLimit, defaultOutputLimit)
 	awaitOwnWrites(L)
-	var out checks.Output
+	var out program.Output
 	var err error
 	var took time.Duration
 	vm.Wait(L, func(ctx context.Context) {
@@ -168,9 +169,9 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 		out, err = runCommand(ctx, m.host.Mocks, command.Command)
 		took = time.Since(start)
 	})
-	if errors.Is(err, checks.ErrStopped) {
+	if errors.Is(err, program.ErrStopped) {
 		reason := fmt.Sprintf("exec %s: killed, it ran longer than %v", command.Args[0], command.wait)
-		return host.ReturnError(L, &host.Failure{Cause: checks.Timeout, Reason: reason, Killed: true})
+		return host.ReturnError(L, &host.Failure{Cause: check.Timeout, Reason: reason, Killed: true})
 	}
 	if err != nil {
 		return host.ReturnError(L, localFailure(err))
@@ -184,10 +185,10 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 
 // localFailure blames the director for an error, so that a health check takes no server down for it.
 func localFailure(err error) error {
-	return &host.Failure{Cause: checks.Local, Reason: err.Error()}
+	return &host.Failure{Cause: check.Local, Reason: err.Error()}
 }
 
-func execResultOf(program string, out checks.Output, took time.Duration) ExecResult {
+func execResultOf(program string, out program.Output, took time.Duration) ExecResult {
 	r := ExecResult{
 		Code:      out.ExitCode,
 		Signal:    lua.LNil,

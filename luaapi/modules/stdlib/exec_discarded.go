@@ -6,7 +6,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/program"
 	"luavs/luaapi/bind/host"
 )
 
@@ -42,7 +42,7 @@ func newDiscardLog(log func() *slog.Logger) discardLog {
 }
 
 // report logs what the running call has discarded. It leaves out the arguments, which may contain secrets.
-func (d discardLog) report(L *lua.LState, command checks.Command, out checks.Output) {
+func (d discardLog) report(L *lua.LState, command program.Command, out program.Output) {
 	call := programCall{host.Here(L), command.Args[0]}
 	if out.Truncated > 0 {
 		d.output.ifDue(call, func() {

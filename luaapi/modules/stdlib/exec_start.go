@@ -9,7 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 	"golang.org/x/sys/unix"
 
-	"luavs/checks"
+	"luavs/checks/program"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/work"
@@ -52,7 +52,7 @@ func (m *execModule) luaStart(L *lua.LState) int {
 }
 
 // start starts a program that has a slot. At its end, the slot is freed, and the channel gets why it failed, or nil.
-func (m *execModule) start(command checks.Command) (<-chan error, error) {
+func (m *execModule) start(command program.Command) (<-chan error, error) {
 	wait, err := startCommand(m.host.Mocks, command)
 	if err != nil {
 		m.slots.Free()
@@ -98,7 +98,7 @@ func (m *execModule) await(ctx context.Context, ended <-chan error, patience tim
 // errTerminated is how a worker ends that somebody has stopped on purpose.
 var errTerminated = errors.New("ended by SIGTERM")
 
-func failureOf(program string, out checks.Output) error {
+func failureOf(program string, out program.Output) error {
 	switch {
 	case out.Signal == unix.SIGTERM:
 		return fmt.Errorf("%s: %w", program, errTerminated)

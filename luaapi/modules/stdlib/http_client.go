@@ -14,8 +14,8 @@ import (
 
 	"github.com/go-resty/resty/v2"
 
-	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/httpcheck"
 	"luavs/checks/tlsclient"
 	"luavs/internal/dns"
 	"luavs/luaapi/bind/host"
@@ -61,7 +61,7 @@ func (r *httpRequest) do(ctx context.Context) (httpResponse, error) {
 		return httpResponse{}, r.reason(err)
 	}
 	if len(body) > r.maxBody {
-		return httpResponse{}, &host.Failure{Cause: checks.Body, Reason: fmt.Sprintf("the body is larger than max_body, which is %d bytes", r.maxBody)}
+		return httpResponse{}, &host.Failure{Cause: check.Body, Reason: fmt.Sprintf("the body is larger than max_body, which is %d bytes", r.maxBody)}
 	}
 	return httpResponse{raw.StatusCode, raw.Request.URL.Redacted(), raw.Header, body, raw.Request.Method != r.method}, nil
 }
@@ -71,7 +71,7 @@ func (r *httpRequest) send(ctx context.Context) (*http.Response, error) {
 	host.SetProgress(ctx, func() string { return "no complete answer of " + r.host() + r.lookup.note() })
 	auth, err := r.auth.Current()
 	if err != nil {
-		return nil, &host.Failure{Cause: checks.Local, Reason: err.Error()}
+		return nil, &host.Failure{Cause: check.Local, Reason: err.Error()}
 	}
 	ctx = r.watch(tlsclient.ForRequest(ctx))
 	for {
@@ -143,7 +143,7 @@ func hostOfURL(text string) string {
 // prepare returns the request. Its body has a Content-Length, also if it is empty: some servers do not
 // understand chunks. Resty does not read the body of the response: we do, with a limit and without
 // decoding it.
-func (r *httpRequest) prepare(ctx context.Context, auth checks.Auth) *resty.Request {
+func (r *httpRequest) prepare(ctx context.Context, auth httpcheck.Auth) *resty.Request {
 	req := r.client.R().SetContext(ctx).SetDoNotParseResponse(true).SetContentLength(true)
 	if r.contentType != "" {
 		req.SetHeader("Content-Type", r.contentType)
@@ -166,10 +166,10 @@ func (r *httpRequest) reason(err error) error {
 	}
 	if host.IsConnectionLost(err) {
 		// The cause stays a timeout, because the server may have carried out the request.
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("%s does not respond: %v", r.host(), err)}
+		return &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("%s does not respond: %v", r.host(), err)}
 	}
 	if errors.Is(err, context.DeadlineExceeded) || host.IsTimeout(err) {
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no complete answer within %v%s", r.timeout, r.lookup.note())}
+		return &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no complete answer within %v%s", r.timeout, r.lookup.note())}
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = fmt.Errorf("%s closed the connection without a complete response: %w", r.host(), err)
@@ -178,19 +178,19 @@ func (r *httpRequest) reason(err error) error {
 }
 
 // httpCause returns the cause of a failed request. Most errors of crypto/tls have no type, only the prefix "tls: ".
-func httpCause(err error) checks.Cause {
+func httpCause(err error) check.Cause {
 	var name *net.DNSError
 	var conn *net.OpError
 	switch {
 	case strings.Contains(err.Error(), "tls: ") && !isOfUnixSocket(err):
-		return checks.TLS
+		return check.TLS
 	case errors.As(err, &name):
-		return checks.Unreachable
+		return check.Unreachable
 	case errors.As(err, &conn) && !isProxyResponse(conn):
-		cause, _ := checks.Blame(err)
+		cause, _ := check.Blame(err)
 		return cause
 	}
-	return checks.Protocol
+	return check.Protocol
 }
 
 // These are the operations under which package net/http reports a failure to set up a connection through a proxy.

@@ -7,7 +7,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 	"layeh.com/gopher-luar"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/httpcheck"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/lua/vm"
@@ -38,7 +39,7 @@ func (r HTTPResult) returnDocument(L *lua.LState) int {
 }
 
 func (r HTTPResult) returnValueAt(L *lua.LState, pathText string) int {
-	path, err := checks.ParseJSONPath(pathText)
+	path, err := httpcheck.ParseJSONPath(pathText)
 	if err != nil {
 		// The parser's error would quote the argument, which may be the whole body.
 		L.RaiseError(`json: want a path such as "db.status" or 'checks["db.main"].ok', or no argument for the whole page`)
@@ -74,7 +75,7 @@ func (r HTTPResult) decodeBody(L *lua.LState, parse func(maxItems int) (lua.LVal
 func returnBodyFailure(L *lua.LState, err error) int {
 	L.Push(lua.LNil)
 	L.Push(lua.LString(err.Error()))
-	L.Push(lua.LString(checks.Body))
+	L.Push(lua.LString(check.Body))
 	return 3
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/go-resty/resty/v2"
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 	"luavs/checks/tlsclient"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
@@ -35,7 +35,7 @@ type httpRequest struct {
 	query        url.Values
 	body         []byte
 	contentType  string // of the body; the script's own header has priority
-	auth         checks.Auth
+	auth         httpcheck.Auth
 	timeout      time.Duration
 	maxBody      int
 	parallelJSON bool
@@ -46,7 +46,7 @@ type httpRequest struct {
 	gotClosedConn bool
 }
 
-var defaultTLS = tlsclient.NewClient(checks.TLSSettings{})
+var defaultTLS = tlsclient.NewClient(tlsclient.TLSSettings{})
 
 // plainRequest returns what [readRequest] would for an empty table. Reading two dozen absent options is a noticeable
 // part of a health check.

@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -110,7 +110,7 @@ func (s *slotQueues) take(ctx context.Context, key slotKey, timeout time.Duratio
 		return free, nil
 	case <-ctx.Done():
 		s.leave(key, q)
-		return nil, &host.Failure{Cause: checks.Local, Reason: fmt.Sprintf("all %d slots for %s were in use for %v", key.count, key.name, timeout)}
+		return nil, &host.Failure{Cause: check.Local, Reason: fmt.Sprintf("all %d slots for %s were in use for %v", key.count, key.name, timeout)}
 	}
 }
 
@@ -122,7 +122,7 @@ func (s *slotQueues) join(key slotKey) (*slotQueue, error) {
 	}
 	if s.all[key] == nil {
 		if len(s.all) >= maxSlotNames {
-			return nil, &host.Failure{Cause: checks.Local, Reason: fmt.Sprintf("slots of %d names are in use, which is the limit", maxSlotNames)}
+			return nil, &host.Failure{Cause: check.Local, Reason: fmt.Sprintf("slots of %d names are in use, which is the limit", maxSlotNames)}
 		}
 		s.all[key] = &slotQueue{taken: make(chan struct{}, key.count)}
 	}

@@ -13,7 +13,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -40,7 +40,7 @@ type httpStream struct {
 	close context.CancelCauseFunc
 }
 
-var errStreamClosed = &host.Failure{Cause: checks.Local, Reason: "the stream is closed"}
+var errStreamClosed = &host.Failure{Cause: check.Local, Reason: "the stream is closed"}
 
 func httpStreamClass() *object.Class[*httpStream] {
 	return &object.Class[*httpStream]{
@@ -142,7 +142,7 @@ func (s *httpStream) readLine(body *bufio.Reader) (string, error) {
 		text := strings.TrimSuffix(strings.TrimSuffix(line.String(), "\n"), "\r")
 		switch {
 		case len(text) > s.maxLine:
-			return "", &host.Failure{Cause: checks.Body, Reason: fmt.Sprintf("a line is longer than max_line, which is %d bytes", s.maxLine)}
+			return "", &host.Failure{Cause: check.Body, Reason: fmt.Sprintf("a line is longer than max_line, which is %d bytes", s.maxLine)}
 		case err == nil, err == io.EOF && line.Len() > 0:
 			return text, nil
 		case err != bufio.ErrBufferFull:
@@ -176,7 +176,7 @@ func (s *httpStream) next(ctx context.Context) (line string, ok bool, err error)
 			err = s.end
 		}
 	case <-idle.C:
-		err = &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no line within %v", s.idle)}
+		err = &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no line within %v", s.idle)}
 		s.close(err)
 	case <-ctx.Done():
 		err = context.Cause(ctx)

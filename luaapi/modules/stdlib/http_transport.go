@@ -10,7 +10,7 @@ import (
 	"github.com/go-resty/resty/v2"
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/connect"
 	"luavs/checks/tlsclient"
 	"luavs/internal/dns"
 	"luavs/luaapi/bind/args"
@@ -28,8 +28,8 @@ const (
 
 // A transport has the settings that requests must have in common to share connections.
 type transport struct {
-	tls    checks.TLSSettings
-	route  checks.Route
+	tls    tlsclient.TLSSettings
+	route  connect.Route
 	proxy  *url.URL // nil for none
 	unix   unixSocket
 	follow bool
@@ -42,7 +42,7 @@ type transport struct {
 func mustConnect(L *lua.LState) bool { return host.IsOfBuiltInCheck(vm.Context(L)) }
 
 // readTransport reads how to connect, apart from the TLS settings, which the caller has read.
-func readTransport(h *host.Host, f *args.Fields, trust checks.TLSSettings) transport {
+func readTransport(h *host.Host, f *args.Fields, trust tlsclient.TLSSettings) transport {
 	t := transport{tls: trust, route: settings.ReadOutgoing(f), proxy: settings.ReadProxy(f), follow: f.Bool("follow", false)}
 	settings.NoteSettings(f, t.route.Mistakes())
 	t.unix = readSocketOption(h, f)
@@ -58,7 +58,7 @@ type transportKey struct {
 	minVersion                 uint16
 	insecure, skipName, follow bool
 	alwaysConnects             bool
-	route                      checks.Route
+	route                      connect.Route
 }
 
 func (t transport) compare(credentials tlsclient.Credentials) transportKey {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/go-resty/resty/v2"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/checks/tlsclient"
 	"luavs/luaapi/bind/host"
 )
@@ -25,7 +25,7 @@ import (
 func TestHTTPTransportsAreBounded(t *testing.T) {
 	clients := newHTTPClients(nil)
 	for i := range 3 * maxTransports {
-		clients.client(transport{tls: checks.TLSSettings{ServerName: fmt.Sprint(i)}}, &tlsclient.Cache{})
+		clients.client(transport{tls: tlsclient.TLSSettings{ServerName: fmt.Sprint(i)}}, &tlsclient.Cache{})
 		if n := len(clients.all); n > maxTransports {
 			t.Fatalf("%d transports, want at most %d", n, maxTransports)
 		}
@@ -42,12 +42,12 @@ func TestHTTPTakesNoProxyFromTheEnvironment(t *testing.T) {
 }
 
 func TestCausesOfFailedRequests(t *testing.T) {
-	for want, err := range map[checks.Cause]error{
-		checks.Unreachable: &net.OpError{Op: "dial", Err: &net.DNSError{Err: "no such host", Name: "x"}},
-		checks.Refused:     &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED},
-		checks.TLS:         &net.OpError{Op: "remote error", Err: errors.New("tls: bad certificate")},
-		checks.Local:       &net.OpError{Op: "dial", Err: syscall.EMFILE},
-		checks.Protocol:    io.ErrUnexpectedEOF,
+	for want, err := range map[check.Cause]error{
+		check.Unreachable: &net.OpError{Op: "dial", Err: &net.DNSError{Err: "no such host", Name: "x"}},
+		check.Refused:     &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED},
+		check.TLS:         &net.OpError{Op: "remote error", Err: errors.New("tls: bad certificate")},
+		check.Local:       &net.OpError{Op: "dial", Err: syscall.EMFILE},
+		check.Protocol:    io.ErrUnexpectedEOF,
 	} {
 		if got := httpCause(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)

@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -51,7 +52,7 @@ func icmpPing(h *host.Host, L *lua.LState) int {
 	settings.NoteSettings(f, ping.Mistakes())
 	f.Raise()
 	var pong checks.Pong
-	var result checks.Result
+	var result check.Result
 	vm.Wait(L, func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()

@@ -6,7 +6,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 )
 
 // BenchmarkJSONDecode decodes the pages of make bench-checks: whole, whole as release 0.15.0 does, and one value.
@@ -14,7 +14,7 @@ func BenchmarkJSONDecode(b *testing.B) {
 	L := lua.NewState()
 	defer L.Close()
 	codec := newJSONCodec(L)
-	path, err := checks.ParseJSONPath("components.db.status")
+	path, err := httpcheck.ParseJSONPath("components.db.status")
 	if err != nil {
 		b.Fatal(err)
 	}

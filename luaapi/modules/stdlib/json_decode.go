@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/httpcheck"
 	"luavs/internal/jsonscan"
 	"luavs/luaapi/lua/vm"
 )
@@ -45,7 +45,7 @@ func (c *jsonCodec) parse(L *lua.LState, text string, maxItems int) (lua.LValue,
 
 // parseAt is like parse, but converts only the value at a path. The rest of the text needs only valid syntax, as for
 // the field json of check.http.
-func (c *jsonCodec) parseAt(L *lua.LState, text string, path checks.JSONPath, maxItems int) (lua.LValue, error) {
+func (c *jsonCodec) parseAt(L *lua.LState, text string, path httpcheck.JSONPath, maxItems int) (lua.LValue, error) {
 	text = strings.TrimPrefix(text, byteOrderMark)
 	start, end, isJSON := path.Find(text)
 	if !isJSON {

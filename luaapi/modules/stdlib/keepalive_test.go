@@ -14,7 +14,8 @@ import (
 
 	"github.com/go-resty/resty/v2"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/checks/tlsclient"
 	"luavs/luaapi/bind/host"
 )
@@ -84,7 +85,7 @@ func TestKeepAliveOfAnHTTPConnectionThatACheckHasOpened(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			server := start(http.NotFoundHandler())
 			defer server.Close()
-			conn, err := checks.Route{}.Dialer().Dial("tcp", server.Listener.Addr().String())
+			conn, err := connect.Route{}.Dialer().Dial("tcp", server.Listener.Addr().String())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -120,7 +121,7 @@ func TestFailedKeepAliveIsNotTheTimeoutOfTheCall(t *testing.T) {
 	pipe, _ := net.Pipe()
 	conn := lostConn{pipe}
 	s := &stream{socket: newSocket(ctx, "server", conn, &host.Slots{}), conn: conn}
-	expectLost := func(call string, err error, want checks.Cause) {
+	expectLost := func(call string, err error, want check.Cause) {
 		failure, ok := errors.AsType[*host.Failure](err)
 		if !ok || failure.Cause != want || strings.Contains(failure.Reason, "within") {
 			t.Errorf("%s: got %#v, want the cause %s and a reason without the timeout", call, err, want)
@@ -128,9 +129,9 @@ func TestFailedKeepAliveIsNotTheTimeoutOfTheCall(t *testing.T) {
 	}
 
 	_, err := s.take(ctx, FindLine, MaxReceived, time.Hour)
-	expectLost("receive", err, checks.Unreachable)
+	expectLost("receive", err, check.Unreachable)
 	err = s.send(ctx, []byte("PING"), time.Hour)
-	expectLost("send", err, checks.Unreachable)
+	expectLost("send", err, check.Unreachable)
 	_, err = requestOver(conn, "http://server").do(ctx)
-	expectLost("http", err, checks.Timeout)
+	expectLost("http", err, check.Timeout)
 }

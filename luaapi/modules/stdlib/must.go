@@ -6,7 +6,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/host"
 )
 
@@ -65,13 +66,13 @@ func (s *httpStream) failure() *host.Failure {
 }
 
 func statusFailure(server string, status int) *host.Failure {
-	return &host.Failure{Cause: checks.Status, Reason: fmt.Sprintf("%s: status %d", server, status)}
+	return &host.Failure{Cause: check.Status, Reason: fmt.Sprintf("%s: status %d", server, status)}
 }
 
 func (r ExecResult) failure() *host.Failure {
-	f := &host.Failure{Cause: checks.Exit, Reason: fmt.Sprintf("%s: exit code %d", r.program, r.Code)}
+	f := &host.Failure{Cause: check.Exit, Reason: fmt.Sprintf("%s: exit code %d", r.program, r.Code)}
 	if r.Signal != lua.LNil {
-		f = &host.Failure{Cause: checks.Signal, Reason: fmt.Sprintf("%s: killed by %v", r.program, r.Signal)}
+		f = &host.Failure{Cause: check.Signal, Reason: fmt.Sprintf("%s: killed by %v", r.program, r.Signal)}
 	}
 	if tail := stderrTail(r.Stderr); tail != "" {
 		f.Reason += ": " + tail
@@ -92,5 +93,5 @@ func stderrTail(stderr string) string {
 	}
 	// The cut may have split a character.
 	words := strings.Fields(strings.ToValidUTF8(tail, ""))
-	return checks.Printable(strings.Join(words, " "), maxStderrTail)
+	return textfmt.Printable(strings.Join(words, " "), maxStderrTail)
 }

@@ -9,7 +9,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/checks/connect"
 	"luavs/internal/dns"
@@ -29,9 +28,9 @@ type socketDialer struct {
 type dialOptions struct {
 	addr    string // as given
 	timeout time.Duration
-	route   checks.Route
-	proxy   checks.ProxyProtocol // the header that is sent first, over TCP only
-	unix    unixSocket           // that addr names, for tcp.connect only
+	route   connect.Route
+	proxy   connect.ProxyProtocol // the header that is sent first, over TCP only
+	unix    unixSocket            // that addr names, for tcp.connect only
 }
 
 // readDialArguments reads the arguments of tcp.connect and udp.connect.

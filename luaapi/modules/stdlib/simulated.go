@@ -15,6 +15,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/program"
 	"luavs/internal/dns"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -23,15 +24,15 @@ import (
 
 // The functions of this file ask the [host.Mocks] of a policy that is tested, and else the real one.
 
-func runCommand(ctx context.Context, w *host.Mocks, c checks.Command) (checks.Output, error) {
+func runCommand(ctx context.Context, w *host.Mocks, c program.Command) (program.Output, error) {
 	if w == nil {
 		return c.Run(ctx)
 	}
 	a, err := w.Call(ctx, "exec.run", map[string]string{"command": strings.Join(c.Args, " "), "stdin": string(c.Stdin), "user": c.User})
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = checks.ErrStopped
+		err = program.ErrStopped
 	}
-	out := checks.Output{Stdout: []byte(a.Text), ExitCode: a.Code}
+	out := program.Output{Stdout: []byte(a.Text), ExitCode: a.Code}
 	if excess := len(out.Stdout) - c.OutputLimit; c.OutputLimit > 0 && excess > 0 {
 		out.Stdout, out.Truncated = out.Stdout[:c.OutputLimit], int64(excess)
 	}
@@ -41,22 +42,22 @@ func runCommand(ctx context.Context, w *host.Mocks, c checks.Command) (checks.Ou
 	return out, err
 }
 
-func startCommand(w *host.Mocks, c checks.Command) (wait func() (checks.Output, error), err error) {
+func startCommand(w *host.Mocks, c program.Command) (wait func() (program.Output, error), err error) {
 	if w == nil {
 		return c.Start()
 	}
-	return func() (checks.Output, error) { return runCommand(context.Background(), w, c) }, nil
+	return func() (program.Output, error) { return runCommand(context.Background(), w, c) }, nil
 }
 
-func sendPings(ctx context.Context, w *host.Mocks, c checks.ICMP, to netip.Addr) (checks.Pong, checks.Result) {
+func sendPings(ctx context.Context, w *host.Mocks, c checks.ICMP, to netip.Addr) (checks.Pong, check.Result) {
 	if w == nil {
-		return c.Ping(ctx, checks.Target{Addr: netip.AddrPortFrom(to, 0)})
+		return c.Ping(ctx, check.Target{Addr: netip.AddrPortFrom(to, 0)})
 	}
 	a, err := w.Call(ctx, "icmp.ping", map[string]string{"addr": to.String()})
 	if err != nil {
 		return checks.Pong{}, check.Start(ctx).Failed(err)
 	}
-	return checks.Pong{Sent: c.Count, Trips: slices.Repeat([]time.Duration{a.After}, c.Count)}, checks.Result{}
+	return checks.Pong{Sent: c.Count, Trips: slices.Repeat([]time.Duration{a.After}, c.Count)}, check.Result{}
 }
 
 func lookUp(ctx context.Context, w *host.Mocks, q dnsQuestion) (dnsAnswer, error) {

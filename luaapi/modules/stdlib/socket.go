@@ -10,7 +10,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/pausable"
@@ -75,7 +74,7 @@ func (s *socket) use(L *lua.LState, what, noun string, operation func(ctx contex
 
 // errNeglected is the failure for which [socket.wasNeglected] is true.
 var errNeglected = &host.Failure{
-	Cause:  checks.Local,
+	Cause:  check.Local,
 	Reason: "the server closed the connection after the check had waited for other Lua code of its policy",
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/clock/pausable"
 	"luavs/luaapi/bind/host"
 )
@@ -17,12 +17,12 @@ func TestAServerMayCloseAConnectionThatACheckHasNeglected(t *testing.T) {
 		name          string
 		before, after time.Duration
 		closes        bool
-		want          checks.Cause
+		want          check.Cause
 	}{
-		{"closes after a long wait", 0, time.Minute, true, checks.Local},
-		{"closes after a short wait", 0, time.Millisecond, true, checks.Protocol},
-		{"closes, and the wait was before connecting", time.Minute, 0, true, checks.Protocol},
-		{"hangs after a long wait", 0, time.Minute, false, checks.Timeout},
+		{"closes after a long wait", 0, time.Minute, true, check.Local},
+		{"closes after a short wait", 0, time.Millisecond, true, check.Protocol},
+		{"closes, and the wait was before connecting", time.Minute, 0, true, check.Protocol},
+		{"hangs after a long wait", 0, time.Minute, false, check.Timeout},
 	}
 	for _, tt := range tests {
 		synctest.Test(t, func(t *testing.T) {

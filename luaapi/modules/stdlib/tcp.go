@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -69,7 +69,7 @@ func (m *tcpModule) readArguments(L *lua.LState, what string) (dialOptions, erro
 	addr := object.ArgText(L, 1, what)
 	if path, hasScheme := host.CutUnixScheme(addr); hasScheme {
 		reason := fmt.Sprintf("write a Unix socket as its absolute path alone, as in %s(%.200q)", what, path)
-		return dialOptions{}, &host.Failure{Cause: checks.Local, Reason: reason}
+		return dialOptions{}, &host.Failure{Cause: check.Local, Reason: reason}
 	}
 	if !filepath.IsAbs(addr) {
 		return readDialArguments(L, what, readTCPOptions), nil

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/host"
 )
@@ -36,7 +36,7 @@ func (b *ReceiveBuffer) Cut(find Finder, most int) (data string, isDecided bool,
 	}
 	if len(b.Data) > most {
 		reason := fmt.Sprintf("%d bytes received without it, which is the limit", most)
-		return "", true, &host.Failure{Cause: checks.Protocol, Reason: reason}
+		return "", true, &host.Failure{Cause: check.Protocol, Reason: reason}
 	}
 	return "", false, nil
 }
@@ -64,7 +64,7 @@ func (b *ReceiveBuffer) Quote() string {
 func (b *ReceiveBuffer) EndFailure() error {
 	if b.End == io.EOF {
 		reason := fmt.Sprintf("the server closed the connection; %d bytes received", len(b.Data))
-		return &host.Failure{Cause: checks.Protocol, Reason: reason}
+		return &host.Failure{Cause: check.Protocol, Reason: reason}
 	}
 	return host.NetworkFailure(b.End, 0)
 }

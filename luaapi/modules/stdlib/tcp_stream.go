@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/luaapi/bind/host"
 )
@@ -61,7 +60,7 @@ func (s *stream) fill(ctx context.Context, timeout time.Duration) error {
 		s.input.HasResponded = true
 	case err == nil:
 	case host.IsTimeout(err) && !host.IsConnectionLost(err):
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v; %d bytes received%s", timeout, len(s.input.Data), s.input.Quote())}
+		return &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no answer within %v; %d bytes received%s", timeout, len(s.input.Data), s.input.Quote())}
 	default:
 		s.input.End = err
 	}

@@ -9,7 +9,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
@@ -64,7 +63,7 @@ func readTLSConfig(f *args.Fields, addr string) tlsConfig {
 // would look as if TLS had protected it (CVE-2011-0411).
 func (s *stream) startTLS(ctx context.Context, config tlsConfig, timeout time.Duration) error {
 	if len(s.input.Data) > 0 {
-		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received before the TLS handshake", len(s.input.Data))}
+		return &host.Failure{Cause: check.Protocol, Reason: fmt.Sprintf("%d bytes received before the TLS handshake", len(s.input.Data))}
 	}
 	if c, ok := s.conn.(host.SimulatedConn); ok {
 		s.secure = true
@@ -85,9 +84,9 @@ func (s *stream) startTLS(ctx context.Context, config tlsConfig, timeout time.Du
 			return errNeglected
 		}
 		if host.IsTimeout(err) {
-			return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no TLS handshake within %v", timeout)}
+			return &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no TLS handshake within %v", timeout)}
 		}
-		cause, reason := checks.BlameTLS(err)
+		cause, reason := check.BlameTLS(err)
 		return &host.Failure{Cause: cause, Reason: reason}
 	}
 	check.TranscriptOf(ctx).Secured(secure)

@@ -10,8 +10,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/tlsclient"
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
@@ -101,7 +101,7 @@ func certificateOf(L *lua.LState, state *tls.ConnectionState, problem error) TLS
 		Version: strings.TrimPrefix(tls.VersionName(state.Version), "TLS "), ALPN: state.NegotiatedProtocol,
 	}
 	if problem != nil {
-		c.Problem = lua.LString(checks.OneLine(problem.Error()))
+		c.Problem = lua.LString(textfmt.OneLine(problem.Error()))
 	}
 	return c
 }

@@ -8,7 +8,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
@@ -119,7 +118,7 @@ func (s *datagramSocket) receive(ctx context.Context, most int, timeout time.Dur
 	case err != nil:
 		return "", host.NetworkFailure(err, timeout)
 	case n > most:
-		return "", &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("a datagram of more than %d bytes received, which is the limit", most)}
+		return "", &host.Failure{Cause: check.Protocol, Reason: fmt.Sprintf("a datagram of more than %d bytes received, which is the limit", most)}
 	}
 	return string(buf[:n]), nil
 }

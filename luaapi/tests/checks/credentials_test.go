@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/policytest"
 	"luavs/luaapi/policy"
@@ -142,7 +142,7 @@ func loadClient(t *testing.T, field string, addr netip.AddrPort) (request func()
 	}
 	return func() error {
 		result := runCheck(t, service.Servers[0].Checks[0], addr.String())
-		if result.Outcome != checks.Pass {
+		if result.Outcome != check.Pass {
 			return errors.New(describeResult(result))
 		}
 		return nil
@@ -263,12 +263,12 @@ func TestACheckWithAnEmptySecretFileHasAnUnknownResult(t *testing.T) {
 	for _, format := range checkFormats {
 		path := filepath.Join(t.TempDir(), "secret")
 		checktest.Write(t, path, []byte("s3cret"))
-		check := policytest.LoadCheck(t, closedPort, fmt.Sprintf(format, path))
+		decl := policytest.LoadCheck(t, closedPort, fmt.Sprintf(format, path))
 
 		checktest.Write(t, path, []byte(""))
-		result := runCheck(t, check, closedPort)
+		result := runCheck(t, decl, closedPort)
 
-		if result.Outcome != checks.Unknown {
+		if result.Outcome != check.Unknown {
 			t.Errorf("%s: got the outcome %v, want unknown", format, result.Outcome)
 		}
 		policytest.ExpectContains(t, "the reason of "+format, result.Reason, "on one line")

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/doctest"
@@ -62,10 +62,10 @@ func (p ports) runChecks(t *testing.T, service model.Service) string {
 	description := "no checks"
 	for _, server := range service.Servers {
 		addr := p.serverFor(t, server.Destination.Addr.Port())
-		for _, check := range server.Checks {
-			result := policytest.RunCheckWithin(t, check, addr.String(), servertest.Patience)
+		for _, decl := range server.Checks {
+			result := policytest.RunCheckWithin(t, decl, addr.String(), servertest.Patience)
 			description = describeResult(result)
-			if result.Outcome != checks.Pass {
+			if result.Outcome != check.Pass {
 				return description
 			}
 		}

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/internal/testkit/checktest"
@@ -135,7 +134,7 @@ func TestAFunctionKeepsWhatTheProbeHasFound(t *testing.T) {
 		conn.Read(make([]byte, 4096))
 		io.WriteString(conn, httpResponse(200, "", "page"))
 	}).String()
-	run := func(fields, results string) checks.Result {
+	run := func(fields, results string) check.Result {
 		return loadAndRunCheck(t, addr, `check.https { verify = false, `+fields+` function(res) return `+results+` end }`)
 	}
 
@@ -144,11 +143,11 @@ func TestAFunctionKeepsWhatTheProbeHasFound(t *testing.T) {
 		t.Errorf("got %+v, want a pass with the page and the expiry of the certificate", passed)
 	}
 	expiring := run(`warn_before = "30d",`, `true, "fine", 7`)
-	if expiring.Outcome != checks.Degraded || expiring.Cause != checks.TLS || expiring.Advice.Value != 7 {
+	if expiring.Outcome != check.Degraded || expiring.Cause != check.TLS || expiring.Advice.Value != 7 {
 		t.Errorf("got %+v, want it degraded by the certificate, with the function's weight", expiring)
 	}
 	failed := run(`warn_before = "30d",`, `must(http.get "http://`+closedPort+`")`)
-	if failed.Outcome != checks.Fail || failed.Contact != check.Accepted {
+	if failed.Outcome != check.Fail || failed.Contact != check.Accepted {
 		t.Errorf("got %+v, want a failure of a server that accepts connections", failed)
 	}
 }
@@ -176,7 +175,7 @@ func TestCheckLuaHasNoContactWithAServerThatHasBecomeUnreachable(t *testing.T) {
 
 	result := loadAndRunCheck(t, addr, `check.lua { function(rs) try(tcp.connect(rs.addr)) return false, "lost", "unreachable" end }`)
 
-	if result.Cause != checks.Unreachable || result.IsLateOrWrong() {
+	if result.Cause != check.Unreachable || result.IsLateOrWrong() {
 		t.Errorf("got %+v, want a failure that fail_open does not tolerate", result)
 	}
 }
@@ -253,8 +252,8 @@ func TestAFunctionThatCouldGetNoResponseDoesNotLoad(t *testing.T) {
 
 // respondingAtOnce replaces the probes of a config with one that needs no network.
 func respondingAtOnce(config *config.Config) {
-	respond := checks.Func(func(context.Context, checks.Target) checks.Result {
-		return checks.Result{Outcome: checks.Pass, Response: &check.Response{Body: "page"}}
+	respond := check.Func(func(context.Context, check.Target) check.Result {
+		return check.Result{Outcome: check.Pass, Response: &check.Response{Body: "page"}}
 	})
 	for _, service := range config.Services {
 		for _, server := range service.Servers {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/testkit/luatest"
 	"luavs/internal/testkit/policytest"
@@ -24,7 +24,7 @@ const closedPort = "127.0.0.1:1"
 
 // runCheck runs a check once. It extends a timeout of a second or more to a minute, because servers are slow on a busy
 // machine. A test that expects a timeout therefore sets one below a second.
-func runCheck(t *testing.T, check model.Check, addr string) checks.Result {
+func runCheck(t *testing.T, check model.Check, addr string) check.Result {
 	t.Helper()
 	timeout := check.Timeout
 	if timeout >= time.Second {
@@ -34,15 +34,15 @@ func runCheck(t *testing.T, check model.Check, addr string) checks.Result {
 }
 
 // loadAndRunCheck returns the result of one run of a check against the server at addr.
-func loadAndRunCheck(t *testing.T, addr, check string) checks.Result {
+func loadAndRunCheck(t *testing.T, addr, check string) check.Result {
 	t.Helper()
 	return runCheck(t, policytest.LoadCheck(t, addr, check), addr)
 }
 
 // describeResult formats a result as "pass", or else as "OUTCOME CAUSE: REASON". An example of the second form is
 // "fail status: 404 Not Found". The outcome of a full server is "busy".
-func describeResult(result checks.Result) string {
-	if result.Outcome == checks.Pass {
+func describeResult(result check.Result) string {
+	if result.Outcome == check.Pass {
 		return "pass"
 	}
 	if result.Busy {
@@ -83,10 +83,10 @@ func awaitResult(t *testing.T, addr, check, want string) {
 
 // passes returns a readiness condition for [servertest.Server.Start] that holds once the check passes. A test that
 // starts a server in this way has therefore also shown that the check can pass.
-func passes(t *testing.T, server *servertest.Server, check string) func() error {
+func passes(t *testing.T, server *servertest.Server, decl string) func() error {
 	return func() error {
-		result := loadAndRunCheck(t, server.Addr.String(), check)
-		if result.Outcome != checks.Pass {
+		result := loadAndRunCheck(t, server.Addr.String(), decl)
+		if result.Outcome != check.Pass {
 			return errors.New(describeResult(result))
 		}
 		return nil

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
@@ -54,7 +54,7 @@ func TestACallThatHangsUntilTheTimeoutOfItsCheckFailsTheCheck(t *testing.T) {
 				return early
 			}
 
-			result := declared.Probe.Check(earlyDeadline{ctx, announce}, checks.Target{Addr: addr})
+			result := declared.Probe.Check(earlyDeadline{ctx, announce}, check.Target{Addr: addr})
 
 			got := describeResult(result)
 			if !strings.HasPrefix(got, "fail timeout: no answer within 1s") {

@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/internal/clock/pausable"
 	"luavs/internal/testkit/policytest"
@@ -66,7 +65,7 @@ func TestAnArgumentOfJSONThatIsNoPathIsAnError(t *testing.T) {
 	for _, argument := range []string{`"a['b']"`, `"a..b"`, `""`, `"."`, `res.body`, `true`, `{}`} {
 		got := loadAndRunCheck(t, addr, `check.http { function(res) return res:json(`+argument+`) and true end }`)
 
-		if got.Outcome == checks.Pass || !strings.Contains(got.Reason, "json: want a") || strings.Contains(got.Reason, "s3cret") {
+		if got.Outcome == check.Pass || !strings.Contains(got.Reason, "json: want a") || strings.Contains(got.Reason, "s3cret") {
 			t.Errorf("%s: got %+v, want an error that does not quote the page", argument, got)
 		}
 	}
@@ -82,15 +81,15 @@ func TestLookingForOptionalValuesIsNoRetry(t *testing.T) {
 		ctx := pausable.Start(t.Context())
 		limited, cancel := pausable.WithTimeout(ctx, time.Hour, nil)
 		defer cancel()
-		passed := checks.Result{Outcome: checks.Pass, Response: &check.Response{Status: 200, Body: "{}"}}
+		passed := check.Result{Outcome: check.Pass, Response: &check.Response{Status: 200, Body: "{}"}}
 
-		got := declared.Evaluator.Evaluate(limited, checks.Target{}, passed)
+		got := declared.Evaluator.Evaluate(limited, check.Target{}, passed)
 
 		clock := pausable.Of(ctx)
 		clock.Pause()
 		time.Sleep(time.Second)
 		clock.Resume()
-		if got.Outcome != checks.Pass || clock.Waited() != time.Second {
+		if got.Outcome != check.Pass || clock.Waited() != time.Second {
 			t.Errorf("got %+v and a wait of %v, want a pass, and a clock that still stops", got, clock.Waited())
 		}
 	})
@@ -101,7 +100,7 @@ func TestJSONWithoutAWrittenArgumentReturnsThePage(t *testing.T) {
 	for _, call := range []string{`res:json(nil)`, `(function(...) return res:json(...) end)(1)`} {
 		got := loadAndRunCheck(t, addr, `check.http { function(res) return `+call+`.a == 7 end }`)
 
-		if got.Outcome != checks.Pass {
+		if got.Outcome != check.Pass {
 			t.Errorf("%s: got %+v, want a pass", call, got)
 		}
 	}

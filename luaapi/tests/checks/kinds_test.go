@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/luatest"
 	"luavs/internal/testkit/policytest"
 	"luavs/luaapi/lib"
@@ -75,7 +75,7 @@ func TestLibraryChecksAreDescribed(t *testing.T) {
 // A brokenServer is a server that every check must reject, for one of the listed causes.
 type brokenServer struct {
 	name, addr string
-	wantCauses []checks.Cause
+	wantCauses []check.Cause
 
 	// validFor is a check whose protocol the server happens to follow, and which is therefore not run.
 	validFor string
@@ -85,7 +85,7 @@ type brokenServer struct {
 func (s brokenServer) expectAllToFail(t *testing.T, checkFormats []string) {
 	// A short timeout could expire on a busy machine, so it is used only where a timeout is an acceptable result.
 	timeout := `timeout = "20s"`
-	if slices.Contains(s.wantCauses, checks.Timeout) {
+	if slices.Contains(s.wantCauses, check.Timeout) {
 		timeout = `timeout = "300ms"`
 	}
 
@@ -98,12 +98,12 @@ func (s brokenServer) expectAllToFail(t *testing.T, checkFormats []string) {
 			continue
 		}
 		src := fmt.Sprintf(format, fields)
-		check := policytest.LoadCheck(t, s.addr, src)
+		decl := policytest.LoadCheck(t, s.addr, src)
 
 		runs.Go(func() {
-			result := runCheck(t, check, s.addr)
+			result := runCheck(t, decl, s.addr)
 
-			failedAsExpected := result.Outcome == checks.Fail && slices.Contains(s.wantCauses, result.Cause)
+			failedAsExpected := result.Outcome == check.Fail && slices.Contains(s.wantCauses, result.Cause)
 			if !failedAsExpected {
 				t.Errorf("%s: got %q, want a failure with a cause in %q", src, describeResult(result), s.wantCauses)
 			}
@@ -133,16 +133,16 @@ func TestLibraryChecksFailOnBrokenTCPServers(t *testing.T) {
 	)
 	// A check may recognise wrong data, or may still be waiting for the end of a message when its time is up. Some of
 	// the data also reads as an error status in one of the protocols.
-	invalid := []checks.Cause{checks.Protocol, checks.Timeout}
-	invalidOrStatus := []checks.Cause{checks.Protocol, checks.Timeout, checks.Status}
+	invalid := []check.Cause{check.Protocol, check.Timeout}
+	invalidOrStatus := []check.Cause{check.Protocol, check.Timeout, check.Status}
 
 	servers := []brokenServer{
-		{name: "a closed port", addr: closedPort, wantCauses: []checks.Cause{checks.Refused}},
-		{name: "silence", addr: serveCannedResponse(t, ""), wantCauses: []checks.Cause{checks.Timeout}},
+		{name: "a closed port", addr: closedPort, wantCauses: []check.Cause{check.Refused}},
+		{name: "silence", addr: serveCannedResponse(t, ""), wantCauses: []check.Cause{check.Timeout}},
 		{
 			name:       "an immediate disconnect",
 			addr:       luatest.Listener(t, func(net.Conn) {}),
-			wantCauses: []checks.Cause{checks.Protocol, checks.Refused},
+			wantCauses: []check.Cause{check.Protocol, check.Refused},
 		},
 		{name: "SSH", addr: serveCannedResponse(t, sshGreeting), wantCauses: invalid},
 		{name: "HTTP", addr: serveCannedResponse(t, httpResponse), wantCauses: invalid},
@@ -166,11 +166,11 @@ func TestLibraryChecksFailOnBrokenUDPServers(t *testing.T) {
 		return luatest.DatagramServer(t, func([]byte) []byte { return reply })
 	}
 	echo := luatest.DatagramServer(t, func(request []byte) []byte { return request })
-	invalid := []checks.Cause{checks.Protocol}
+	invalid := []check.Cause{check.Protocol}
 
 	servers := []brokenServer{
-		{name: "a closed port", addr: closedPort, wantCauses: []checks.Cause{checks.Refused}},
-		{name: "silence", addr: replyingWith(nil), wantCauses: []checks.Cause{checks.Timeout}},
+		{name: "a closed port", addr: closedPort, wantCauses: []check.Cause{check.Refused}},
+		{name: "silence", addr: replyingWith(nil), wantCauses: []check.Cause{check.Timeout}},
 		{name: "an echo", addr: echo, wantCauses: invalid},
 		{name: "an empty datagram", addr: replyingWith([]byte{}), wantCauses: invalid},
 		{name: "garbage", addr: replyingWith([]byte(strings.Repeat("garbage ", 50))), wantCauses: invalid},

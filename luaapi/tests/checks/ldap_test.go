@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/luatest"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/recorded"
@@ -120,11 +120,11 @@ func testLDAPWithoutTLS(t *testing.T, server netip.AddrPort) {
 	t.Run("implicit TLS fails", func(t *testing.T) {
 		result := loadAndRunCheck(t, addr, `check.ldap { tls = "implicit", timeout = "300ms" }`)
 
-		if result.Outcome != checks.Fail {
+		if result.Outcome != check.Fail {
 			t.Errorf("got %q, want a failure", describeResult(result))
 		}
 		// The server either rejects the handshake or waits for more data.
-		if result.Cause != checks.TLS && result.Cause != checks.Timeout {
+		if result.Cause != check.TLS && result.Cause != check.Timeout {
 			t.Errorf("got %q, want the cause tls or timeout", describeResult(result))
 		}
 	})

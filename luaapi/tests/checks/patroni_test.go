@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/etcdtest"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
@@ -72,7 +72,7 @@ func TestAStandbyLeaderGetsReadsUnlessItsTagExcludesIt(t *testing.T) {
 		result := loadAndRunCheck(t, closedPort, patroniCheck("replica", api))
 
 		policytest.ExpectPrefix(t, fields, describeResult(result), "pass")
-		keepsWeight := result.Advice == checks.Advice{}
+		keepsWeight := result.Advice == check.Advice{}
 		if keepsWeight != wantReads {
 			t.Errorf("%s: got the advice %v, want reads: %v", fields, result.Advice, wantReads)
 		}

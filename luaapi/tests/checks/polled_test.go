@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/checks/poller"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/luatest"
@@ -88,11 +88,11 @@ func TestAPolicyThatWrapsAProbeKeepsItsEffect(t *testing.T) {
 
 // A scriptedSession is the session of a probe, as the poller sees it.
 type scriptedSession interface {
-	Result(err error, timeout time.Duration, isConnected bool) checks.Result
+	Result(err error, timeout time.Duration, isConnected bool) check.Result
 }
 
 func TestAFailedSendCountsOnlyIfTheProbeTestsIt(t *testing.T) {
-	cause, reason := checks.Blame(syscall.EPIPE)
+	cause, reason := check.Blame(syscall.EPIPE)
 	broken := fmt.Sprintf("fail %s: %s", cause, reason)
 
 	// A bar in the responses stands for a request that is sent. The request after the last response fails.

@@ -6,23 +6,22 @@ import (
 	"net/http"
 	"testing"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/internal/testkit/servertest"
 )
 
 // roleResults has what a check for the primary has found on one server: as a standby, after its promotion, and after it
 // has restarted as a primary.
-type roleResults struct{ standby, promoted, restarted checks.Result }
+type roleResults struct{ standby, promoted, restarted check.Result }
 
 func awaitStop(t *testing.T, server *servertest.Server) {
 	t.Helper()
 	servertest.Await(t, func() error { return servertest.Want(server.Listening() != nil, "the server still listens") })
 }
 
-func expectPassWithoutRunID(t *testing.T, result checks.Result) {
+func expectPassWithoutRunID(t *testing.T, result check.Result) {
 	t.Helper()
-	if result.Outcome != checks.Pass || result.RunID != check.NoRunID {
+	if result.Outcome != check.Pass || result.RunID != check.NoRunID {
 		t.Errorf("the server refuses to identify its run: got %+v, want a pass without a run ID", result)
 	}
 }
@@ -106,7 +105,7 @@ func recordMariaDBRoles(t *testing.T) (found roleResults) {
 }
 
 func recordPatroniRoles(t *testing.T) roleResults {
-	ask := func(status int, role string) checks.Result {
+	ask := func(status int, role string) check.Result {
 		api := fakePatroni(t, status, `{"state": "running", "role": "`+role+`"}`)
 		return loadAndRunCheck(t, closedPort, patroniCheck("primary", api))
 	}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/model"
@@ -59,7 +58,7 @@ func TestClientsLeaveAPossiblePrimaryOnlyForAPromotedStandby(t *testing.T) {
 			t.Parallel()
 			found := record(t)
 			for _, row := range successions {
-				expect := func(standby string, want succession, results ...checks.Result) {
+				expect := func(standby string, want succession, results ...check.Result) {
 					t.Run(row.primary+"/"+standby, func(t *testing.T) {
 						withReplayedPair(t, found, func(p *replayedPair) {
 							row.begin(p)
@@ -99,7 +98,7 @@ const (
 
 var refused = check.FailResult(check.Refused, "connection refused")
 
-func withoutRunID(result checks.Result) checks.Result {
+func withoutRunID(result check.Result) check.Result {
 	result.RunID = check.NoRunID
 	return result
 }
@@ -112,10 +111,10 @@ type replayedPair struct {
 	mu sync.Mutex
 
 	// next has the coming results by address. The last one repeats.
-	next map[string][]checks.Result
+	next map[string][]check.Result
 
 	// afterClaim replaces the results of the primary when the standby first passes, unless it is nil.
-	afterClaim []checks.Result
+	afterClaim []check.Result
 }
 
 func withReplayedPair(t *testing.T, found roleResults, f func(*replayedPair)) {
@@ -127,7 +126,7 @@ virtual_server "10.0.0.1:80" {
   servers_from = source.lua { every = "1s", function() return { primary, "` + oldStandby + `" } end },
 }`
 	policytest.WithActivePolicy(t, "", func(l *policytest.Live) {
-		p := &replayedPair{Live: l, found: found, next: map[string][]checks.Result{}}
+		p := &replayedPair{Live: l, found: found, next: map[string][]check.Result{}}
 		p.replay(oldPrimary, found.promoted)
 		p.replay(oldStandby, found.standby)
 		l.Adjust = p.replaceProbes
@@ -149,7 +148,7 @@ func (p *replayedPair) replaceProbes(config *config.Config) {
 
 func (p *replayedPair) String() string { return "replay" }
 
-func (p *replayedPair) Check(_ context.Context, target checks.Target) checks.Result {
+func (p *replayedPair) Check(_ context.Context, target check.Target) check.Result {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	addr := target.Addr.String()
@@ -157,7 +156,7 @@ func (p *replayedPair) Check(_ context.Context, target checks.Target) checks.Res
 	if len(results) > 1 {
 		p.next[addr] = results[1:]
 	}
-	isClaim := addr == oldStandby && results[0].Outcome == checks.Pass
+	isClaim := addr == oldStandby && results[0].Outcome == check.Pass
 	if isClaim && p.afterClaim != nil {
 		p.next[oldPrimary] = p.afterClaim
 		p.afterClaim = nil
@@ -165,7 +164,7 @@ func (p *replayedPair) Check(_ context.Context, target checks.Target) checks.Res
 	return results[0]
 }
 
-func (p *replayedPair) replay(addr string, results ...checks.Result) {
+func (p *replayedPair) replay(addr string, results ...check.Result) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.next[addr] = results
@@ -174,7 +173,7 @@ func (p *replayedPair) replay(addr string, results ...checks.Result) {
 func (p *replayedPair) missChecks() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.afterClaim = []checks.Result{refused, refused, p.found.promoted}
+	p.afterClaim = []check.Result{refused, refused, p.found.promoted}
 }
 
 func (p *replayedPair) doubt() {
@@ -183,7 +182,7 @@ func (p *replayedPair) doubt() {
 }
 
 func (p *replayedPair) fill() {
-	p.replay(oldPrimary, checks.Result{Outcome: checks.Fail, Cause: checks.Status, Busy: true})
+	p.replay(oldPrimary, check.Result{Outcome: check.Fail, Cause: check.Status, Busy: true})
 	p.Advance(settlingTime)
 }
 

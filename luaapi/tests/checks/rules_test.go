@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/testkit/policytest"
@@ -33,8 +33,8 @@ type keepalivedChecker struct {
 
 // observe records a result, and returns the time until the next run. One pass brings the server up, and a failure
 // takes it down once no retries are left.
-func (c *keepalivedChecker) observe(outcome checks.Outcome) time.Duration {
-	if outcome == checks.Pass {
+func (c *keepalivedChecker) observe(outcome check.Outcome) time.Duration {
+	if outcome == check.Pass {
 		c.isUp = true
 		c.retriesUsed = 0
 		return c.delayLoop
@@ -48,29 +48,29 @@ func (c *keepalivedChecker) observe(outcome checks.Outcome) time.Duration {
 }
 
 // expectSameAsKeepalived gives a check and the model the same random results, and compares them after each one.
-func expectSameAsKeepalived(t *testing.T, check model.Check, keepalived keepalivedChecker, seed uint64) {
+func expectSameAsKeepalived(t *testing.T, decl model.Check, keepalived keepalivedChecker, seed uint64) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 0))
-	current := model.StartHealth(check.Initial)
+	current := model.StartHealth(decl.Initial)
 	keepalived.isUp = current.State == model.StateUp
 	// keepalived starts with its retries used up, so that the first result decides.
 	keepalived.retriesUsed = keepalived.retry
 
-	var outcomes []checks.Outcome
+	var outcomes []check.Outcome
 	for range 30 {
-		outcome := checks.Fail
+		outcome := check.Fail
 		if random.IntN(2) == 0 {
-			outcome = checks.Pass
+			outcome = check.Pass
 		}
 		outcomes = append(outcomes, outcome)
 
-		current = current.Observe(outcome, checks.NoCause, check.Limits)
+		current = current.Observe(outcome, check.NoCause, decl.Limits)
 		wantDelay := keepalived.observe(outcome)
 
 		if isUp := current.State == model.StateUp; isUp != keepalived.isUp {
 			t.Fatalf("after %v: got the state %v, want up = %v", outcomes, current.State, keepalived.isUp)
 		}
-		if got := delayAfter(check, current); got != wantDelay {
+		if got := delayAfter(decl, current); got != wantDelay {
 			t.Fatalf("after %v: the next run is in %v, want %v", outcomes, got, wantDelay)
 		}
 	}
@@ -119,10 +119,10 @@ func TestKeepalivedRulesDecideAndRetryAsKeepalivedDoes(t *testing.T) {
 }
 
 func TestHAProxyRulesTakeAServerDownIfItsFirstCheckFails(t *testing.T) {
-	check := policytest.DeclaredCheck(t, `check.tcp { rules = "haproxy" }`)
-	current := model.StartHealth(check.Initial)
+	decl := policytest.DeclaredCheck(t, `check.tcp { rules = "haproxy" }`)
+	current := model.StartHealth(decl.Initial)
 
-	current = current.Observe(checks.Fail, checks.Refused, check.Limits)
+	current = current.Observe(check.Fail, check.Refused, decl.Limits)
 
 	if current.State != model.StateDown {
 		t.Errorf("got the state %v, want down", current.State)
@@ -130,19 +130,19 @@ func TestHAProxyRulesTakeAServerDownIfItsFirstCheckFails(t *testing.T) {
 }
 
 func TestLdirectordRulesLetEachResultDecide(t *testing.T) {
-	check := policytest.DeclaredCheck(t, `check.tcp { rules = "ldirectord" }`)
-	current := model.StartHealth(check.Initial)
+	decl := policytest.DeclaredCheck(t, `check.tcp { rules = "ldirectord" }`)
+	current := model.StartHealth(decl.Initial)
 	steps := []struct {
-		outcome checks.Outcome
+		outcome check.Outcome
 		want    model.State
 	}{
-		{checks.Pass, model.StateUp},
-		{checks.Fail, model.StateDown},
-		{checks.Pass, model.StateUp},
+		{check.Pass, model.StateUp},
+		{check.Fail, model.StateDown},
+		{check.Pass, model.StateUp},
 	}
 
 	for i, step := range steps {
-		current = current.Observe(step.outcome, checks.NoCause, check.Limits)
+		current = current.Observe(step.outcome, check.NoCause, decl.Limits)
 
 		if current.State != step.want {
 			t.Errorf("after result %d (%v): got the state %v, want %v", i+1, step.outcome, current.State, step.want)

@@ -15,7 +15,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/engine/control"
 	"luavs/engine/control/request"
@@ -189,26 +188,26 @@ func (p probe) Asks(server netip.AddrPort) netip.AddrPort { return p.declared.Ta
 // A portProbe passes, unless a step has set a result for "port".
 type portProbe struct{ *site }
 
-func (p portProbe) Check(context.Context, checks.Target) checks.Result {
+func (p portProbe) Check(context.Context, check.Target) check.Result {
 	kind, _ := p.results.LoadOrStore("port", "pass")
 	return checkResults[kind.(string)]
 }
 
-var checkResults = map[string]checks.Result{
-	"pass":        {Outcome: checks.Pass},
-	"weightless":  {Outcome: checks.Pass, Advice: checks.Advice{Kind: checks.ScaleWeight}},
-	"unknown":     {Outcome: checks.Unknown, Cause: checks.Script},
-	"refused":     {Outcome: checks.Fail, Cause: checks.Refused},
-	"unreachable": {Outcome: checks.Fail, Cause: checks.Unreachable},
-	"wrong":       {Outcome: checks.Fail, Cause: checks.Status},
-	"late":        {Outcome: checks.Fail, Cause: checks.Timeout, Contact: check.Accepted},
-	"verdict":     {Outcome: checks.Fail, Cause: checks.Verdict},
-	"full":        {Outcome: checks.Fail, Cause: checks.Verdict, Busy: true},
-	"standby":     {Outcome: checks.Fail, Cause: checks.Verdict, Standby: true},
+var checkResults = map[string]check.Result{
+	"pass":        {Outcome: check.Pass},
+	"weightless":  {Outcome: check.Pass, Advice: check.Advice{Kind: check.ScaleWeight}},
+	"unknown":     {Outcome: check.Unknown, Cause: check.Script},
+	"refused":     {Outcome: check.Fail, Cause: check.Refused},
+	"unreachable": {Outcome: check.Fail, Cause: check.Unreachable},
+	"wrong":       {Outcome: check.Fail, Cause: check.Status},
+	"late":        {Outcome: check.Fail, Cause: check.Timeout, Contact: check.Accepted},
+	"verdict":     {Outcome: check.Fail, Cause: check.Verdict},
+	"full":        {Outcome: check.Fail, Cause: check.Verdict, Busy: true},
+	"standby":     {Outcome: check.Fail, Cause: check.Verdict, Standby: true},
 }
 
 // Check implements [checks.Check].
-func (s *site) Check(ctx context.Context, t checks.Target) checks.Result {
+func (s *site) Check(ctx context.Context, t check.Target) check.Result {
 	const sidePort = 81
 	name := ipvstest.ServerName(t.Addr)
 	if t.Addr.Port() == sidePort {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/luatest"
 	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
@@ -107,14 +107,14 @@ func TestMustGivesACheckTheCauseOfTheBuiltInOne(t *testing.T) {
 	addr := serveStatuses(t)
 	tests := []struct {
 		call    string
-		outcome checks.Outcome
-		cause   checks.Cause
+		outcome check.Outcome
+		cause   check.Cause
 	}{
-		{`http.get("http://" .. rs.addr .. "/200")`, checks.Pass, ""},
-		{`http.get("http://" .. rs.addr .. "/503")`, checks.Fail, checks.Status},
-		{`exec.run { "false" }`, checks.Fail, checks.Exit},
-		{`exec.shell "kill -9 $$"`, checks.Fail, checks.Signal},
-		{`exec.run { "/no/such/program" }`, checks.Unknown, checks.Local},
+		{`http.get("http://" .. rs.addr .. "/200")`, check.Pass, ""},
+		{`http.get("http://" .. rs.addr .. "/503")`, check.Fail, check.Status},
+		{`exec.run { "false" }`, check.Fail, check.Exit},
+		{`exec.shell "kill -9 $$"`, check.Fail, check.Signal},
+		{`exec.run { "/no/such/program" }`, check.Unknown, check.Local},
 	}
 	for _, tt := range tests {
 		src := fmt.Sprintf(policyFormat, tt.call, addr)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/internal/testkit/policytest"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/policy"
@@ -42,7 +42,7 @@ func messagesAboutFile(t *testing.T, policyPath, file string, allow host.Permiss
 
 	var messages strings.Builder
 	service := policy.Config().Services[0]
-	target := checks.Target{Addr: netip.MustParseAddrPort("192.168.0.1:80")}
+	target := check.Target{Addr: netip.MustParseAddrPort("192.168.0.1:80")}
 	for _, check := range service.Servers[0].Checks {
 		result := check.Probe.Check(t.Context(), target)
 		fmt.Fprintln(&messages, result.Reason)

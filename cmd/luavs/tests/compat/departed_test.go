@@ -105,11 +105,11 @@ func (d *virtualDaemon) eval(code string) (printed string) {
 // A brokenMachine responds wrongly on port 80, and refuses connections to its other ports.
 type brokenMachine struct{}
 
-func (brokenMachine) Check(_ context.Context, t checks.Target) checks.Result {
+func (brokenMachine) Check(_ context.Context, t check.Target) check.Result {
 	if t.Addr.Port() == 80 {
-		return checks.Result{Outcome: checks.Fail, Cause: check.Protocol, Reason: "wrong response"}
+		return check.Result{Outcome: check.Fail, Cause: check.Protocol, Reason: "wrong response"}
 	}
-	return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
+	return check.Result{Outcome: check.Fail, Cause: check.Refused, Reason: "connection refused"}
 }
 
 // withBrokenMachine replaces the checks that would use the network.

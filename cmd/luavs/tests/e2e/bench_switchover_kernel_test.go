@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/checks/database"
 	"luavs/internal/testkit/servertest"
 )
@@ -182,7 +182,7 @@ func postgresProbe(t *testing.T, settings database.Settings) func(netip.AddrPort
 	return func(addr netip.AddrPort) bool {
 		ctx, cancel := context.WithTimeout(t.Context(), writeTimeout)
 		defer cancel()
-		return probe.Check(ctx, checks.Target{Addr: addr}).Outcome == checks.Pass
+		return probe.Check(ctx, check.Target{Addr: addr}).Outcome == check.Pass
 	}
 }
 

@@ -140,7 +140,7 @@ func (d *director) withProbes(srv model.Server) model.Server {
 }
 
 func (d *director) probe(declared check.Check) check.Check {
-	return checks.Func(func(ctx context.Context, target check.Target) check.Result {
+	return check.Func(func(ctx context.Context, target check.Target) check.Result {
 		reply := check.Reply(d.conditionAt(target.Addr.String()))
 		reply.After = responseTime
 		return checks.Simulate(ctx, declared, target, reply)
