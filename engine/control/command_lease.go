@@ -14,7 +14,7 @@ import (
 // This file passes the leases of rolls to the store of commands. A lease is for a service and changes no server, so
 // it has no row in verbs and no entry in the event history.
 
-// BeginRun leases the machines of a roll job, on behalf of package rolling.
+// BeginRun leases the machines of a roll job, on behalf of package rollout.
 func (c *policyAPI) BeginRun(ctx context.Context, key ipvs.ServiceKey, run override.Run) error {
 	return c.command(ctx, key, func(l *loop, s *service) error { return s.commands.BeginRun(run, l.groupStatus()) })
 }

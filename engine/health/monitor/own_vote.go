@@ -99,7 +99,7 @@ func (m *Monitor) contradicts(verdict *cluster.Vote, result check.Result) bool {
 	return isFailure != verdict.Down && m.health.State != verdict.State()
 }
 
-// publishVote passes this director's vote to package share. It also passes on whether the server replies (the reach)
+// publishVote passes this director's vote to package cluster. It also passes on whether the server replies (the reach)
 // and whether the vote agrees with the verdict (the standing). Summed over all checks, the reach shows if this director
 // has lost part of its network, and the standing shows if its policy differs from that of the others.
 func (m *Monitor) publishVote() {

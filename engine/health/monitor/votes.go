@@ -21,7 +21,7 @@ import (
 // check. The monitor starts to rest when its next run is due, and then only copies the verdict until [Set.wake] ends
 // the rest. The fields isSilent and isOutvoted describe its own results, and are false while it rests.
 type voting struct {
-	// target represents the check in package share.
+	// target represents the check in package cluster.
 	target *cluster.Target
 
 	// ownVote is the vote of this director. It is nil while no result supports the monitor's health.

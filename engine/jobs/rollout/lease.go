@@ -15,7 +15,7 @@ import (
 // renewEvery is far below [override.LeaseTime], because a daemon that restarts forgets the lease.
 const renewEvery = time.Second
 
-// A lease keeps other rolls out of the rolled virtual server; see package commands. The roll renews it only while it
+// A lease keeps other rolls out of the rolled virtual server; see package override. The roll renews it only while it
 // has no drain, so that a resume is all it takes to continue after a roll was killed at a server.
 type lease struct {
 	isHeld       bool
