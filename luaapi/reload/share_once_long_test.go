@@ -11,7 +11,7 @@ import (
 	"luavs/internal/testkit/servertest"
 )
 
-// These tests simulate many minutes. TestShareRunsAHandlerOnce and those in share_charge_test.go run under the race
+// These tests simulate many minutes. TestShareRunsAHandlerOnce and those in share_leadership_test.go run under the race
 // detector.
 
 func TestShareSendsAMessageOnce(t *testing.T) {
