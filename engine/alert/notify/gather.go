@@ -27,7 +27,7 @@ func (n *Notifier) gather(list *model.ProblemList) {
 	}
 	// The note of the failover has usually just started a pause, which must not hold back its cause.
 	if lostPeers > n.lostPeers {
-		n.pausedUntil = time.Time{}
+		n.nextMessageAt = time.Time{}
 	}
 	n.lostPeers = lostPeers
 

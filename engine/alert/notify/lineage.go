@@ -22,8 +22,8 @@ type lineage struct {
 	// lastSettings is the [Settings.Hash] of the version that has run last.
 	lastSettings identity.CodeHash
 
-	// pausedUntil is when [Settings.MinInterval] has passed since the last delivered message.
-	pausedUntil time.Time
+	// nextMessageAt is when [Settings.MinInterval] has passed since the last delivered message.
+	nextMessageAt time.Time
 
 	// lastSeenPaused is the last run during an operator's pause, and holdsNews the result of [Notifier.pause].
 	lastSeenPaused time.Time
@@ -111,7 +111,7 @@ func (n *Notifier) awaitTurn(ctx context.Context) bool {
 		// The edit may have corrected the notifier, or shortened its pause.
 		n.hasRun = true
 		n.retries.expedite()
-		n.pausedUntil = time.Now().Add(min(time.Until(n.pausedUntil), n.settings.MinInterval))
+		n.nextMessageAt = time.Now().Add(min(time.Until(n.nextMessageAt), n.settings.MinInterval))
 		n.restoreRefresh()
 	}
 	return true

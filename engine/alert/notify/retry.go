@@ -29,7 +29,7 @@ func (n *Notifier) retry(d *delivery) {
 		n.attemptedUrgent[urgent] = true
 	}
 	if d.delivered {
-		n.pausedUntil = time.Now().Add(n.settings.MinInterval)
+		n.nextMessageAt = time.Now().Add(n.settings.MinInterval)
 	}
 
 	hasFailed := d.failure != nil

@@ -59,7 +59,7 @@ func (n *Notifier) hasDueChanges() bool {
 	// The report for a probe includes all other changes, so it must cut short neither a gather period nor a pause.
 	hasDueProbe := n.rejections.isProbeDue() && !n.gathering.hasStarted()
 	hasNews := n.gathering.isOver(n.settings.GatherPeriod) || hasDueRelay || hasDueProbe
-	return hasNews && !time.Now().Before(n.pausedUntil)
+	return hasNews && !time.Now().Before(n.nextMessageAt)
 }
 
 // urgentAge returns how long a critical problem must have been open to be urgent. A short outage, as when a database

@@ -72,7 +72,7 @@ func (p *poll) opinions() []model.Opinion {
 	return opinions
 }
 
-// Opinions returns the present votes of the observers, sorted by name. A nil Target has none.
+// Opinions returns the present votes of the observers, sorted by name.
 func (t *Target) Opinions() []model.Opinion {
 	var p *poll
 	t.voter.locked(func() { p = t.voter.newPoll(bucketOf(t.id)) })

@@ -96,8 +96,8 @@ type serverRule struct {
 	name   string
 	ruling Ruling
 
-	// reason is what luavs why says of a server that gets no clients. It is [reason.None] if the server gets them, or
-	// if its state already explains why not.
+	// reason is what luavs why says of a server that ends up without clients. It is [reason.None] if the server's state
+	// or a later stage explains that.
 	reason reason.Reason
 
 	applies func(Server) bool

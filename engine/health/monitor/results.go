@@ -26,10 +26,10 @@ func (s *Set) handleResult(m *Monitor, result check.Result, now time.Time) {
 
 	// A change of isolation may have reverted the monitor's failures, so this stage gets new facts.
 	counted := s.weigh(evidence.Count, m, result, now)
-	result = counted.Result
+	result, health := counted.Result, counted.Health
 	m.resultIgnored = counted.IsIgnored
 	m.storeResult(result, now, s.results)
-	m.countResult(result, counted.Health)
+	m.countResult(result, health)
 
 	m.countRetry(result.Outcome, isFirst, now)
 	due := m.advanceSchedule(now)
