@@ -1,4 +1,4 @@
-# The Makefile includes this file. docs/performance.md and docs/how-to/sizing.md have the results of these targets,
+# The Makefile includes this file. docs/performance.md and docs/performance.md have the results of these targets,
 # and their methods. The other figures in docs/performance.md come from these Go benchmarks:
 #
 #   go test -run '^$' -bench 'LargeListChanges|HalfOfThePool|Commands' ./engine/control

@@ -10,7 +10,7 @@
 // error for each that failed, because the kernel has no transactions.
 //
 // Besides the table there are [Timeouts], sync daemons ([Daemon]), variables of net.ipv4.vs ([Sysctls]) and connections
-// ([Connection]). The page docs/migration/ipvsadm.md lists the counterpart of each ipvsadm option.
+// ([Connection]). The page docs/migration/import.md lists the counterpart of each ipvsadm option.
 //
 // # Errors
 //

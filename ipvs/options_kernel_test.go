@@ -103,7 +103,7 @@ func testBothWays(t *testing.T, c *ipvs.Client, lines []string) {
 }
 
 // TestKernelThePageHasEveryOptionOfIpvsadm compares three lists: what the real
-// ipvsadm --help prints, the rows of docs/migration/ipvsadm.md, and the tests above.
+// ipvsadm --help prints, the rows of docs/migration/import.md, and the tests above.
 func TestKernelThePageHasEveryOptionOfIpvsadm(t *testing.T) {
 	ipvstest.Namespace(t)
 	tested := slices.Collect(maps.Keys(tableOptions))
@@ -120,14 +120,14 @@ func TestKernelThePageHasEveryOptionOfIpvsadm(t *testing.T) {
 	}
 	documented := slices.Concat(rows...)
 	for _, name := range option.FindAllString(ipvsadm(t, "--help"), -1) {
-		expect(t, name+" has a row in docs/migration/ipvsadm.md", slices.Contains(documented, name), true)
+		expect(t, name+" has a row in docs/migration/import.md", slices.Contains(documented, name), true)
 	}
 }
 
 // documentedOptions returns the names in the first cell of each row of the page.
 func documentedOptions(t *testing.T) [][]string {
 	var rows [][]string
-	for line := range strings.Lines(doctest.Snippet(t, "migration/ipvsadm.md", "options")) {
+	for line := range strings.Lines(doctest.Snippet(t, "migration/import.md", "options")) {
 		if strings.HasPrefix(line, "| `-") {
 			cell, _, _ := strings.Cut(line, " | ")
 			rows = append(rows, option.FindAllString(cell, -1))

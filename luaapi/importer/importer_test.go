@@ -250,7 +250,7 @@ func TestFilesOfDifferentFormatsAreRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const guide = ", as docs/migration/haproxy-pair.md says"
+	const guide = ", as docs/migration/haproxy.md says"
 	for files, want := range map[string]string{
 		"keepalived.conf haproxy.cfg": "import: haproxy.cfg is for haproxy, but another file is for keepalived; import them separately" + guide,
 		"haproxy.cfg keepalived.conf": "import: keepalived.conf is for keepalived, but another file is for haproxy; import them separately" + guide,

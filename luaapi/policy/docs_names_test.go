@@ -133,7 +133,7 @@ func TestEveryFunctionAndFieldThatTheManualNamesExists(t *testing.T) {
 func TestTheReferenceNamesEveryFieldOfACheck(t *testing.T) {
 	// The fields for databases are in the last part of their how-to page, whose recipes must not count.
 	_, reference, _ := strings.Cut(doctest.Page(t, "how-to/databases.md"), "\n## Database checks\n")
-	reference += doctest.Page(t, "reference/credentials.md")
+	reference += doctest.Page(t, "reference/permissions.md")
 	for _, page := range doctest.Pages() {
 		if strings.HasPrefix(page, "reference/check") {
 			reference += doctest.Page(t, page)

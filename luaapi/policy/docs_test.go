@@ -13,7 +13,7 @@ import (
 
 // The migration guide shows saved rules and a policy, and says that the policy leaves those rules as they are.
 func TestThePolicyInTheIpvsadmGuideMatchesItsRules(t *testing.T) {
-	const page = "migration/ipvsadm.md"
+	const page = "migration/import.md"
 	table, err := ipvs.ParseSave(strings.NewReader(doctest.Snippet(t, page, "saved-rules")))
 	if err != nil {
 		t.Fatal(err)

@@ -55,7 +55,7 @@ func TestTheExamplesOfTheGuideHaveNoFaults(t *testing.T) {
 
 func TestTheChecklistStaysShort(t *testing.T) {
 	const maxWords = 1000
-	if words := len(strings.Fields(doctest.Page(t, "before-you-deploy.md"))); words > maxWords {
+	if words := len(strings.Fields(doctest.Page(t, "guide.md"))); words > maxWords {
 		t.Errorf("the checklist has %d words, want at most %d", words, maxWords)
 	}
 }

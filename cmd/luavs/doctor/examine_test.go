@@ -298,7 +298,7 @@ func TestTraditionalBootFilesCountOnlyThroughALink(t *testing.T) {
 }
 
 func TestManualExplainsEveryName(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/findings.md")
+	page, err := os.ReadFile("../../../docs/reference/problems.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -313,7 +313,7 @@ func TestEachFindingHasABasisThatTheManualNames(t *testing.T) {
 	if rows := slices.Sorted(maps.Keys(kinds)); !slices.Equal(rows, Names()) {
 		t.Errorf("there are rows for %v, want %v", rows, Names())
 	}
-	for line := range strings.Lines(doctest.Page(t, "reference/findings.md")) {
+	for line := range strings.Lines(doctest.Page(t, "reference/problems.md")) {
 		cells := strings.Split(line, "|")
 		const columns = 3
 		if len(cells) != columns+2 {

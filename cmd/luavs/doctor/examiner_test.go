@@ -65,7 +65,7 @@ func (s *scene) compareWithDaemon(t *testing.T, about string) {
 			return isReported && o.Name == f.Name
 		})
 	}
-	needDoctor := doctest.Snippet(t, "reference/findings.md", "need-doctor")
+	needDoctor := doctest.Snippet(t, "reference/problems.md", "need-doctor")
 	for _, f := range ofDoctor {
 		isOutage := f.Name == NoServer && !s.service.Load.Full // the engine reports it as service-affected
 		if lacks(ofDaemon, f) && !isOutage && !strings.Contains(needDoctor, "`"+string(f.Name)+"`") {

@@ -147,7 +147,7 @@ func TestTheManualShowsAForgottenVIP(t *testing.T) {
 	noVIP(s)
 	answerForVIP()(s)
 	f := Examine(s.site, s.Facts)[0]
-	sample := doctest.Snippet(t, "reference/findings.md", "forgotten-vip")
+	sample := doctest.Snippet(t, "reference/problems.md", "forgotten-vip")
 	for _, line := range append(f.Fix, f.Effect, f.Evidence, f.Advice) {
 		if !strings.Contains(sample, line+"\n") {
 			t.Errorf("the sample lacks %q", line)

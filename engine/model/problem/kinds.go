@@ -481,7 +481,7 @@ var directorProblemKinds = []Kind{
 }
 
 // findingNames are the names of the problems that the network diagnosis can find. They are documented in
-// docs/reference/findings.md.
+// docs/reference/problems.md.
 var findingNames = []Name{
 	"accept-local", "backup-only", "client-in-server-subnet", "client-on-director", "clients-stuck", "conntrack-full",
 	"directors-loop", "drop-packet", "firewall-dnat", "firewall-drops", "forwarding-off", "handshakes-incomplete",

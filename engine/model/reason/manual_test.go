@@ -15,10 +15,10 @@ func TestTheManualHasEachRule(t *testing.T) {
 	if len(rows) == 0 {
 		t.Fatalf("found no rule: %v", err)
 	}
-	page := doctest.Page(t, "reference/rules.md")
+	page := doctest.Page(t, "how-to/troubleshooting.md")
 	for _, row := range rows {
 		if !strings.Contains(page, "`"+row[1]+"`") {
-			t.Errorf("luavs why prints the rule %s, which docs/reference/rules.md does not explain", row[1])
+			t.Errorf("luavs why prints the rule %s, which docs/how-to/troubleshooting.md does not explain", row[1])
 		}
 	}
 }

@@ -107,10 +107,10 @@ func (c *converter) write(p *emit.Policy, sections []*section) error {
 		p.Note(sections[first].head.at, emit.Impossible, "no frontend sends clients to a backend: import the file with the frontends too, or add a bind line")
 	}
 	if p.Needs.Proxy {
-		p.Advise("give luavs the flag --dataplane proxy, which %s needs (docs/migration/haproxy-pair.md)", c.proxyFeature)
+		p.Advise("give luavs the flag --dataplane proxy, which %s needs (docs/migration/haproxy.md)", c.proxyFeature)
 	} else {
 		p.Advise("IPVS forwards packets: the servers need the director as their gateway, or the director needs source NAT (docs/how-to/network.md); " +
-			"with --dataplane proxy, the network can stay as it is (docs/migration/haproxy-pair.md)")
+			"with --dataplane proxy, the network can stay as it is (docs/migration/haproxy.md)")
 	}
 	p.Advise("luavs plan --probe --dataplane memory%s policy.lua runs the checks: it must add the servers that are up in HAProxy", &p.Needs)
 	return nil

@@ -168,7 +168,7 @@ func (c *converter) advise(notFor int) {
 	tracksPrograms := len(c.blocks["vrrp_script"])+len(c.blocks["vrrp_track_process"]) > 0
 	balancesNothing := len(c.blocks["virtual_server"]) == 0
 	if c.vrrp && tracksPrograms && balancesNothing {
-		say("if LuaVS replaces HAProxy too, follow docs/migration/haproxy-pair.md instead, and delete the tracked check of HAProxy, which would always fail")
+		say("if LuaVS replaces HAProxy too, follow docs/migration/haproxy.md instead, and delete the tracked check of HAProxy, which would always fail")
 	}
 	c.adviseScripts()
 	say("with keepalived still running, luavs plan%s policy.lua --probe must say \"nothing to change\"", &c.p.Needs)

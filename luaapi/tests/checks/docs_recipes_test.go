@@ -170,7 +170,7 @@ func TestWebRecipes(t *testing.T) {
 		{"how-to/failover.md", "vrrp-policy"},
 		{"reference/checks.md", "web-checks"},
 		{"reference/checks.md", "own-checks"},
-		{"reference/check-http.md", "web-checks"},
+		{"reference/check-types.md", "web-checks"},
 	}
 	for _, tt := range recipes {
 		t.Run(tt.page+"/"+tt.marker, func(t *testing.T) {

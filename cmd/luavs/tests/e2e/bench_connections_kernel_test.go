@@ -15,7 +15,7 @@ import (
 	"luavs/ipvs"
 )
 
-// The tests named TestKernelSizing print the tables of docs/how-to/sizing.md.
+// The tests named TestKernelSizing print the tables of docs/performance.md.
 // make bench-connections runs them.
 
 // These are values of conn_tab_bits.

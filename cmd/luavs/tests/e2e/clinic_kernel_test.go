@@ -346,7 +346,7 @@ func (c *clinic) policyOf(n network) string {
 // compareWithDaemon checks that a daemon reports each problem of the doctor, unless the manual says that it does not.
 func (c *clinic) compareWithDaemon(n network, ofDoctor []doctor.Finding) {
 	c.t.Helper()
-	needDoctor := doctest.Snippet(c.t, "reference/findings.md", "need-doctor")
+	needDoctor := doctest.Snippet(c.t, "reference/problems.md", "need-doctor")
 	expected := slices.DeleteFunc(slices.Clone(ofDoctor), func(f doctor.Finding) bool {
 		return !f.IsProblem() || strings.Contains(needDoctor, "`"+string(f.Name)+"`")
 	})

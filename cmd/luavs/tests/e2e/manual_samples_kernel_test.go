@@ -75,6 +75,6 @@ func TestExtendedKernelManualShowsRealDiagnosis(t *testing.T) {
 		name = "web", check = check.http {}, real_server "192.168.0.1:80", real_server "192.168.0.2:80",
 	}`)
 
-	d.awaitSample("director", "reference/findings.md", "doctor")
-	d.awaitSample("director", "reference/findings.md", "server")
+	d.awaitSample("director", "reference/problems.md", "doctor")
+	d.awaitSample("director", "reference/problems.md", "server")
 }

@@ -29,7 +29,7 @@ func TestTheRecipeForWritingAFile(t *testing.T) {
 	}
 	dir := t.TempDir()
 	local := strings.NewReplacer("/run/luavs", dir, "os.date()", `"$HOME; text"`)
-	policy := reportedSite + local.Replace(doctest.Snippet(t, "reference/modules-system.md", "write-file"))
+	policy := reportedSite + local.Replace(doctest.Snippet(t, "reference/modules.md", "write-file"))
 	_, process, _ := startProxy(t, writeTemp(t, policy), 1, "--dataplane", "memory", "--allow-exec", "--exec-user", self.Username)
 
 	runBash(t, "luavs jobs --run heartbeat --listen "+adminSocketOf(process))

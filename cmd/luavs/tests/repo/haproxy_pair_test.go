@@ -11,13 +11,13 @@ import (
 	"luavs/internal/testkit/servertest"
 )
 
-// TestAPairOfHAProxyMovesAsTheGuideSays follows docs/migration/haproxy-pair.md to LuaVS and back, on two machines.
+// TestAPairOfHAProxyMovesAsTheGuideSays follows docs/migration/haproxy.md to LuaVS and back, on two machines.
 func TestAPairOfHAProxyMovesAsTheGuideSays(t *testing.T) {
 	servertest.Installed(t, "haproxy", "keepalived", "nginx", "systemd")
 	servertest.AsRoot(t)
 	program := filepath.Join(t.TempDir(), "luavs")
 	output(t, "go", "build", "-o", program, "luavs/cmd/luavs")
-	block := func(marker string) string { return doctest.Snippet(t, "migration/haproxy-pair.md", marker) }
+	block := func(marker string) string { return doctest.Snippet(t, "migration/haproxy.md", marker) }
 	run := exec.CommandContext(t.Context(), "unshare", "--mount", "--net", "bash", "testdata/haproxy_pair.sh")
 	run.Env = append(os.Environ(),
 		"MACHINE="+hosttest.MachineScript,

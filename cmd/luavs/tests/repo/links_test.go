@@ -25,7 +25,7 @@ func TestDocsLinksResolve(t *testing.T) {
 		pages = append(pages, "../../../../docs/"+name)
 	}
 	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	for _, page := range append(pages, "../../../../examples/README.md") {
+	for _, page := range append(pages, "../../../../examples/README.md", "../../../../examples/ansible/README.md") {
 		for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
 			if strings.Contains(m[1], "://") {
 				continue
@@ -54,9 +54,7 @@ func TestDocsIndexListsEveryPage(t *testing.T) {
 }
 
 // plainGuides define no field or flag, so the man pages leave them out.
-var plainGuides = []string{
-	"ansible.md", "common-setups.md", "floating-ip.md", "sizing.md", "troubleshooting.md", "upgrade.md",
-}
+var plainGuides = []string{"common-setups.md", "floating-ip.md", "upgrade.md"}
 
 func TestTheManPagesIncludeTheWholeReference(t *testing.T) {
 	frames := prose(t, "../../packaging/luavs.5.md") + prose(t, "../../packaging/luavs.8.md")

@@ -95,7 +95,7 @@ func policyMessages(t *testing.T) (all []string) {
 // rows returns the messages in the first column of the log tables in log-messages.md.
 func rows(t *testing.T) (all []string) {
 	t.Helper()
-	tables := doctest.Snippet(t, "reference/log-messages.md", "log-messages")
+	tables := doctest.Snippet(t, "how-to/troubleshooting.md", "log-messages")
 	for line := range strings.Lines(tables) {
 		first, _, _ := strings.Cut(strings.TrimPrefix(line, "|"), "|")
 		for _, found := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(first, -1) {
@@ -112,7 +112,7 @@ func TestLogTable(t *testing.T) {
 	warnings := append(messages(t, "Warn", "Error", "NewRecord"), policyMessages(t)...)
 	for _, text := range warnings {
 		if !slices.ContainsFunc(table, func(row string) bool { return strings.HasPrefix(text, row) }) {
-			t.Errorf("the table of log lines in docs/reference/log-messages.md lacks %q", text)
+			t.Errorf("the table of log lines in docs/how-to/troubleshooting.md lacks %q", text)
 		}
 	}
 	if len(warnings) < 25 {
@@ -123,7 +123,7 @@ func TestLogTable(t *testing.T) {
 		if row != "in" && !slices.ContainsFunc(all, func(text string) bool {
 			return strings.HasPrefix(text, row) || strings.HasPrefix(row, strings.TrimSpace(text)+" ")
 		}) {
-			t.Errorf("docs/reference/log-messages.md or problems.md has %q, which nothing logs", row)
+			t.Errorf("docs/how-to/troubleshooting.md or problems.md has %q, which nothing logs", row)
 		}
 	}
 }

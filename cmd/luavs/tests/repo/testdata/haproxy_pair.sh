@@ -1,4 +1,4 @@
-# Replaces HAProxy and keepalived with the blocks of docs/migration/haproxy-pair.md, which are in variables. This shell
+# Replaces HAProxy and keepalived with the blocks of docs/migration/haproxy.md, which are in variables. This shell
 # is the client and both API servers.
 . testdata/machines.sh
 
