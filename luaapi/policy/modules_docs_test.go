@@ -142,11 +142,7 @@ func moduleObjectMembers(t *testing.T) []string {
 // modulePages returns the text of the pages of the manual that describe modules.
 func modulePages(t *testing.T) string {
 	t.Helper()
-	text := doctest.Page(t, kernelLevelPage)
-	for _, group := range []string{"network", "system", "data", "text"} {
-		text += doctest.Page(t, "reference/modules-"+group+".md")
-	}
-	return text
+	return doctest.Page(t, kernelLevelPage) + doctest.Page(t, "reference/modules.md")
 }
 
 // moduleStubs returns the text of the stubs that describe modules.

@@ -9,7 +9,7 @@
 exec = {}
 
 ---@class luavs.exec.command: luavs.exec.options
----@field [integer] string|number the program and its arguments; no shell is involved
+---@field [integer] string|number the program and its arguments; no shell is involved, and a name without / is looked up in the system's directories
 
 ---The result of a program that has ended. Read-only.
 ---@class luavs.exec.result
@@ -46,7 +46,8 @@ function exec.run(command, options) end
 ---@field dir? string
 ---@field user? string
 
----Starts a program that runs to its end, even across a reload. A failure after `wait` is a problem.
+---Starts a program that runs to its end, even across a reload. A failure after `wait` is a problem
+---for an hour, or until the same command succeeds, unless it is due to SIGTERM or set-up code started the program.
 ---@param command luavs.exec.start
 ---@param options? luavs.exec.start
 ---@return true?
@@ -69,7 +70,8 @@ function exec.quote(...) end
 
 ---------------------------------------------------------------------- file --
 
----Reads files in the directories that --allow-files names.
+---Reads files in the directories that --allow-files names. It refuses pipes, devices, sockets, /proc/PID/environ,
+---and symbolic links that are absolute or leave the directory.
 ---@class file
 file = {}
 
@@ -141,6 +143,7 @@ data = {}
 ---Reads a file in the policy's directory or below, while the policy loads. A .json or .yaml file gives
 ---the value that json.decode returns, a .csv file a list of tables with the names of its first
 ---row, a .txt file a list of lines. When the file changes, LuaVS reloads the policy.
+---YAML has one document, in which anchors, aliases and << work; 010 is ten, and 0o10 is octal.
 ---@param name string
 ---@return any
 function data.load(name) end
@@ -151,7 +154,7 @@ function data.load(name) end
 ---@field every? luavs.duration the interval for url; default "30s"
 ---@field watch? fun(publish: fun(value: table?, reason: string?)) publishes the whole value after each change
 ---@field allow_empty? boolean accept an empty list or object; default false
----@field each? fun(item: any, name: string) declares the virtual servers of one item
+---@field each? fun(item: any, name: string) declares the virtual servers of one item, after the rest of the file has run; none of them may have an fwmark
 ---@field networks? string|string[] where each may declare virtual servers; required with each
 ---@field max_remove? integer how many virtual servers one change may remove; default 1
 
@@ -163,7 +166,8 @@ function data.follow(name) end
 
 --------------------------------------------------------------------- store --
 
----Stores values of this policy. They survive a reload and a restart.
+---Stores values of this policy. They survive a reload and a restart. LuaVS's own records, such as those
+---of remedies, are neither listed nor counted towards the limit.
 ---@class store
 store = {}
 
@@ -177,7 +181,7 @@ function store.get(name, default) end
 
 ---@param name string at most 256 bytes
 ---@param value any anything that json.encode accepts, at most 65536 bytes as JSON; nil deletes the value
----@param options? { ttl?: luavs.duration } how long to keep the value; without ttl, until it is deleted
+---@param options? { ttl?: luavs.duration } how long to keep the value, including time in which LuaVS is stopped; without ttl, until it is deleted
 ---@return true? done
 ---@return string? reason
 function store.set(name, value, options) end

@@ -13,7 +13,7 @@ http = {}
 ---@field [string] luavs.unknown_field
 ---@field headers? table<string, string|number>
 ---@field query? table<string, string|number|(string|number)[]> added to the query of the URL
----@field body? string at most one of body, json and form
+---@field body? string at most one of body, json and form; without a Content-Type in headers, it is detected as JSON, HTML, text or binary
 ---@field json? any sent as JSON, with its Content-Type
 ---@field form? table<string, string|number|(string|number)[]> sent as application/x-www-form-urlencoded
 ---@field auth? { user: string, password?: string, password_file?: string } HTTP basic authentication; cannot be used with bearer
@@ -40,13 +40,13 @@ http = {}
 ---@field url string http:// or https://
 ---@field method? string default "GET"
 
----A response, whatever its status. Read-only.
+---A response, whatever its status. Read-only. With status 101, the body is empty; http.stream reads what follows.
 ---@class luavs.http.result
 ---@field ok boolean the status is 200 to 299
 ---@field status integer
----@field url string the URL that responded, after redirects
+---@field url string the URL that responded, after redirects, without its password
 ---@field body string as it was sent, not decompressed
----@field headers table<string, string> names in lower case; a lookup ignores case
+---@field headers table<string, string> names in lower case; a lookup ignores case; repeated ones are joined with ", "
 ---@field took number seconds
 local result = {}
 
@@ -62,7 +62,7 @@ function result:json(path) end
 ---@field idle_timeout? luavs.duration the longest wait for a line; default 1 minute
 ---@field max_line? integer the longest line in bytes; default 2 MiB, at most 4 MiB
 
----A response that is read line by line. It is closed when its task ends.
+---A response that is read line by line. It is closed when it fails, when must rejects its status, or when its task ends.
 ---@class luavs.http.stream
 ---@field ok boolean the status is 200 to 299
 ---@field status integer
@@ -88,6 +88,7 @@ function http.stream(url, options) end
 
 ---Takes one of count slots that all policies share, to stay within a server's limit of connections.
 ---The slot is freed by the returned function, or when the task ends, but then not before hold has passed.
+---That suits servers such as Consul, which keep counting a cancelled request.
 ---@param name string calls with the same name and count share their slots
 ---@param count integer
 ---@param options? { timeout?: luavs.duration, hold?: luavs.duration } timeout limits the wait for a slot
@@ -211,7 +212,7 @@ function connection:receive(amount, options) end
 function connection:expect(text, options) end
 
 ---Starts TLS: right after connect if the port uses TLS from the start, or after the
----STARTTLS command of the protocol.
+---STARTTLS command of the protocol. It fails if any data is unread, and a failed handshake closes the connection.
 ---@param options? luavs.tls.options
 ---@return true?
 ---@return string? reason
@@ -227,7 +228,7 @@ tls = {}
 
 ---@class luavs.tls.connect: luavs.tcp.options, luavs.tls.options
 
----Connects with TLS.
+---Connects with TLS. timeout applies separately to the connection and to the handshake.
 ---@param addr string "10.0.0.1:443"
 ---@param options? luavs.tls.connect
 ---@return luavs.connection?
@@ -317,9 +318,9 @@ dns = {}
 
 ---@param name string a domain name, or an IP for PTR
 ---@param options? luavs.dns.options
----@return (string|luavs.dns.record)[]? records
----@return number|string ttl how many seconds the records are valid; without records, the reason
----@return luavs.cause? cause
+---@return (string|luavs.dns.record)[]? records whose names have no trailing dot
+---@return number|string ttl how many seconds the records are valid, or 0 from /etc/hosts; without records, the reason
+---@return luavs.cause? cause "status" if there is no such name or record, "protocol" for an error of the name server
 function dns.lookup(name, options) end
 
 ---------------------------------------------------------------------- icmp --

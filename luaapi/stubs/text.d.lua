@@ -9,6 +9,7 @@
 ---@field null userdata stands for null in JSON
 json = {}
 
+---A table must be a list without holes or a map with string keys. Plain data such as rs.stats is encoded whole.
 ---@param value any
 ---@param options? { pretty?: boolean }
 ---@return string? text
