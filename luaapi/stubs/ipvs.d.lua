@@ -24,7 +24,7 @@ ipvs = {}
 ---@field pe? string a persistence engine, such as "sip"
 
 ---Assigning a field changes the kernel immediately if the service exists there. The
----fields that identify the service cannot be assigned.
+---fields that identify the service cannot be assigned, and are what == compares and tostring shows.
 ---@class luavs.ipvs.service
 ---@field addr? string without the port; nil for a firewall mark
 ---@field port? integer
@@ -57,7 +57,7 @@ local service = {}
 ---@field checksum? "none"|"csum"|"remcsum" default "none"
 
 ---Assigning a field changes the kernel immediately if the destination is in a service.
----The address cannot be assigned.
+---The address cannot be assigned. == compares the address, the port and the service.
 ---@class luavs.ipvs.dest
 ---@field addr string without the port
 ---@field port integer
@@ -112,7 +112,7 @@ local service = {}
 ---@field state? string such as "ESTABLISHED"
 ---@field service? string such as "tcp 10.0.0.1:80"
 ---@field templates? "with"|"without"|"only" the templates that persistence keeps per client
----@field limit? integer the maximum number to return
+---@field limit? integer the maximum number to return; default 1000, at most 100000
 ---@field timeout? luavs.duration raises an error if the search takes longer; no limit by default
 
 ---@class luavs.ipvs.connection
@@ -154,6 +154,7 @@ function ipvs.flush() end
 function ipvs.zero() end
 
 ---Collects the changes that f makes and sends them together when f returns. If f fails, none is sent.
+---Objects revert if their change is not sent or is rejected. f cannot call batch, flush or zero.
 ---@param f fun()
 function ipvs.batch(f) end
 
