@@ -1,6 +1,7 @@
 ---@meta
 -- Definitions for the Lua language server: sources, which list servers outside the policy's text.
 
+---If a source lists an address twice, the entry that can get clients counts, then the lower tier, then the higher weight.
 ---@class luavs.Source
 
 source = {}
@@ -54,12 +55,13 @@ source = {}
 ---Replaces the list of a source, or with nil and a reason reports a problem.
 ---@alias luavs.publish fun(list: (string|table)[]?, more?: string|{ allow_empty?: boolean, skipped?: string[], warning?: string, partial?: boolean, immutable?: boolean })
 
----Reads servers from a file, again whenever it changes.
+---Reads servers from a file, again whenever it changes. A port or weight may be quoted, an empty field counts as
+---absent, and the tags [canary] mean { canary: true }.
 ---@param fields luavs.FileSourceFields
 ---@return luavs.Source
 function source.file(fields) end
 
----Looks up servers in DNS.
+---Looks up servers in DNS. A response holds about 1,000 SRV or 4,000 A records; a truncated one fails the poll.
 ---@param fields luavs.DNSSourceFields
 ---@return luavs.Source
 function source.dns(fields) end
@@ -73,7 +75,7 @@ function source.http(fields) end
 ---@field [string] luavs.unknown_field
 ---@field etcd string|string[] its members, such as "https://10.0.0.5:2379"
 ---@field prefix string below which each key is a server
----@field decode? fun(key: string, value: string): string|table|nil, string? returns an entry, nil, or nil and a reason
+---@field decode? fun(key: string, value: string): string|table|nil, string? returns an entry, nil, or nil and a reason; key lacks the prefix
 ---@field user? string
 ---@field password? string
 ---@field password_file? string the absolute path of a file with the password; needs --allow-files
@@ -104,7 +106,7 @@ function source.etcd(fields) end
 ---@field insecure? boolean accept a cluster without a key
 ---@field on? table<string, fun(ev: { name: string, payload: string })> handlers by the name of an event
 
----Lists the members of a serf cluster.
+---Lists the members of a serf cluster. The payload of the events pause and resume is a node's name, or "NAME IP ROLE".
 ---@param fields luavs.SerfSourceFields
 ---@return luavs.Source
 function source.serf(fields) end
@@ -136,7 +138,8 @@ function source.serf(fields) end
 ---@field allow_filtered? boolean accept a list as complete although ACLs hide instances from the token
 ---@field max_watches? integer blocking queries to the agent at a time, for all sources with this value; 80 by default
 
----Follows the instances of a service in Consul.
+---Follows the instances of a service in Consul, each at its own address or else its node's. Consul reports that
+---ACLs hide instances since 1.11, and only to requests with a token.
 ---@param fields luavs.ConsulSourceFields
 ---@return luavs.Source
 function source.consul(fields) end
