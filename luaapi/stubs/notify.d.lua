@@ -32,14 +32,14 @@ notify = {}
 ---@class luavs.NotifyFields
 ---@field [string] luavs.unknown_field
 ---@field name? string for luavs pause, which pauses all notifiers of the file with this name
----@field services? string|string[] only these virtual servers and monitors; all of the file by default; "*" for all files, which is the default in a file with no virtual server, alert or data.follow
+---@field services? string|string[] only these virtual servers and monitors; all of the file by default, or with {}; "*" for all files, which is the default in a file with no virtual server, alert or data.follow
 ---@field min_severity? "warning"|"critical" report only problems that are at least this severe
 ---@field ignore? string|string[] the names of problems that it does not report, or "below-quorum" or "planned-failover"
----@field gather? luavs.duration wait until nothing has happened for so long, or at most so long for a critical problem; "10s" by default
+---@field gather? luavs.duration wait until nothing has happened for so long, up to six times in all, or at most so long for a critical problem; "10s" by default
 ---@field during? luavs.Window it is suspended outside this window
 ---@field except? luavs.Window it is suspended inside this window
 ---@field pause? luavs.duration between two messages, unless a critical problem begins or ends; "1m" by default
----@field grace? luavs.duration the time to start for a server that was added or resumed; "1m" by default
+---@field grace? luavs.duration the time to start for a server that was added or resumed; "1m" by default, or the longer timeout of a roll that resumed it
 ---@field resolved? boolean also tell when a problem is over; true by default
 
 ---@class luavs.SecureNotifyFields: luavs.NotifyFields
@@ -53,7 +53,7 @@ notify = {}
 
 ---@class luavs.MailFields: luavs.SecureNotifyFields
 ---@field to string|string[]
----@field from? string
+---@field from? string luavs@HOSTNAME by default; set it if the mail server rejects a short host name
 ---@field server? string "127.0.0.1:25" by default
 ---@field helo? string the name in EHLO; by default the host name if it is fully qualified, and otherwise the address
 ---@field tls? "none"|"starttls"|"implicit"
@@ -72,7 +72,7 @@ notify = {}
 ---@class luavs.CustomWebhookFields: luavs.WebhookFields
 ---@field body? fun(message: luavs.Message): table|string|false
 ---@field batch? integer the most alerts in one message; by default, one message sums up all
----@field refresh? luavs.duration how often open problems are repeated
+---@field refresh? luavs.duration how often open problems are repeated, regardless of gather and pause; batch is then 100 by default
 
 ---@class luavs.AlertmanagerFields: luavs.WebhookFields
 ---@field url string|string[] the base URL of each Alertmanager

@@ -11,9 +11,9 @@ policy = {}
 ---@field quorum? integer the total weight that must be up; 1 by default
 ---@field hysteresis? integer the quorum is gained at quorum + hysteresis, and lost below quorum - hysteresis; 0 by default
 ---@field sorry_server? luavs.Member the fallback while the quorum is lost
----@field backups? luavs.Selector|(string|string[]|luavs.Selector)[] servers, in tiers, that take over before the sorry server
+---@field backups? luavs.Selector|(string|string[]|luavs.Selector)[] servers, in tiers, that take over before the sorry server, and before panic puts failed servers back
 ---@field on_down? "remove"|"zero"|"drain" what happens to a server that is down: remove it, set its weight to 0, or drain it; "remove" by default
----@field panic? string a share such as "30%": when fewer servers are up, all are used
+---@field panic? string a share such as "30%": when fewer servers are up, all are used; a joining server is not counted for a minute, a roll's timeout or a drain's grace
 ---@field max_ejection? string checks remove at most this share of the servers
 ---@field minimum_up? integer at least this many servers stay in rotation, whatever the checks say
 
@@ -102,8 +102,8 @@ function policy.canary(fields) end
 ---@field grace? luavs.duration the time to start for a server that was added or resumed; "1m" by default
 ---@field backoff? luavs.duration the pause after a run, doubled after each further one; "1m" by default
 ---@field at_once? integer for how many servers it may run at the same time; 1 by default
----@field settle? luavs.duration after this time healthy, the server's runs are forgotten; without it, ev.attempt starts again after a minute, but max counts all runs
----@field once? boolean true: only on the director in charge; false: on each; by default, it holds back while another is in charge
+---@field settle? luavs.duration after this time healthy, which a passed check must confirm, the server's runs are forgotten; without it, ev.attempt starts again after a minute, but max counts all runs
+---@field once? boolean true: only on the director in charge, and losing etcd cancels a run; false: on each; by default, it holds back while another is in charge
 ---@field only_if? fun(ev: luavs.Event): boolean is asked again while the failure lasts
 ---@field during? luavs.Window it is suspended outside this window
 ---@field except? luavs.Window it is suspended inside this window
@@ -127,7 +127,12 @@ function remedy(fields) end
 ---@field anywhere? boolean also runs on a director that is not in charge, such as a VRRP backup
 ---@field steps? fun(run: table) replaces the steps that `luavs lib roll` prints
 
----Makes a job that updates servers one at a time, and stops at the first that fails.
+---Makes a job that updates servers one at a time, and stops at the first that fails. Your own job can also call the result.
+---It skips a server that a failed `luavs roll` has left drained. If an update is interrupted, its server gets clients only
+---while no other can, and the next run waits for `timeout` or a resume, and then begins with that server.
+---If the job was cancelled, the server stays out until you resume it, or until `timeout` after the next reload or start.
+---If you delete the job meanwhile, or while LuaVS is stopped, only `luavs resume` releases it, and that must come before you
+---delete the server, or it stays drained on the other directors.
 ---@param fields luavs.Roll
 ---@return fun()
 function roll(fields) end
