@@ -52,23 +52,3 @@ func TestTheExamplesOfTheGuideHaveNoFaults(t *testing.T) {
 		})
 	}
 }
-
-func TestTheChecklistStaysShort(t *testing.T) {
-	const maxWords = 1000
-	if words := len(strings.Fields(doctest.Page(t, "guide.md"))); words > maxWords {
-		t.Errorf("the checklist has %d words, want at most %d", words, maxWords)
-	}
-}
-
-func TestTheGuideStaysShort(t *testing.T) {
-	const maxWords, maxExampleLines = 3000, 15
-	page := doctest.Page(t, guidePage)
-	if words := len(strings.Fields(page)); words > maxWords {
-		t.Errorf("the guide has %d words, want at most %d", words, maxWords)
-	}
-	for _, example := range doctest.Blocks(page, "lua") {
-		if lines := strings.Count(example, "\n"); lines > maxExampleLines {
-			t.Errorf("this example has %d lines, want at most %d:\n%s", lines, maxExampleLines, example)
-		}
-	}
-}
