@@ -24,7 +24,7 @@ func LibraryText(name string) ([]byte, error) {
 	kind := strings.TrimPrefix(name, "check.")
 	goKinds := checklib.Kinds(&host.Host{})
 	if _, ok := goKinds[kind]; ok {
-		return nil, fmt.Errorf("%s is written in Go and has no Lua source; docs/reference/checks.md describes it", name)
+		return nil, fmt.Errorf("%s is written in Go and has no Lua source; docs/reference/checks.md links to its fields", name)
 	}
 	return nil, fmt.Errorf("%q is not in the library; luavs lib lists the names", name)
 }

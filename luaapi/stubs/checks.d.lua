@@ -114,10 +114,10 @@
 ---@field password_file? string the absolute path of a file with the password; needs --allow-files
 ---@field database? string the database to use
 ---@field role? "any"|"primary"|"master"|"replica" the role that the server must have; with the other one, it is a standby
----@field max_lag? luavs.duration a replica fails if it is disconnected or further behind; a primary passes
----@field query? string the value that it returns must be true, or as expect says
+---@field max_lag? luavs.duration a replica fails if it is disconnected or further behind; a primary passes. A replica notices a silent primary only after its own timeout, and one that follows another replica stays connected
+---@field query? string the value that it returns must be true, or as expect says; the server cancels it a second after the timeout
 ---@field column? string|integer the name or position of the column with that value
----@field expect? string|number|boolean|(string|number|boolean)[]|{ min?: number, max?: number } the values that pass, or the bounds of a number
+---@field expect? string|number|boolean|(string|number|boolean)[]|{ min?: number, max?: number } the values that pass, or the bounds of a number; case and surrounding spaces are ignored, and true, on, yes and 1 are equal
 ---@field proxy_protocol? "v1"|"v2" send a PROXY protocol header first
 ---@field tls? boolean log in over TLS; false by default
 
@@ -145,7 +145,7 @@ check = {}
 
 ---@class luavs.TCPCheckFields: luavs.CheckFields, luavs.Step
 ---@field [1]? luavs.TextFunction for check.tcp: evaluates the received text, up to the end of the last expect
----@field steps? luavs.Step[] several steps, instead of send and expect
+---@field steps? luavs.Step[] several steps, instead of send and expect; with rules = "haproxy", each send discards what is unread
 ---@field proxy_protocol? "v1"|"v2" send a PROXY protocol header first
 ---@param fields? luavs.TCPCheckFields
 ---@return luavs.Check
@@ -177,7 +177,7 @@ function check.udp(fields) end
 ---@field recursion? boolean false: the server answers only from its own data
 ---@field edns? integer the largest response over UDP, 512 to 65535 bytes, 1232 by default; 0 turns EDNS off
 ---@field rcode? string|string[] the response codes that pass; "NOERROR" by default
----@field answer? string|string[] records that the response must contain
+---@field answer? string|string[] records that the response must contain, with fully qualified names; an SOA has all seven fields, with dots in its mailbox's user name escaped, and the strings of a TXT are concatenated
 ---@field answer_match? string a regular expression (RE2) that at least one record must match
 ---@field min_answers? integer the minimum number of records; by default 1 with `name` and `type`, unless `rcode` or `rules` is set
 ---@param fields? luavs.DNSCheckFields
@@ -197,6 +197,12 @@ function check.dns(fields) end
 ---@return luavs.Check
 function check.icmp(fields) end
 
+---Tests the status, the headers, the body and the latency, in that order. The latency runs from connecting to the end of
+---the final response. The check uses no cookies, compression or proxy settings from the environment.
+---A redirect is followed with the same credentials and headers; a 303, or a 301 or 302 after a POST, leads to a GET.
+---Header and body conditions also apply to a degraded_status, except with rules = "haproxy". With those rules, path need
+---not start with "/", and the check passes once the conditions are met, even if the body is truncated or never ends.
+---With reuse, a connection is kept for up to a minute, but not while the certificate is expiring.
 ---@param fields? luavs.CheckFields|luavs.HTTPCheckFields
 ---@return luavs.Check
 function check.http(fields) end
@@ -207,6 +213,9 @@ function check.https(fields) end
 ---@param fields? luavs.CheckFields|luavs.GRPCCheckFields|luavs.TLSFields
 ---@return luavs.Check
 function check.grpc(fields) end
+---Runs a program, and passes on exit code 0. With several checks that have weight_from = "exit", their differences from the
+---configured weight are summed. The convention "haproxy" also sets HAPROXY_PROXY_NAME, HAPROXY_PROXY_ADDR,
+---HAPROXY_PROXY_PORT, HAPROXY_SERVER_NAME, HAPROXY_SERVER_ADDR and HAPROXY_SERVER_PORT.
 ---@param fields luavs.LocalCheckFields|{ [integer]: string|number, env?: table<string, string|number>, dir?: string, stdin?: string, user?: string, output_limit?: integer, convention?: "keepalived"|"ldirectord"|"haproxy", weight_from?: "exit"|"output" }
 ---@return luavs.Check
 function check.exec(fields) end
@@ -218,14 +227,18 @@ function check.exec(fields) end
 ---@field connect_timeout? luavs.unknown_field
 
 ---Reads the state and weight from an agent on the server, as HAProxy's agent-check does. It needs port.
+---Keywords are case-insensitive, and separated by spaces, tabs or commas. In a conflict, the last wins.
 ---@param fields luavs.AgentCheckFields
 ---@return luavs.Check
 function check.agent(fields) end
----Reads a file on the director, 100 ms after it has changed. It needs path or folder.
+---Reads a file on the director, 100 ms after it has changed. It needs path or folder. On a network file system, a change
+---waits for the next run. An IPv6 address in a file's name needs brackets before a port. A number fails the check if its
+---product with weight is -2147483648 or less.
 ---@param fields luavs.LocalCheckFields|{ want: "absent"|"present"|"number", path?: string, folder?: string, names?: string|string[], weight?: integer, reverse?: boolean }
 ---@return luavs.Check
 function check.file(fields) end
----Counts processes on the director, by name or by a regular expression for the command line.
+---Counts processes on the director, by name or by a regular expression for the command line. Zombies and threads do not
+---count. The kernel keeps only 15 bytes of a name, so a longer one must also be a file name in the command line.
 ---@param fields string|luavs.LocalCheckFields|{ [1]?: string, match?: string, min?: integer, max?: integer }
 ---@return luavs.Check
 function check.process(fields) end
@@ -234,9 +247,13 @@ function check.process(fields) end
 ---@return luavs.Check
 function check.interface(fields) end
 ---Connects to nothing, but waits for reports (`luavs report`). The server goes down when none arrives within ttl.
+---A report keeps its remaining lifetime across a reload if ttl and name are unchanged, and has its full ttl after a restart.
 ---@param fields { ttl: luavs.duration, name?: string, initial?: string }
 ---@return luavs.Check
 function check.ttl(fields) end
+---Runs a function. One that returns "standby" can add a fourth value, by which LuaVS tells a promotion from a restart:
+---`return is_primary or "standby", nil, nil, { run_id = start_time }`.
+---Wait for a task with wait(t): in a busy policy, a loop that polls t.done uses up the timeout only while it sleeps.
 ---@param fields luavs.LocalCheckFields|{ [1]: fun(rs: luavs.RealServer): luavs.outcome, string?, luavs.cause|integer|string|nil, luavs.CheckFacts? }
 ---@return luavs.Check
 function check.lua(fields) end
@@ -261,6 +278,9 @@ function check.ldap(fields) end
 ---@param fields? luavs.ProtocolCheckFields
 ---@return luavs.Check
 function check.memcached(fields) end
+---Logs in to MySQL or MariaDB. Give its user no limit such as MAX_QUERIES_PER_HOUR, or the check cannot run once that is
+---used up. Without user, the server logs each attempt, and the check misses that it has just reached max_connections.
+---skip_name_resolve also keeps MariaDB from blocking the director, but accounts can then name hosts only by IP address.
 ---@param fields? luavs.CheckFields|luavs.DatabaseCheckFields|luavs.TLSFields
 ---@return luavs.Check
 function check.mysql(fields) end
@@ -273,6 +293,8 @@ function check.ntp(fields) end
 ---@param fields? luavs.ProtocolCheckFields|{ user?: string, password?: string, password_file?: string, tls?: "none"|"starttls"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
 ---@return luavs.Check
 function check.pop3(fields) end
+---Logs in to PostgreSQL. To test PgBouncer alone, run SHOW VERSION in the database "pgbouncer", as one of its stats_users.
+---Bounds in expect need a number, so convert an interval with extract(epoch FROM ...).
 ---@param fields? luavs.CheckFields|luavs.DatabaseCheckFields|luavs.TLSFields
 ---@return luavs.Check
 function check.postgresql(fields) end
@@ -305,6 +327,7 @@ function check.any(checks) end
 ---@return luavs.Check
 function check.at_least(checks) end
 ---Your function decides from the results: `check.combine { a, b, function(results, rs) return true end }`.
+---It first runs when each check has a result, which for check.ttl is a report or its expiry. An error changes no state.
 ---@param checks (luavs.Check|fun(results: luavs.CheckState[], rs: luavs.RealServer): boolean|"degraded"|"busy"|"standby"|"orphan"|"orphaned standby"|nil, string?, luavs.cause|integer|string|nil)[]
 ---@return luavs.Check
 function check.combine(checks) end

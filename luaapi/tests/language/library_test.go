@@ -21,7 +21,7 @@ func TestLibraryTextReturnsTheSourceOfALuaCheck(t *testing.T) {
 }
 
 func TestLibraryTextExplainsWhyANameHasNoSource(t *testing.T) {
-	const writtenInGo = " is written in Go and has no Lua source; docs/reference/checks.md describes it"
+	const writtenInGo = " is written in Go and has no Lua source; docs/reference/checks.md links to its fields"
 	tests := map[string]string{
 		"check.mysql":      "check.mysql" + writtenInGo,
 		"check.postgresql": "check.postgresql" + writtenInGo,
