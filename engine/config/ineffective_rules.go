@@ -9,7 +9,7 @@ import (
 	"luavs/ipvs/hostcheck"
 )
 
-// A setting is the name of a field, as a policy and the manual have it.
+// A setting is the name of a field, as a policy has it.
 type setting string
 
 // A rule finds one situation in which a setting has no effect. Its hint is empty in any other.
@@ -19,7 +19,6 @@ type rule struct {
 }
 
 // rules is the table. A setting gets the hint of its first rule that applies, so the most basic cause comes first.
-// docs/reference/virtual-servers.md lists the settings.
 var rules = []rule{
 	{"scheduler", destinationHashOfOneAddress},
 	{"scheduler", connectionCountUnderOnePacket},

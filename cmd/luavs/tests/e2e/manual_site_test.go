@@ -35,7 +35,7 @@ func TestExtendedManualCanBeSearchedWithoutANetwork(t *testing.T) {
 	element := func(selector string) string { return "document.querySelector('" + selector + "')" }
 
 	b := newBrowser(t)
-	b.call("Page.navigate", object{"url": "file://" + site + "/docs/reference/rotation.html"})
+	b.call("Page.navigate", object{"url": "file://" + site + "/docs/reference/virtual-servers.html"})
 	b.until(`document.readyState == "complete" && ` + element(navigation) + " != null")
 	b.until(element(contents) + " != null")
 	b.focus(".md-search__input")
