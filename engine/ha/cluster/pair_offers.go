@@ -39,7 +39,8 @@ type OfferedService struct {
 	CheckLag time.Duration
 }
 
-// Offers are all that a director expects of its peers.
+// Offers are all that a director expects of its peers. They leave out checks, jobs, policy functions, weights, persistence,
+// servers from sources other than files, monitors, the virtual servers of an announce, and VIPs without a virtual server.
 type Offers struct {
 	// Services has the virtual servers by their keys.
 	Services map[string]OfferedService

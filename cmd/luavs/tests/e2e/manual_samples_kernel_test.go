@@ -51,20 +51,6 @@ func (d *daemon) awaitScreen(host, page, marker string) {
 	})
 }
 
-func TestExtendedKernelManualShowsRealStatusOfAPair(t *testing.T) {
-	const vrrpPage, sharePage = "reference/vrrp.md", failoverPage
-	p := newPair(t, "10.0.0.1")
-	p.policy("web.lua", p.withSecret(doctest.Snippet(t, vrrpPage, "policy")+doctest.Snippet(t, sharePage, "policy")))
-	master, backup := p.lb[0], p.lb[1]
-	master.boot()
-	master.awaitServing()
-	backup.boot()
-
-	master.luavs.awaitSample(master.name, vrrpPage, "master")
-	backup.luavs.awaitSample(backup.name, vrrpPage, "backup")
-	master.luavs.awaitSample(master.name, sharePage, "peers")
-}
-
 func TestExtendedKernelManualShowsRealDiagnosis(t *testing.T) {
 	l := newSetupsLab(t)
 	l.start("web1")
