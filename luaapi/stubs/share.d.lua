@@ -12,14 +12,19 @@
 ---@field down integer
 ---@field unknown integer
 
+---Directors vote together on a check whose settings, TLS files, Lua code and server's tags are the same. External programs,
+---data read at run time and `rules = "haproxy"` are not compared; set `per_director` to keep such checks apart. If a check
+---suggests weights, the median of the observers that won the vote applies.
+---
+---The stored values of a deleted policy remain in etcd under `values/`.
 ---@class luavs.ShareFields
 ---@field [string] luavs.unknown_field
 ---@field peers? string[] all directors, such as "10.0.0.2", which then share commands without etcd
----@field secret_file? string with peers: the absolute path of a file with 32 or more random bytes of text
+---@field secret_file? string with peers: the absolute path of a file with 32 or more random bytes of text, in which white space is ignored
 ---@field etcd? string|string[] its members, such as "https://10.0.0.5:2379"
 ---@field observers? integer how many directors run each check
 ---@field down_if? integer how many of them take a server down
----@field rule? fun(votes: luavs.Votes): "up"|"down"|nil in place of down_if
+---@field rule? fun(votes: luavs.Votes): "up"|"down"|nil in place of down_if, which applies for ten seconds if the function fails or runs for a second
 ---@field lease? luavs.duration after which a silent director is given up
 ---@field prefix? string of all keys
 ---@field user? string
@@ -41,7 +46,7 @@ function share(fields) end
 leader = {}
 
 ---Runs a function on one of the directors. While the policy loads, it declares one that each new leader starts.
----It needs etcd, and raises an error with `share { peers }`.
+---It needs etcd, and raises an error with `share { peers }`, because two directors have no quorum and both would lead in a partition.
 ---@param name string
 ---@param f fun(token: integer): ...
 ---@return boolean ran
