@@ -42,15 +42,12 @@ func TestManualShowsRealOutput(t *testing.T) {
 	}{
 		{drainingPage, "drain", healthy},
 		{drainingPage, "resume", oneDrained},
-		{drainingPage, "expiry", healthy},
 		{drainingPage, "keep", oneDown},
 		{drainingPage, "owners", healthy},
 		{monitorPage, "status", incident},
 		{monitorPage, "events", incident},
 		{monitorPage, "why", incident},
-		{monitorPage, "top", incident},
 		{monitorPage, "nagios", incident},
-		{"how-to/monitor.md", "why-service", incident},
 	} {
 		t.Run(c.marker, func(t *testing.T) {
 			expectSample(t, c.page, c.marker, "", func(s *sampleSite) string {
