@@ -5,6 +5,9 @@
 // sees for the first time leads to more scenarios, in which that call fails or that wait is interrupted. Nothing is
 // random, so the same policy always gives the same report.
 //
+// It does not look for lost replies to GET requests, to actions that the policy never undoes or never retries, or to
+// calls that contain a timestamp or depend on traffic or the time of day.
+//
 //	search.go      the queue of scenarios
 //	starts.go      the first scenarios: jobs, windows, and failing servers and sources
 //	touched.go     which virtual servers matter to a job
