@@ -1,5 +1,6 @@
-# The Makefile includes this file. docs/performance.md and docs/performance.md have the results of these targets,
-# and their methods. The other figures in docs/performance.md come from these Go benchmarks:
+# The Makefile includes this file. docs/performance.md has the main results of these targets, and
+# cmd/luavs/tests/e2e/README.md has their methods and further results. The other figures on those pages
+# come from these Go benchmarks:
 #
 #   go test -run '^$' -bench 'LargeListChanges|HalfOfThePool|Commands' ./engine/control
 #   go test -run '^$' -bench Kubernetes ./internal/testkit/registrytest

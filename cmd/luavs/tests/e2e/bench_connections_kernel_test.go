@@ -15,7 +15,7 @@ import (
 	"luavs/ipvs"
 )
 
-// The tests named TestKernelSizing print the tables of docs/performance.md.
+// The tests named TestKernelSizing print the kernel's tables in README.md.
 // make bench-connections runs them.
 
 // These are values of conn_tab_bits.
