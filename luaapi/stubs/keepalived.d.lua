@@ -9,6 +9,7 @@
 ---@return fun(lines: string[])
 function virtual_server_group(name) end
 
+---Each url becomes a check, and all of them run at every interval.
 ---@param fields? table
 ---@return luavs.KeepalivedBlock
 function HTTP_GET(fields) end
@@ -24,6 +25,7 @@ function SMTP_CHECK(fields) end
 ---@param fields? table
 ---@return luavs.KeepalivedBlock
 function DNS_CHECK(fields) end
+---With `optional = true`, the check is skipped while its program is missing.
 ---@param fields? table
 ---@return luavs.KeepalivedBlock
 function MISC_CHECK(fields) end
@@ -43,6 +45,7 @@ function host(fields) end
 ---@param value number
 ---@return luavs.KeepalivedWord
 function delay_loop(value) end
+---Capped at delay_loop, and used only after a failure.
 ---@param value number
 ---@return luavs.KeepalivedWord
 function delay_before_retry(value) end
@@ -55,6 +58,7 @@ function connect_timeout(value) end
 ---@param value number
 ---@return luavs.KeepalivedWord
 function weight(value) end
+---360 seconds without a value; 0 disables persistence.
 ---@param value? number
 ---@return luavs.KeepalivedWord
 function persistence_timeout(value) end
@@ -100,12 +104,14 @@ function lvs_method(value) end
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function protocol(value) end
+---"inet" or "inet6", for a firewall mark; by default that of the first real server.
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function ip_family(value) end
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function persistence_engine(value) end
+---Also sets the persistence to 360 seconds if that is unset.
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function persistence_granularity(value) end
@@ -136,6 +142,7 @@ function bindto(value) end
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function bind_if(value) end
+---"1.0" by default.
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function http_protocol(value) end
@@ -145,6 +152,7 @@ function path(value) end
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function regex(value) end
+---The MD5 of the body.
 ---@param value string
 ---@return luavs.KeepalivedWord
 function digest(value) end
@@ -154,6 +162,7 @@ function nat_mask(value) end
 ---@param value number
 ---@return luavs.KeepalivedWord
 function nb_get_retry(value) end
+---"smtpchecker.keepalived.org" by default.
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function helo_name(value) end
@@ -175,6 +184,7 @@ function require_reply(value) end
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
 function status_code(value) end
+---Also runs when the quorum is first reached after startup, so it can add the VIP.
 ---@param value function|string|string[]
 ---@return luavs.KeepalivedWord
 function quorum_up(value) end
@@ -196,6 +206,7 @@ function alpha(value) end
 ---@param value? boolean
 ---@return luavs.KeepalivedWord
 function omega(value) end
+---Postponed scripts survive a reload, but not a restart. Without alpha, quorum_up still runs at startup.
 ---@param value? boolean
 ---@return luavs.KeepalivedWord
 function ha_suspend(value) end
