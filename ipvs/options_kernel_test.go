@@ -5,12 +5,12 @@ package ipvs_test
 import (
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"luavs/internal/testkit/doctest"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
@@ -102,9 +102,9 @@ func testBothWays(t *testing.T, c *ipvs.Client, lines []string) {
 	expectLines(t, ipvsadm(t, "-Sn"), want)
 }
 
-// TestKernelThePageHasEveryOptionOfIpvsadm compares three lists: what the real
-// ipvsadm --help prints, the rows of docs/migration/import.md, and the tests above.
-func TestKernelThePageHasEveryOptionOfIpvsadm(t *testing.T) {
+// TestKernelTheDocumentationHasEveryOptionOfIpvsadm compares three lists: what the real
+// ipvsadm --help prints, the rows in doc.go, and the tests above.
+func TestKernelTheDocumentationHasEveryOptionOfIpvsadm(t *testing.T) {
 	ipvstest.Namespace(t)
 	tested := slices.Collect(maps.Keys(tableOptions))
 	for _, group := range otherOptions {
@@ -120,16 +120,19 @@ func TestKernelThePageHasEveryOptionOfIpvsadm(t *testing.T) {
 	}
 	documented := slices.Concat(rows...)
 	for _, name := range option.FindAllString(ipvsadm(t, "--help"), -1) {
-		expect(t, name+" has a row in docs/migration/import.md", slices.Contains(documented, name), true)
+		expect(t, name+" has a row in doc.go", slices.Contains(documented, name), true)
 	}
 }
 
-// documentedOptions returns the names in the first cell of each row of the page.
+// documentedOptions returns the names in the first cell of each row in doc.go. Two spaces end that cell.
 func documentedOptions(t *testing.T) [][]string {
+	doc, err := os.ReadFile("doc.go")
+	must(t, err)
+
 	var rows [][]string
-	for line := range strings.Lines(doctest.Snippet(t, "migration/import.md", "options")) {
-		if strings.HasPrefix(line, "| `-") {
-			cell, _, _ := strings.Cut(line, " | ")
+	for line := range strings.Lines(string(doc)) {
+		if strings.HasPrefix(line, "//\t-") {
+			cell, _, _ := strings.Cut(line, "  ")
 			rows = append(rows, option.FindAllString(cell, -1))
 		}
 	}

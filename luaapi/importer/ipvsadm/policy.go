@@ -86,7 +86,7 @@ func (c *converter) ignore(at emit.Position, code string, words []string) bool {
 		// The lone dash is what a shell makes of the arrow in the output of ipvsadm -L.
 		return true
 	case beginsWith(words, "--set --start-daemon --stop-daemon"):
-		c.remarks.Note(at, emit.Changed, "%s: not part of the IPVS table; keep the command, or see docs/migration/import.md for the same in Lua", code)
+		c.remarks.Note(at, emit.Changed, "%s: not part of the IPVS table; keep the command, or see docs/reference/kernel-level.md for the same in Lua", code)
 		return true
 	}
 	return c.isUntouched() && beginsWith(words, "-C --clear "+deletions)
