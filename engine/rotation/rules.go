@@ -27,7 +27,6 @@ const (
 
 // A rule is one step between the policy's decision and the kernel.
 type rule struct {
-	// name is the title of the rule's row in docs/design.md.
 	name  string
 	stage Stage
 	apply func(Service, Rotation) Rotation
@@ -42,7 +41,7 @@ type rule struct {
 }
 
 // rules lists all rules in the order in which they run. Each gets the result of the previous one, so a later rule
-// overrides an earlier one.
+// overrides an earlier one. Each function says what its rule does, and why.
 var rules = []rule{
 	{name: "backup tiers", stage: Decide, apply: dropIdleBackups, explain: explainIdleBackup, reason: reason.IdleBackup},
 	{name: "replacement", stage: Decide, apply: awaitReplacement, explain: explainReplacement, reason: reason.Replacement},

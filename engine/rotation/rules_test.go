@@ -1,9 +1,7 @@
 package rotation
 
 import (
-	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"luavs/ipvs/plan"
@@ -72,22 +70,6 @@ func TestRulesAreListedInTheOrderOfTheirStages(t *testing.T) {
 	for i := 1; i < len(rules); i++ {
 		if rules[i].stage < rules[i-1].stage {
 			t.Errorf("%s runs before %s, so it must come before it in the list", rules[i].name, rules[i-1].name)
-		}
-	}
-}
-
-func TestTheManualListsTheRulesInTheirOrder(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/design.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	rest := strings.ToLower(strings.ReplaceAll(string(manual), "`", ""))
-	for _, rule := range rules {
-		var found bool
-		_, rest, found = strings.Cut(rest, "| "+strings.ToLower(rule.name)+" |")
-		if !found {
-			t.Fatalf("docs/design.md lacks a row for %s in its place", rule.name)
 		}
 	}
 }
