@@ -243,8 +243,9 @@ SIMULATIONS = $(filter-out $(REAL_CLOCK),$(UNRACED))
 # These files have the other extended tests of the raced packages, which run without the detector too.
 EXTENDED = $(filter-out $(UNRACED) $(call tagged,kernel),$(call matching,^func TestExtended,$(RACED:=/*_test.go)))
 
-# These extended tests compile LuaVS anew, with another Go or from the commit of a release.
-BUILDS = ^TestExtended(Dist|.*ARealRelease)
+# These extended tests take many minutes each, so only make test-release runs them. They compile LuaVS anew, with another
+# Go, from the commit of a release, or into the packages that Ansible installs.
+BUILDS = ^TestExtended(Dist|.*ARealRelease|Ansible$$)
 
 # Without this GORACE, each luavs that a test starts would wait for a second at its end.
 RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race
@@ -272,7 +273,7 @@ race-all builds: export ALL := 1
 race-all: ## the race detector on the other packages too, on the simulations and on the extended tests
 	@$(RACE_TEST) -tags extended $(filter-out $(BUILDING),$(TESTED))
 
-builds: ## the tests that run make dist, or compile the last release
+builds: ## the tests that run make dist or Ansible, or compile the last release
 	@$(GO_TEST) -run '$(BUILDS)' $(BUILDING)
 
 fuzz: ## each fuzz target with FUZZ_AMOUNT inputs (or a time: FUZZ_AMOUNT=10m)
@@ -287,7 +288,7 @@ test-all: root setup ## make test with the extended tests: packaging, more real 
 	@.ci/stages 'race lint unit kernel' 'simulations cross'
 	@.ci/registries report
 
-test-release: root setup ## what a release needs after make test-all: the full race run, make dist, the last release, vulnerabilities, fuzzing
+test-release: root setup ## what a release needs after make test-all: the full race run, make dist, Ansible, the last release, vulnerabilities, fuzzing
 	@.ci/stages 'race-all builds vulnerabilities fuzz'
 
 test-boot: root ## install the Debian package on Linux 6.12 with systemd in QEMU, reboot, and send traffic (as root on Debian)
