@@ -15,7 +15,7 @@ func readSilence(f *args.Fields) problem.Silence {
 		switch {
 		case name == problem.ServiceAffected:
 			f.Mistake("silence",
-				"%q cannot be silenced, because an outage also decides on a failover; "+
+				"%q cannot be silenced, because it reports an outage; "+
 					"use ignore or services in the notifier",
 				text)
 		case !slices.Contains(problem.SilenceableNames(), name):

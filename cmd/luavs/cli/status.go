@@ -56,7 +56,7 @@ func statusCommand() command {
 			listenFlag(&o.socket),
 			boolFlag("trouble", &o.trouble, "show only the virtual servers that are not healthy"),
 			boolFlag("all", &o.all, "show all virtual servers even if they do not fit the terminal, and list all servers in rotation"),
-			boolFlag("json", &o.asJSON, "print JSON; later versions add fields, but never rename them"),
+			boolFlag("json", &o.asJSON, "print the status as JSON"),
 			boolFlag("metrics", &o.asMetrics, "print the metrics in the Prometheus text format"),
 			boolFlag(pluginFlag, &o.asPlugin, "act as a monitoring plugin: print one line with performance data, and exit with 0 to 3"),
 			pluginTimeoutFlag(&o.timeout),
