@@ -72,12 +72,14 @@ func (l *eventLog) recordClosure(s *service, c model.Override) {
 }
 
 func (s *service) reportInapplicable(err error) {
-	s.env.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
+	s.env.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err,
+		"fix", "deploy the same policy on all directors")
 	s.env.events.addToHistory(s, history.Failed, "command from another director: "+err.Error())
 }
 
 // logDiscarded logs that a command is discarded, because its server has not returned.
 func (s *service) logDiscarded(r *override.Record) {
 	s.env.log.Info("server has not returned; discarding its administrative state",
-		"service", s.decl.Name, "server", r.Absence.Name, "state", r.Do)
+		"service", s.decl.Name, "server", r.Absence.Name, "state", r.Do,
+		"fix", "repeat your command when the server is back, if you still need it")
 }

@@ -160,7 +160,8 @@ func (r *kernelReader) readKeys(keys []ipvs.ServiceKey) (ok bool) {
 // readingFailed records why the kernel could not be read, with each service, and logs it once.
 func (r *kernelReader) readingFailed(err error) {
 	if r.problem != err.Error() {
-		r.env.log.Error("cannot read the IPVS table; will retry", "every", r.resyncInterval, "err", err)
+		r.env.log.Error("cannot read the IPVS table; will retry", "every", r.resyncInterval, "err", err,
+			"fix", "run modprobe ip_vs, or grant CAP_NET_ADMIN")
 	}
 	r.problem = err.Error()
 	for _, s := range r.services.all() {

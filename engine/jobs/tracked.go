@@ -75,7 +75,8 @@ func (j *Job) fireTracked(now time.Time) {
 	case j.set.env.IsStopping():
 		staysDue := j.record.Defer(now, j.set.env.Elections.won())
 		if staysDue {
-			j.set.env.Log.Info("job is due, but LuaVS is stopping", "job", j.Tracking.Name)
+			j.set.env.Log.Info("job is due, but LuaVS is stopping", "job", j.Tracking.Name,
+				"fix", "run it on another director if it cannot wait")
 			j.set.env.Queue.Remove(j)
 		} else {
 			j.scheduleByRecord(now)

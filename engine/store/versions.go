@@ -115,7 +115,8 @@ func (s *Store) loadVersion(e entry, text []byte) {
 	s.versionSizes[policy] = len(text)
 	if !ok {
 		// The entry stays in the file, because an operator may restore the key.
-		s.log.Warn("last good version of a policy was saved with another key; ignoring it", "policy", policy)
+		s.log.Warn("last good version of a policy was saved with another key; ignoring it", "policy", policy,
+			"fix", "if you need that version, restore both state.db and key in the --state directory")
 		s.damage.undecryptable = append(s.damage.undecryptable, e)
 		return
 	}
@@ -141,7 +142,8 @@ func (s *Store) dropUntrusted(path string) {
 		}
 	}
 	if len(s.versionsAtOpen) > 0 {
-		s.log.Warn("state file could be written by other users; ignoring the policy texts in it", "file", path)
+		s.log.Warn("state file could be written by other users; ignoring the policy texts in it", "file", path,
+			"fix", "find out who changed the permissions in the --state directory")
 	}
 	clear(s.versionsAtOpen)
 	clear(s.versionSizes)

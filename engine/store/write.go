@@ -134,7 +134,8 @@ func (s *Store) rewrite() error {
 // requireRewrite logs that something else has changed the file, and makes save write a new one.
 func (s *Store) requireRewrite(reason error) {
 	s.needsRewrite = true
-	s.log.Warn("state file was changed outside LuaVS; rewriting it", "file", s.disk.path, "err", reason)
+	s.log.Warn("state file was changed outside LuaVS; rewriting it", "file", s.disk.path, "err", reason,
+		"fix", "find the program that changes it")
 }
 
 // recordWriteResult updates [Store.Problem] after a write, and counts a successful write for [Store.Writes]. It logs

@@ -82,7 +82,8 @@ func (h DriftHistory) Record(log *slog.Logger, of string, drift []Difference, no
 	case h.IsRecurring():
 		log.Error("service keeps being changed outside LuaVS; still restoring it, but no longer logging each change", "service", of, "times", len(h), "last", drift)
 	default:
-		log.Warn("service was changed outside LuaVS; restoring it", "service", of, "found", drift)
+		log.Warn("service was changed outside LuaVS; restoring it", "service", of, "found", drift,
+			"fix", "edit the policy instead, or stop the other program that manages IPVS")
 	}
 	return h
 }

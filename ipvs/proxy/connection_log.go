@@ -96,6 +96,7 @@ func (l *connectionLog) reportLeftOut() {
 	l.leftOut = 0
 	l.mu.Unlock()
 	if lines > 0 {
-		l.to.Info("too many connections to log; lines were left out", "lines", lines)
+		l.to.Info("too many connections to log; lines were left out", "lines", lines,
+			"fix", "turn off log_connections for busy virtual servers")
 	}
 }

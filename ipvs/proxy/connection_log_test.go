@@ -242,13 +242,13 @@ func TestTheLogSaysHowManyLinesItLeftOut(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		logged.expectCount(t, 200, "msg=connection ")
-		logged.expectCount(t, 1, "left out", " lines=7\n")
+		logged.expectCount(t, 1, "left out", " lines=7 ")
 
 		addLines(log, 200)
 		addLines(log, 3)
 		log.close()
 		logged.expectCount(t, 400, "msg=connection ")
-		logged.expectCount(t, 1, "left out", " lines=3\n")
+		logged.expectCount(t, 1, "left out", " lines=3 ")
 	})
 }
 
@@ -266,6 +266,6 @@ func TestALoggerThatHangsBlocksNoWorker(t *testing.T) {
 		log.close()
 
 		logged.expectCount(t, 201, "msg=connection ")
-		logged.expectCount(t, 1, "left out", " lines=400\n")
+		logged.expectCount(t, 1, "left out", " lines=400 ")
 	})
 }

@@ -133,7 +133,8 @@ func (d *dispatcher) Handle(ctx context.Context, l work.Lane, e model.Event) {
 		mustWait := d.wouldDoubleWork(h, e)
 		h.postponed.Store(e.VIP, mustWait)
 		if mustWait {
-			d.rt.Log().Info("master handler is postponed; earlier work is still running", "at", h.at.String(), "of", e.VIP)
+			d.rt.Log().Info("master handler is postponed; earlier work is still running", "at", h.at.String(), "of", e.VIP,
+				"fix", "to run it sooner, cancel that work on unfit, or move it to another master handler")
 			continue
 		}
 		if e.VIP != "" {

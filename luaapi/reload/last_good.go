@@ -73,7 +73,7 @@ func (s *Set) restore(ctx context.Context, d *draft, saved source) {
 		d.lastGood[saved.path] = p
 	case ctx.Err() == nil && !isSlow(err):
 		s.log.Warn("cannot use the last good version of a policy",
-			"policy", saved.path, "since", saved.since, "err", err)
+			"policy", saved.path, "since", saved.since, "err", err, "fix", "correct the policy file")
 		delete(s.lastGood, saved.path)
 	}
 }

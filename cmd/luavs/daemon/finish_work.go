@@ -20,7 +20,8 @@ func (p *process) finishWork(ctx context.Context, stage model.StopStage) (wasInt
 		defer stopListening()
 	}
 	p.engine.FinishWork(ctx, stage, func() {
-		p.log.Info("waiting up to a minute for running work before stopping; a second signal ends the wait")
+		p.log.Info("waiting up to a minute for running work before stopping; a second signal ends the wait",
+			"advice", "luavs jobs lists the work")
 		p.supervisor.notify("STATUS=waiting for running work; see luavs jobs")
 	})
 	return ctx.Err() != nil

@@ -84,7 +84,8 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 			// The reload logs the details of any error.
 			err := p.policies.ReloadBeforeUpgrade(ctx)
 			if err != nil {
-				p.log.Error("not handing over to another version, because policies have mistakes")
+				p.log.Error("not handing over to another version, because policies have mistakes",
+					"fix", "correct the policies, and send SIGUSR2 again")
 				continue
 			}
 			wasInterrupted := p.finishWork(ctx, model.BeforeExit)
@@ -109,7 +110,7 @@ func (p *process) handOver(ctx context.Context, stopVIPs func(cause error)) erro
 	successor, err := p.startSuccessor(os.Args[0], signals)
 	if err != nil && !errors.Is(err, errStopped) {
 		p.log.Error("the installed version does not serve clients; starting this one again",
-			"program", os.Args[0], "err", err)
+			"program", os.Args[0], "err", err, "fix", "correct the flags, or install another version")
 		successor, err = p.startSuccessor("/proc/self/exe", signals)
 	}
 	switch {

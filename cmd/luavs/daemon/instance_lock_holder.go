@@ -80,7 +80,7 @@ func (h lockHolder) canChangeIPVS() bool {
 // warn logs that an unprivileged process holds the socket.
 func (h lockHolder) warn(name string, log *slog.Logger) {
 	log.Warn("an unprivileged process holds the luavs lock; a second luavs would not be detected",
-		"socket", name, "pid", h.pid, "uid", h.uid)
+		"socket", name, "pid", h.pid, "uid", h.uid, "fix", "investigate that process")
 }
 
 // capabilities returns the effective capabilities of the process. It returns an error if the process is

@@ -52,7 +52,7 @@ func (c LogConfig) logger() (*slog.Logger, *asyncWriter) {
 	direct := c.handler(w)
 	async := newAsyncWriter(w, func(lost int) error {
 		r := slog.NewRecord(time.Now(), slog.LevelWarn, "log reader is too slow; lines were dropped", 0)
-		r.Add("lines", lost)
+		r.Add("lines", lost, "fix", "check journald or your log collector")
 		return direct.Handle(context.Background(), r)
 	})
 	return slog.New(c.handler(async)), async

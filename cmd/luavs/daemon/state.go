@@ -95,7 +95,8 @@ func startSaving(store *store.Store, log *slog.Logger) (stop func()) {
 		select {
 		case <-saved:
 		case <-time.After(lastWriteTimeout):
-			log.Warn("stopped before the state file was complete", "err", store.Problem())
+			log.Warn("stopped before the state file was complete", "err", store.Problem(),
+				"fix", "check the disk, and repeat the latest commands")
 		}
 	}
 }

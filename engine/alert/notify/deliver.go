@@ -301,7 +301,7 @@ func (d *delivery) sendShortened(ctx context.Context, c change, rejection error)
 	if err == nil {
 		log := d.notifier.env.Log()
 		log.Warn("notification rejected; sent it shortened", "in", d.notifier.String(),
-			"text", c.Summary, "err", rejection)
+			"text", c.Summary, "err", rejection, "fix", "adapt the message or the notifier's body function")
 		return
 	}
 	if !d.isRejection(err) {
@@ -328,7 +328,8 @@ func (d *delivery) reject(c change, err error) {
 		if rejections.isProbe(c) {
 			log = log.With("retry", "until the problem ends")
 		}
-		log.Warn("notification rejected; dropped it", "in", d.notifier.String(), "text", c.Summary, "err", err)
+		log.Warn("notification rejected; dropped it", "in", d.notifier.String(), "text", c.Summary, "err", err,
+			"fix", "adapt the message or the notifier's body function")
 	}
 	if c.isOpen {
 		// The problem stays unreported, so that the receiver gets no resolution for a problem that it does not know.

@@ -83,7 +83,8 @@ func (p *pair) fail(err error) {
 	g := p.g
 	text := failureText(err)
 	if g.failure == "" {
-		g.Log.Warn("cannot listen for peers; commands stay on this director", "err", text)
+		g.Log.Warn("cannot listen for peers; commands stay on this director", "err", text,
+			"fix", "check that the port of share is free, its secret is readable, and peers has an address of this director")
 		g.note(g.Name, history.Problem, text)
 	}
 	g.hasTried = true

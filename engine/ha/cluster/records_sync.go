@@ -131,7 +131,7 @@ func (r *Records) dropUnsent(k Key, s *slot) {
 	wasMeantToHold := s.Origin == put || wasOfferedAlone
 	if r.areOverrides() && wasMeantToHold && !bytes.Equal(s.Unsent.Value, s.Stored.Value) {
 		r.g.Log.Warn("order given without etcd is dropped; another director has changed the same",
-			"service", k.Topic, "order", k.Name)
+			"service", k.Topic, "order", k.Name, "fix", "repeat the command if you still need it")
 	}
 	s.Unsent = nil
 }

@@ -139,7 +139,8 @@ func (s *session) warnOfReconnection(err error) {
 		return
 	}
 	s.warnedAt = time.Now()
-	s.g.Log.Warn("connection to etcd failed; reconnecting", "err", failureText(err))
+	s.g.Log.Warn("connection to etcd failed; reconnecting", "err", failureText(err),
+		"fix", "if changes stop arriving through etcd's grpc-proxy, restart that proxy")
 }
 
 // converse reads all keys, and then follows and makes changes until something fails.

@@ -107,7 +107,8 @@ func (g *Group) updateAbstention() {
 	}
 	if g.abstains {
 		silent := g.silentTargets()
-		g.Log.Warn("most servers do not respond; this director abstains from voting", "silent", silent)
+		g.Log.Warn("most servers do not respond; this director abstains from voting", "silent", silent,
+			"fix", "check the network of this director, unless all directors log this")
 		g.note(g.Name, history.Abstains, fmt.Sprintf("%d of %d checks get no reply", silent, silent+g.counts[Replies]))
 	} else {
 		g.Log.Info("this director votes again")

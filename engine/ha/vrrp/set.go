@@ -199,7 +199,8 @@ func (s *Set) isSimulated() bool { return s.Worker == nil }
 
 func (s *Set) warnIfSimulated(spec Spec) {
 	if s.isSimulated() {
-		s.Log.Warn("virtual address is only simulated", "of", spec.String())
+		s.Log.Warn("virtual address is only simulated", "of", spec.String(),
+			"fix", "use --dataplane kernel, add --proxy-vips to the proxy, or move the VIP with keepalived and luavs fit")
 	}
 }
 

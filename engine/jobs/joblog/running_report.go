@@ -75,7 +75,8 @@ func (s *Supervisor) record(all []model.Work, why string, now time.Time) {
 }
 
 func (s *Supervisor) log(title, progress, why string) {
-	s.Log.Warn("unfinished work was interrupted", "work", title, "progress", progress, "because", why)
+	s.Log.Warn("unfinished work was interrupted", "work", title, "progress", progress, "because", why,
+		"fix", "check what it has left undone")
 }
 
 func (s *Supervisor) addToHistory(title, progress, why string) {

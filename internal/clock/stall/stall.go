@@ -65,7 +65,8 @@ func (d *Detector) Detect(now time.Time) Stall {
 	s, log := d.detect(now)
 	if log { // without the lock, because writing the log may block
 		d.log.Warn("process stalled or clock changed; ignoring failures of checks that were running",
-			"stopped", s.duration.Round(time.Millisecond), "clock_shift", s.ClockShift.Round(time.Millisecond))
+			"stopped", s.duration.Round(time.Millisecond), "clock_shift", s.ClockShift.Round(time.Millisecond),
+			"fix", "if this recurs, give the host more CPU time")
 	}
 	return s
 }

@@ -215,6 +215,7 @@ func (w *Watcher[R]) watch(notify *fsnotify.Watcher, folder string) {
 		delete(w.unwatchable, folder) // the next rescan finds it if it comes back
 	case !w.unwatchable[folder]:
 		w.unwatchable[folder] = true
-		w.log.Warn("cannot watch a directory; polling its files instead", "folder", folder, "err", err)
+		w.log.Warn("cannot watch a directory; polling its files instead", "folder", folder, "err", err,
+			"fix", "if inotify is exhausted, raise fs.inotify.max_user_watches")
 	}
 }

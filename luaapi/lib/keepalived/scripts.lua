@@ -40,7 +40,7 @@ end
 ---@param patience? luavs.duration
 local function start_or_log(command, patience)
   local ok, err = scripts.start(command, patience)
-  if not ok then log.error("program failed", { err = tostring(err) }) end
+  if not ok then log.error("program failed", { err = tostring(err), fix = "run the program by hand as its user" }) end
 end
 
 ---@type (fun(): keepalived.Command[])[]

@@ -136,7 +136,7 @@ func (m *execModule) takeSlot(ctx context.Context, command timedCommand) error {
 	if ctx.Err() != nil {
 		// A cancelled task gets no result, so only the log can say which program was lost.
 		reason := command.Args[0] + ": cancelled before it could start; to avoid the wait, raise limits { processes = ... }"
-		m.host.Log().Error("program failed", "err", reason)
+		m.host.Log().Error("program failed", "err", reason, "fix", "run the program by hand as its user")
 		return ctx.Err()
 	}
 	return fmt.Errorf("%s: gave up waiting to start: %w", command.Args[0], err)

@@ -86,7 +86,7 @@ func (m *execModule) await(ctx context.Context, ended <-chan error, patience tim
 	go func() {
 		err := <-ended
 		if err != nil {
-			log.Error("program failed", "err", err)
+			log.Error("program failed", "err", err, "fix", "run the program by hand as its user")
 		}
 		if !errors.Is(err, errTerminated) {
 			noteEnd(err)
