@@ -20,6 +20,9 @@ import (
 
 const millisecondsPerSecond = 1000
 
+// needsPerServer ends the help text of the metrics that have samples only with [metricsSource.perServer].
+const needsPerServer = " Needs --metrics-servers."
+
 // A metricsSource collects the metrics of the daemon.
 type metricsSource struct {
 	status   func(context.Context) (status.Stream, error)
@@ -118,7 +121,7 @@ func (m metricsSource) daemonMetrics(s status.Status) []metrics.Family {
 	runtime.ReadMemStats(&memory)
 
 	loaded, rejected := m.policies.Loads()
-	loads := newCounter("luavs_loads_total", "Policy versions that were loaded or rejected.")
+	loads := newCounter("luavs_loads_total", "Policy versions that were loaded or refused. A retry does not count.")
 	loads.Add(float64(loaded), "result", "loaded")
 	loads.Add(float64(rejected), "result", "refused")
 
@@ -159,10 +162,10 @@ func policyMetrics(s status.Status, servicesByPolicy map[string]int) []metrics.F
 	checks := newCounter("luavs_checks_total", "Check runs started.")
 	lateness := metrics.Family{
 		Name: "luavs_check_lateness_seconds",
-		Help: "Delay of check starts behind schedule, over the last one to two minutes.",
+		Help: "Delay of check starts over the last one to two minutes. It can be up to 20% too high.",
 		Kind: metrics.Summary,
 	}
-	changes := newCounter("luavs_kernel_changes_total", "Changes applied to the kernel.")
+	changes := newCounter("luavs_kernel_changes_total", "Changes applied to the kernel. An empty policy stands for data-path checks.")
 	rejections := newCounter("luavs_kernel_refusals_total", "Changes that the kernel rejected.")
 	reloads := newCounter("luavs_reloads_total", "Times that the policy was reloaded.")
 	loadedAt := newGauge("luavs_policy_loaded_time_seconds", "When the active version of the policy was applied.")
@@ -214,7 +217,7 @@ func durationMetric(policies []status.PolicyStatus) metrics.Family {
 
 // verdictMetrics returns the overall health of the director, with one series for each possible condition.
 func verdictMetrics(o summary.Summary) []metrics.Family {
-	verdict := newGauge("luavs_verdict", "1 for the condition of the director, as in the first line of luavs status.")
+	verdict := newGauge("luavs_verdict", "1 for the overall health of the director (bad, warn, hand or well), otherwise 0.")
 	for _, c := range assess.Conditions {
 		verdict.Add(boolValue(c == o.Condition), "condition", string(c))
 	}

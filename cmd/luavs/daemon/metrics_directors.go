@@ -24,7 +24,7 @@ func vipMetrics(vips []vrrp.Status) []metrics.Family {
 // shareMetrics returns the metrics of the cluster. They have no samples if s is nil, as on a director that shares
 // nothing.
 func shareMetrics(s *cluster.Status) []metrics.Family {
-	directors := newGauge("luavs_share_directors", "Directors that share their checks; 0 without etcd.")
+	directors := newGauge("luavs_share_directors", "Directors in the cluster, or 0 while etcd is unreachable.")
 	abstains := newGauge("luavs_share_abstains", "Whether this director abstains from voting.")
 	undecided := newGauge("luavs_share_undecided", "Checks that the votes do not decide.")
 	writes := newCounter("luavs_share_writes_total", "Keys written to etcd.")

@@ -47,11 +47,11 @@ func healthFiguresOf(v *model.ServiceView, now time.Time) (all []healthFigures) 
 func (all allFigures) healthMetrics() []metrics.Family {
 	return []metrics.Family{
 		all.family(metrics.Counter, "luavs_server_downtime_seconds_total",
-			"Time that the real server has been down because it failed.", writeDowntime),
+			"Time that the real server has been down because it failed."+needsPerServer, writeDowntime),
 		all.family(metrics.Counter, "luavs_server_check_failures_total",
-			"Failed runs of a health check of the real server.", writeCheckFailures),
+			"Failed runs of a check, by its position from 1. Healthy standbys do not count."+needsPerServer, writeCheckFailures),
 		all.family(metrics.Gauge, "luavs_server_check_duration_seconds",
-			"Duration of the last run of a health check of the real server.", writeCheckDurations),
+			"Duration of the last run of a check."+needsPerServer, writeCheckDurations),
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 // jobMetrics returns the metrics of cron and every jobs. Their label is "name", because Prometheus sets "job".
 func jobMetrics(jobs []status.JobStatus) []metrics.Family {
-	runs := newCounter("luavs_job_runs_total", "Runs of the job, by result.")
+	runs := newCounter("luavs_job_runs_total", "Runs by result: ok, failed, timeout, interrupted, skipped or missed.")
 	running := newGauge("luavs_job_running", "Whether the job is running.")
 	next := newGauge("luavs_job_next_run_time_seconds", "When the job runs next.")
 	success := newGauge("luavs_job_last_success_time_seconds", "When the last successful run started.")

@@ -44,7 +44,8 @@ func (c *problemCounts) add(all []problem.Problem) {
 }
 
 func (c *problemCounts) metrics() []metrics.Family {
-	family := newGauge("luavs_open_problems", "Problems of each kind that are present now.")
+	family := newGauge("luavs_open_problems",
+		"Current problems of each kind; absent if there is none. For an alert, name is its name.")
 	for _, s := range c.order {
 		family.Add(float64(c.counts[s]), "problem", string(s.name), "severity", string(s.severity),
 			"policy", s.policy, "service", s.service, "name", s.serviceName)

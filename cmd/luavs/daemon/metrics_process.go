@@ -30,7 +30,7 @@ func cpuMetrics() []metrics.Family {
 	if err != nil {
 		return nil
 	}
-	cpu := newCounter("process_cpu_seconds_total", "User and system CPU time of the process.")
+	cpu := newCounter("process_cpu_seconds_total", "CPU time of the daemon, without its VRRP worker and programs.")
 	cpu.Add(time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds())
 	return []metrics.Family{cpu}
 }

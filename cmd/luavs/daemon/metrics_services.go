@@ -153,14 +153,15 @@ func (all allFigures) serviceMetrics() []metrics.Family {
 			"Condition of a virtual server: bad (clients are affected), warn (something else is wrong), "+
 				"hand (only drains or maintenance) or well.", writeCondition),
 		all.family(metrics.Gauge, "luavs_serving",
-			"Destinations in rotation for a virtual server, sorry servers included.", writeServing),
+			"Servers in rotation, including sorry servers. Absent for a monitor, and during a removal.", writeServing),
 		all.family(metrics.Gauge, "luavs_servers",
-			"Real servers of a virtual server by their state.", writeServerCounts),
+			"Real servers in each state.", writeServerCounts),
 		all.family(metrics.Counter, "luavs_transitions_total",
-			"Times that a server of a virtual server came up or went down.", writeTransitions),
+			"Times that a real server came up or went down.", writeTransitions),
 		all.proxyCounter("luavs_proxy_failed_connections_total", "TCP clients for which the proxy had no server left.",
 			func(r *proxy.Report) uint64 { return r.Failed }),
-		all.proxyCounter("luavs_proxy_retried_connections_total", "Times that the proxy tried another server for a TCP client.",
+		all.proxyCounter("luavs_proxy_retried_connections_total",
+			"Times that the proxy tried another server. Each also counts as a connection.",
 			func(r *proxy.Report) uint64 { return r.Retried }),
 	}
 }
@@ -212,9 +213,10 @@ func writeTransitions(s *serviceFigures, out *metrics.Series) {
 
 func (all allFigures) serverMetrics() []metrics.Family {
 	return []metrics.Family{
-		all.serverGauge("luavs_server_up", "Whether the real server is up.",
+		all.serverGauge("luavs_server_up",
+			"Whether the real server is up. A forced one counts as down if its checks cannot connect.",
 			func(s serverFigures) float64 { return boolValue(s.state == model.StateUp) }),
-		all.serverGauge("luavs_server_weight", "Weight of the real server in the IPVS table, or 0 if it is not there.",
+		all.serverGauge("luavs_server_weight", "Weight in the IPVS table, or 0 while the server gets no new clients.",
 			func(s serverFigures) float64 { return float64(s.weight) }),
 		all.serverGauge("luavs_server_active_connections", "Active connections, as counted by the kernel.",
 			func(s serverFigures) float64 { return float64(s.active) }),
@@ -224,11 +226,11 @@ func (all allFigures) serverMetrics() []metrics.Family {
 			"Times that passive health checks gave a real server weight 0.", writeSuspensions),
 		all.serverFlag("luavs_server_suspect", "1 while passive health checks give the real server weight 0.",
 			func(s serverFigures) bool { return s.suspect }),
-		all.serverFlag("luavs_server_failed", "1 while the real server is down, and neither a standby nor starting.",
+		all.serverFlag("luavs_server_failed", "1 while the real server has the problem server-down, even if that is silenced.",
 			func(s serverFigures) bool { return s.failed }),
 		all.serverFlag("luavs_server_out", "1 while the real server gets no new clients, whatever its state.",
 			func(s serverFigures) bool { return !s.serving }),
-		all.serverFlag("luavs_server_standby", "1 while the real server is a healthy standby.",
+		all.serverFlag("luavs_server_standby", "1 while the real server is a healthy standby, such as a replica or an idle backup.",
 			func(s serverFigures) bool { return s.standby }),
 		all.family(metrics.Gauge, "luavs_server_info", "The name of a real server that has one.", writeServerNames),
 	}
@@ -269,18 +271,19 @@ func writeServerNames(s *serviceFigures, out *metrics.Series) {
 
 // A trafficCounter is a unit in which traffic is counted, with the function that writes its samples.
 type trafficCounter struct {
-	unit  string
-	write func(out *metrics.Series, stats *status.Stats, labels ...string)
+	unit   string
+	caveat string // ends the help text
+	write  func(out *metrics.Series, stats *status.Stats, labels ...string)
 }
 
 var trafficCounters = []trafficCounter{
-	{"connections", func(out *metrics.Series, stats *status.Stats, labels ...string) {
+	{"connections", "", func(out *metrics.Series, stats *status.Stats, labels ...string) {
 		out.Add(float64(stats.Connections), labels...)
 	}},
-	{"packets", func(out *metrics.Series, stats *status.Stats, labels ...string) {
+	{"packets", " The proxy counts none.", func(out *metrics.Series, stats *status.Stats, labels ...string) {
 		writeDirections(out, stats.InPackets, stats.OutPackets, labels)
 	}},
-	{"bytes", func(out *metrics.Series, stats *status.Stats, labels ...string) {
+	{"bytes", ` The direction "in" is from clients.`, func(out *metrics.Series, stats *status.Stats, labels ...string) {
 		writeDirections(out, stats.InBytes, stats.OutBytes, labels)
 	}},
 }
@@ -288,9 +291,9 @@ var trafficCounters = []trafficCounter{
 func (all allFigures) trafficMetrics() (families []metrics.Family) {
 	for _, c := range trafficCounters {
 		services := all.family(metrics.Counter, "luavs_service_"+c.unit+"_total",
-			"The "+c.unit+" of a virtual server.", c.writeService)
+			"The "+c.unit+" of a virtual server."+c.caveat, c.writeService)
 		servers := all.family(metrics.Counter, "luavs_server_"+c.unit+"_total",
-			"The "+c.unit+" of a real server.", c.writeServers)
+			"The "+c.unit+" of a real server."+needsPerServer, c.writeServers)
 		families = append(families, services, servers)
 	}
 	return families

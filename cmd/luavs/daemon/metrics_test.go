@@ -2,8 +2,11 @@ package daemon
 
 import (
 	"context"
+	"flag"
+	"fmt"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -244,23 +247,30 @@ func TestAServiceThatIsBeingRemovedHasNoServingMetric(t *testing.T) {
 	}
 }
 
-func TestTheManualListsExactlyTheMetricsThatExist(t *testing.T) {
-	manual := doctest.Snippet(t, "reference/metrics.md", "metrics")
+var update = flag.Bool("update", false, "rewrite the list of metrics in the manual")
+
+func TestReferenceOfMetricsIsCurrent(t *testing.T) {
 	all := awkwardStatus()
 	all.VIPs = []vrrp.Status{{Name: "web"}}
 	all.Share = &cluster.Status{}
 
 	families, text := scrape(t, all, metrics.NewRegistry())
 
-	for _, family := range families {
-		if !strings.Contains(manual, family.Name) {
-			t.Errorf("%s is not in docs/reference/metrics.md", family.Name)
-		}
+	slices.SortFunc(families, func(a, b metrics.Family) int { return strings.Compare(a.Name, b.Name) })
+	var list strings.Builder
+	for _, f := range families {
+		help := strings.ReplaceAll(f.Help, "--metrics-servers", "`--metrics-servers`")
+		fmt.Fprintf(&list, "- `%s%s`: %s\n", f.Name, labelNames(t, text, f.Name), help)
 	}
-	quotedName := regexp.MustCompile("`((?:luavs|process)_[a-z_]+)")
-	for _, match := range quotedName.FindAllStringSubmatch(manual, -1) {
-		if name := match[1]; !strings.Contains(text, "# TYPE "+name+" ") {
-			t.Errorf("docs/reference/metrics.md names %s, which does not exist", name)
-		}
+	doctest.Generated(t, "reference/metrics.md", "metrics", list.String(), *update)
+}
+
+// labelNames returns the labels of a metric's first sample in a scrape, as in "{policy,name}".
+func labelNames(t *testing.T, text, metric string) string {
+	t.Helper()
+	sample := regexp.MustCompile(`(?m)^` + metric + `(?:_bucket)?(\{.*\})? \S+$`).FindStringSubmatch(text)
+	if sample == nil {
+		t.Fatalf("the status of this test needs a sample of %s", metric)
 	}
+	return regexp.MustCompile(`="(?:[^"\\]|\\.)*"`).ReplaceAllString(sample[1], "")
 }

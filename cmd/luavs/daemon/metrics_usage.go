@@ -7,9 +7,10 @@ import (
 
 // usageMetrics returns what the code of each policy uses, and its limits.
 func usageMetrics(policies []status.PolicyStatus) []metrics.Family {
-	memory := newGauge("luavs_policy_memory_bytes", "Approximate size of the policy's Lua values.")
+	memory := newGauge("luavs_policy_memory_bytes", "Estimated size of the policy's Lua values, up to a minute old.")
 	memoryLimit := newGauge("luavs_policy_memory_limit_bytes", "Size at which the policy is restarted.")
-	cpu := newCounter("luavs_policy_cpu_seconds_total", "CPU time of the policy's Lua code since it was last loaded.")
+	cpu := newCounter("luavs_policy_cpu_seconds_total",
+		"CPU time of the policy's Lua code since its last load. It is too high on an overloaded host.")
 	budget := newGauge("luavs_policy_budget_seconds", "CPU time that a task may use without waiting.")
 	tasks := newGauge("luavs_policy_tasks", "Running and waiting Lua tasks.")
 	tasksLimit := newGauge("luavs_policy_tasks_limit", "Limit on Lua tasks.")

@@ -20,10 +20,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 // The pages are not embedded, so that go test repeats only the packages that have read a changed page.
-var pages = os.DirFS(filepath.Join(moduleRoot(), "docs"))
+var (
+	docsDir = filepath.Join(moduleRoot(), "docs")
+	pages   = os.DirFS(docsDir)
+)
 
 // moduleRoot returns the nearest directory with a go.mod at or above the one in which the test has started.
 // Without one, reading a page fails.
@@ -65,6 +70,36 @@ func Snippet(t testing.TB, page, marker string) string {
 		t.Fatalf("docs/%s: <!-- test: %s -->: %v", page, marker, err)
 	}
 	return text
+}
+
+// Generated fails the test unless a marked range of a page has the text that the test has generated from the code. With
+// update, it writes the text there instead.
+func Generated(t testing.TB, page, marker, text string, update bool) {
+	t.Helper()
+	old := Page(t, page)
+	current, err := withRange(old, marker, text)
+	switch {
+	case err != nil:
+		t.Fatalf("docs/%s: <!-- test: %s -->: %v", page, marker, err)
+	case current == old:
+	case update:
+		if err := os.WriteFile(filepath.Join(docsDir, page), []byte(current), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	default:
+		t.Errorf("docs/%s is out of date; run this test with -update (-page +code):\n%s", page, cmp.Diff(old, current))
+	}
+}
+
+// withRange returns a page in which text replaces the contents of a marked range.
+func withRange(page, marker, text string) (string, error) {
+	start, end := "<!-- test: "+marker+" -->\n", "<!-- end: "+marker+" -->"
+	before, rest, _ := strings.Cut(page, start)
+	_, after, isRange := strings.Cut(rest, end)
+	if !isRange {
+		return "", errors.New("the page has no such range")
+	}
+	return before + start + "\n" + strings.TrimSpace(text) + "\n\n" + end + after, nil
 }
 
 var codeBlock = regexp.MustCompile("(?ms)^```([^\n]*)\n(.*?)^```$")

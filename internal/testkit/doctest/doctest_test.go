@@ -55,3 +55,16 @@ func TestEveryPageIsListed(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestGeneratedTextReplacesOnlyItsRange(t *testing.T) {
+	const start, end = "before\n<!-- test: list -->\n", "<!-- end: list -->\nafter\n"
+	got, err := withRange(start+"old\n"+end, "list", "new\n")
+	if want := start + "\nnew\n\n" + end; got != want || err != nil {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+	for _, page := range []string{start, end, end + start} {
+		if _, err := withRange(page, "list", "new"); err == nil {
+			t.Errorf("got no error for %q, which has no range", page)
+		}
+	}
+}
