@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -15,7 +16,7 @@ import (
 )
 
 // TestDocsLinksResolve follows each relative link of every page, to the
-// picture or the heading that it names.
+// picture or the heading that it names. It also looks for the pages that code and examples name.
 func TestDocsLinksResolve(t *testing.T) {
 	pages, err := filepath.Glob("../../../../*.md")
 	if err != nil || len(pages) == 0 {
@@ -41,6 +42,37 @@ func TestDocsLinksResolve(t *testing.T) {
 				t.Errorf("%s links to %s, and there is no such heading", page, m[1])
 			}
 		}
+	}
+	checkPagesNamedInCode(t)
+}
+
+// checkPagesNamedInCode checks each "docs/PAGE.md" in messages, comments and examples. Tests and their data may name
+// the pages of other releases.
+func checkPagesNamedInCode(t *testing.T) {
+	t.Helper()
+	pageName := regexp.MustCompile(`docs/([a-z/-]+\.md)`)
+	pages, repository := doctest.Pages(), os.DirFS("../../../..")
+	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() && (entry.Name() == "testdata" || entry.Name() == ".git") {
+			return fs.SkipDir
+		}
+		isCode := strings.HasSuffix(name, ".go") || strings.HasSuffix(name, ".lua") || strings.HasPrefix(name, "examples/")
+		if !isCode || !entry.Type().IsRegular() || strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+		text, err := fs.ReadFile(repository, name)
+		for _, m := range pageName.FindAllSubmatch(text, -1) {
+			if !slices.Contains(pages, string(m[1])) {
+				t.Errorf("%s names %s, which does not exist", name, m[0])
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
