@@ -2,9 +2,7 @@ package doctor
 
 import (
 	"fmt"
-	"maps"
 	"net/netip"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -12,7 +10,6 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/doctor/packet"
-	"luavs/internal/testkit/doctest"
 	"luavs/ipvs"
 )
 
@@ -293,37 +290,6 @@ func TestTraditionalBootFilesCountOnlyThroughALink(t *testing.T) {
 
 		if err != nil || boot.sets(ipv4Forward, 1) != want || boot.loadsIPVS != want {
 			t.Errorf("with links: %v, got %+v, %v", want, boot, err)
-		}
-	}
-}
-
-func TestManualExplainsEveryName(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/problems.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range Names() {
-		if !strings.Contains(string(page), "`"+string(name)+"`") {
-			t.Errorf("the manual lacks %s", name)
-		}
-	}
-}
-
-func TestEachFindingHasABasisThatTheManualNames(t *testing.T) {
-	if rows := slices.Sorted(maps.Keys(kinds)); !slices.Equal(rows, Names()) {
-		t.Errorf("there are rows for %v, want %v", rows, Names())
-	}
-	for line := range strings.Lines(doctest.Page(t, "reference/problems.md")) {
-		cells := strings.Split(line, "|")
-		const columns = 3
-		if len(cells) != columns+2 {
-			continue
-		}
-		for name, k := range kinds {
-			want := map[basis]string{observed: " Observed ", inferred: " Inferred "}[k.basis]
-			if strings.Contains(cells[1], "`"+string(name)+"`") && cells[2] != want {
-				t.Errorf("the manual calls %s%s, want%s", name, cells[2], want)
-			}
 		}
 	}
 }

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"net/netip"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -10,7 +11,6 @@ import (
 
 	"luavs/cmd/luavs/doctor/firewall"
 	"luavs/cmd/luavs/doctor/packet"
-	"luavs/internal/testkit/doctest"
 )
 
 // cheapFacts returns those of the scene that the daemon reads for each examination.
@@ -52,8 +52,8 @@ func (s *scene) examineAsDaemon() []Finding {
 	return x.examine(s.site, s.cheapFacts())
 }
 
-// compareWithDaemon checks that the daemon has no problem that the doctor lacks, and lacks only those that the manual
-// lists.
+// compareWithDaemon checks that the daemon has no problem that the doctor lacks, and lacks only those that
+// need-doctor.txt lists.
 func (s *scene) compareWithDaemon(t *testing.T, about string) {
 	t.Helper()
 	unnamed := *s
@@ -65,11 +65,14 @@ func (s *scene) compareWithDaemon(t *testing.T, about string) {
 			return isReported && o.Name == f.Name
 		})
 	}
-	needDoctor := doctest.Snippet(t, "reference/problems.md", "need-doctor")
+	needDoctor, err := os.ReadFile("testdata/need-doctor.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, f := range ofDoctor {
 		isOutage := f.Name == NoServer && !s.service.Load.Full // the engine reports it as service-affected
-		if lacks(ofDaemon, f) && !isOutage && !strings.Contains(needDoctor, "`"+string(f.Name)+"`") {
-			t.Errorf("%s: the daemon misses %s, and the manual does not say so", about, f.Name)
+		if lacks(ofDaemon, f) && !isOutage && !strings.Contains(string(needDoctor), "\n"+string(f.Name)+"\n") {
+			t.Errorf("%s: the daemon misses %s, and need-doctor.txt does not list it", about, f.Name)
 		}
 	}
 	for _, f := range ofDaemon {

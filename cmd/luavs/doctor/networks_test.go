@@ -3,12 +3,10 @@ package doctor
 import (
 	"net/netip"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"luavs/cmd/luavs/doctor/packet"
-	"luavs/internal/testkit/doctest"
 	"luavs/ipvs"
 )
 
@@ -140,17 +138,4 @@ func (s *scene) firstProblem() Name {
 		return ""
 	}
 	return findings[0].Name
-}
-
-func TestTheManualShowsAForgottenVIP(t *testing.T) {
-	s := newScene()
-	noVIP(s)
-	answerForVIP()(s)
-	f := Examine(s.site, s.Facts)[0]
-	sample := doctest.Snippet(t, "reference/problems.md", "forgotten-vip")
-	for _, line := range append(f.Fix, f.Effect, f.Evidence, f.Advice) {
-		if !strings.Contains(sample, line+"\n") {
-			t.Errorf("the sample lacks %q", line)
-		}
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +18,6 @@ import (
 
 	"luavs/cmd/luavs/doctor"
 	"luavs/engine/model/problem"
-	"luavs/internal/testkit/doctest"
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
@@ -343,12 +343,15 @@ func (c *clinic) policyOf(n network) string {
 	return c.policy("other.lua", n.policy)
 }
 
-// compareWithDaemon checks that a daemon reports each problem of the doctor, unless the manual says that it does not.
+// compareWithDaemon checks that a daemon reports each problem of the doctor, unless need-doctor.txt lists it.
 func (c *clinic) compareWithDaemon(n network, ofDoctor []doctor.Finding) {
 	c.t.Helper()
-	needDoctor := doctest.Snippet(c.t, "reference/problems.md", "need-doctor")
+	needDoctor, err := os.ReadFile("../../doctor/testdata/need-doctor.txt")
+	if err != nil {
+		c.t.Fatal(err)
+	}
 	expected := slices.DeleteFunc(slices.Clone(ofDoctor), func(f doctor.Finding) bool {
-		return !f.IsProblem() || strings.Contains(needDoctor, "`"+string(f.Name)+"`")
+		return !f.IsProblem() || strings.Contains(string(needDoctor), "\n"+string(f.Name)+"\n")
 	})
 	if len(expected) == 0 || n.named { // Only an operator can name a client.
 		return
