@@ -31,7 +31,7 @@ func keyCommand() command {
 	lifetime := durationFlag("for", &o.lifetime, positiveDuration, "the key expires after this `DURATION`")
 	lifetime.DefaultText = "90d"
 	o.createFlags = []cli.Flag{
-		choiceFlag("role", &o.role, "`ROLE` of the key: read, report (also report health) or operate (also change servers)",
+		choiceFlag("role", &o.role, "`ROLE` of the key: read, report (also report health) or operate (also change servers and close sites)",
 			api.RoleRead, api.RoleReport, api.RoleOperate),
 		listFlag("service", &o.services, "limit the key to this `SERVICE`, the name or address of a virtual server"),
 		funcFlag("add", "let the key add servers in this `NETWORK`, and remove added ones (repeatable)", o.addNetwork),

@@ -20,7 +20,7 @@ import (
 // the start of each.
 func messages(t *testing.T, methods ...string) (all []string) {
 	t.Helper()
-	for _, dir := range []string{"../../..", "../../../../internal", "../../../../luaapi", "../../../../engine", "../../../../checks", "../../../../ipvs/proxy"} {
+	for _, dir := range []string{"../../..", "../../../../internal", "../../../../luaapi", "../../../../engine", "../../../../checks", "../../../../ipvs/plan", "../../../../ipvs/proxy", "../../../../ipvs/sorrypage"} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "/testdata/") {
 				return err
