@@ -192,7 +192,7 @@ func (p *process) runPolicies(ctx context.Context, group *errgroup.Group) error 
 func (p *process) newAdminServer(collector metricsSource) *api.Server {
 	return &api.Server{
 		Stream:           p.status,
-		Command:          p.order,
+		Command:          p.runCommand,
 		Unsaved:          p.unsavedWarning,
 		Keys:             p.keys,
 		Metrics:          collector.collect,

@@ -23,9 +23,9 @@ import (
 // reason.
 const goneForGood = "gone for good"
 
-// order executes an operator's command and saves it. A command that cannot be saved stays in effect, and opens the
+// runCommand executes an operator's command and saves it. A command that cannot be saved stays in effect, and opens the
 // problem command-unsaved. The result for each real server then has a warning too.
-func (p *process) order(ctx context.Context, o request.Command) ([]request.Result, error) {
+func (p *process) runCommand(ctx context.Context, o request.Command) ([]request.Result, error) {
 	servers, err := p.execute(ctx, o)
 	// A command can fail after it has changed some servers, and those changes must be saved too.
 	if err != nil && len(servers) == 0 {
@@ -48,13 +48,13 @@ func (p *process) execute(ctx context.Context, o request.Command) ([]request.Res
 	switch {
 	case isOnlyForServers(o):
 		// This includes a yield with such options, which the engine refuses as it does any invalid command.
-		return p.orderServers(ctx, o)
+		return p.commandServers(ctx, o)
 	case o.Do == request.DoYield:
 		return nil, p.yieldVIP(o)
 	case o.Do == request.DoResume:
 		return p.resume(ctx, o)
 	}
-	return p.orderServers(ctx, o)
+	return p.commandServers(ctx, o)
 }
 
 // isOnlyForServers reports whether a command has options that make no sense for a VIP or a director: a list of names,
@@ -63,8 +63,8 @@ func isOnlyForServers(o request.Command) bool {
 	return o.Servers != nil || o.Services != nil || o.Tags != nil || o.Owner != "" || o.Within != nil
 }
 
-// orderServers passes a command for real servers to the engine. The results say if other directors have not got it.
-func (p *process) orderServers(ctx context.Context, o request.Command) ([]request.Result, error) {
+// commandServers passes a command for real servers to the engine. The results say if other directors have not got it.
+func (p *process) commandServers(ctx context.Context, o request.Command) ([]request.Result, error) {
 	servers, err := p.engine.Command(ctx, o)
 	if len(servers) == 0 {
 		return servers, err
@@ -86,7 +86,7 @@ func (p *process) resume(ctx context.Context, o request.Command) ([]request.Resu
 		return nil, p.resumeVIP(vip, o)
 	}
 
-	servers, err := p.orderServers(ctx, o)
+	servers, err := p.commandServers(ctx, o)
 	hasResumedServers := err == nil || len(servers) > 0
 	if hasResumedServers || wasInterrupted(ctx, err) {
 		return servers, err
