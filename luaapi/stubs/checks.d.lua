@@ -248,6 +248,7 @@ function check.process(fields) end
 function check.interface(fields) end
 ---Connects to nothing, but waits for reports (`luavs report`). The server goes down when none arrives within ttl.
 ---A report keeps its remaining lifetime across a reload if ttl and name are unchanged, and has its full ttl after a restart.
+---After a crash, the last report may be replaced by an earlier one with the same outcome and weight.
 ---@param fields { ttl: luavs.duration, name?: string, initial?: string }
 ---@return luavs.Check
 function check.ttl(fields) end

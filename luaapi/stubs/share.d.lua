@@ -47,6 +47,7 @@ leader = {}
 
 ---Runs a function on one of the directors. While the policy loads, it declares one that each new leader starts.
 ---It needs etcd, and raises an error with `share { peers }`, because two directors have no quorum and both would lead in a partition.
+---A remedy that calls it needs `once = false`, because the director in charge may not be the leader for that name.
 ---@param name string
 ---@param f fun(token: integer): ...
 ---@return boolean ran

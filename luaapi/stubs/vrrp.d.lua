@@ -63,8 +63,8 @@ local VIP = {}
 ---@field addresses? string|(string|luavs.VRRPAddress)[]
 ---@field peers? string|string[] the directors' own addresses; by default, multicast
 ---@field every? luavs.duration between adverts; above 2.3 seconds, a stopped master keeps the VIPs only for their `lifetime`
----@field prefer? string|boolean|{ [1]: string|boolean, after?: luavs.duration } the director that takes the addresses back
----@field sync? string the interface on which the kernels copy connections
+---@field prefer? string|boolean|{ [1]: string|boolean, after?: luavs.duration } the director that takes the addresses back, but not from a master that serves any virtual server better
+---@field sync? string the interface on which the kernels copy connections; before you reboot the master, compare `ipvsadm -Lnc` on both directors
 ---@field sync_id? integer the ID of the sync daemons, 0 to 255; by default `id`
 ---@field priority? integer only beside keepalived; backups are then silent, so a master may not notice a split brain
 ---@field strict_track? boolean true: no addresses while a tracked check without a weight is down, even on the last director
