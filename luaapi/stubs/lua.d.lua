@@ -30,7 +30,8 @@ function os.date(format, time) end
 ---@return number seconds
 function os.difftime(later, earlier) end
 
----Seconds since 1970: now, or those of a table with year, month and day.
+---Seconds since 1970: now, or those of a table with year, month and day. isdst counts only in the hour that occurs
+---twice, so unlike in Lua 5.1, `os.time() - os.time(os.date("!*t"))` includes daylight saving time.
 ---@param time? osdateparam
 ---@return integer
 function os.time(time) end

@@ -148,6 +148,8 @@ function http.delete(url, options) end
 
 ----------------------------------------------------------------------- tcp --
 
+---If a name server or one address of a name is slow, tcp, tls and http also try the next. A connection can still time out
+---if a name server exceeds the timeout in resolv.conf, or ignores AAAA queries.
 ---@class tcp
 tcp = {}
 

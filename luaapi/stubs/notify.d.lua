@@ -85,7 +85,8 @@ notify = {}
 ---@field refresh? luavs.duration how often open problems are repeated
 ---@field [1] fun(message: luavs.Message): any
 
----Sends mail when servers go down or clients are affected, and when that is over.
+---Sends mail when servers go down or clients are affected, and when that is over. A subject has at most 120 bytes.
+---A password is never sent to another machine without TLS.
 ---@param fields luavs.MailFields
 ---@return luavs.Notifier
 function notify.mail(fields) end

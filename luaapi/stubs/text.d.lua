@@ -134,7 +134,7 @@ function re.find_all(text, expr, most) end
 
 ---@param text string
 ---@param expr string
----@param with string $1 and ${name} insert groups, $$ inserts a dollar sign
+---@param with string $1 and ${name} insert groups, $$ inserts a dollar sign; before a letter, a digit or _, write ${1}
 ---@param most? integer
 ---@return string
 function re.replace(text, expr, with, most) end

@@ -3,7 +3,7 @@
 
 ---@class luavs.WindowFields
 ---@field cron string when it starts, such as "0 2 * * 0"
----@field duration luavs.duration how long it lasts; periods that touch or overlap merge
+---@field duration luavs.duration how long it lasts, in real time even across a daylight saving change; periods that touch or overlap merge
 ---@field timezone? string such as "Europe/Berlin"; the director's by default
 ---@field name? string identifies it across reloads; its number in the policy by default
 ---@field maintenance? string[] names or addresses of the servers that it keeps in maintenance
