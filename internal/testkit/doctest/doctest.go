@@ -30,6 +30,9 @@ var (
 	pages   = os.DirFS(docsDir)
 )
 
+// Path returns the absolute path of a file in the folder docs.
+func Path(name string) string { return filepath.Join(docsDir, name) }
+
 // moduleRoot returns the nearest directory with a go.mod at or above the one in which the test has started.
 // Without one, reading a page fails.
 func moduleRoot() string {

@@ -4,10 +4,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"luavs/internal/testkit/doctest"
 )
 
 // UnitFile is the path of the shipped unit.
-const UnitFile = "../../../docs/luavs.service"
+var UnitFile = doctest.Path("luavs.service")
 
 // Unit returns the settings of a section of docs/luavs.service.
 func Unit(t *testing.T, section string) map[string]string {
