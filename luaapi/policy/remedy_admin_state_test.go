@@ -15,7 +15,7 @@ import (
 // A refusingController refuses to change a drain, as an engine does that is shutting down or lacks the virtual server.
 type refusingController struct{ model.Controller }
 
-func (refusingController) AdminState(context.Context, ipvs.ServiceKey, netip.AddrPort, model.AdminState) error {
+func (refusingController) TakeOut(context.Context, ipvs.ServiceKey, netip.AddrPort, model.AdminState) error {
 	return model.ErrNotInForce
 }
 
