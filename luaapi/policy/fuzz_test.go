@@ -65,7 +65,7 @@ func readSamplePolicies(f *testing.F) []string {
 	if len(paths) < atLeast {
 		f.Fatalf("got %d policies in testdata, want at least %d", len(paths), atLeast)
 	}
-	paths = append(paths, "internal/tests/runtime/testdata/identities/policy.lua")
+	paths = append(paths, "../tests/runtime/testdata/identities/policy.lua")
 
 	var policies []string
 	for _, path := range paths {

@@ -47,20 +47,20 @@ var ignoredBySnapshot = regexp.MustCompile(`^(` + strings.Join([]string{
 
 	// These change whenever Lua code runs.
 	`lua\.(LState|registry|FunctionProto)`,
-	`syntax\.Chunk`,
+	`compile\.Chunk`,
 	`vm\.VM\.(cpu|idle|memory|reading|tasks)`,
 
 	// A class creates its metatable when it is first used.
 	`object\.Class\[.*`,
 
 	// A value stays marked as used. Otherwise a rollback would make the main file fail for not using that value.
-	`luaapi\.useMark`,
+	`policy\.useMark`,
 
 	// A file that was read stays watched, because an edit of it may repair the code that was rolled back.
-	`beside\.Folder`,
+	`regularfile\.Folder`,
 
 	// A required file stays known, because a variable may still hold one of its functions.
-	`luaapi\.moduleLoader\.userFiles`,
+	`policy\.moduleLoader\.userFiles`,
 }, "|") + `)$`)
 
 // takeSnapshot records the loader, and the globals and the registry of its Lua VM.
