@@ -5,12 +5,15 @@ import "time"
 // MaxStopDelay limits how long a stop waits for runs. TimeoutStopSec in docs/luavs.service must be longer.
 const MaxStopDelay = time.Minute
 
-// A StopStage says what follows when a stop has waited for runs.
+// A StopStage says where a stop waits for runs. Each stage waits for more than the one before it.
 type StopStage int
 
 const (
 	// BeforeFailover precedes the release of the VIPs. Only a policy that sets reload_grace delays that.
 	BeforeFailover StopStage = iota
+	// AfterFailover follows the release on a director that must be back soon. The handlers of the event backup delay
+	// that too, because they stop what only a master may run.
+	AfterFailover
 	// BeforeExit precedes the cancellation of all work.
 	BeforeExit
 )

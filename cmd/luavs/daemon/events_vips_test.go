@@ -77,7 +77,9 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 		want     []string
 	}{
 		"stop":                     {anycast + slow, stop, both},
-		"stop without grace":       {anycast + quick, stop, nil},
+		"stop by default":          {anycast + `takes = "20s" `, stop, both},
+		"stop beyond a minute":     {anycast + `takes = "40s" `, stop, both[:1]},
+		"stop without grace":       {anycast + `takes, grace = "300ms", 0 `, stop, nil},
 		"stop beyond the grace":    {anycast + tooSlow, stop, nil},
 		"stop with part of it":     {anycast + slow, stopDuringWork, both[:1]},
 		"stop without a successor": {slow, stop, nil},
@@ -125,6 +127,32 @@ func TestByDefaultAStopWaitsForAJobOnlyIfNoVIPIsLeftWithoutAMaster(t *testing.T)
 			advance(time.Minute)
 			r.eval(`store.set("work", true)`)
 			advance(2 * time.Second)
+
+			r.stop()
+
+			r.expectNews(strings.Fields(tt.want)...)
+		})
+	}
+}
+
+// The backup handler of a director that has given up its VIP a moment ago still has to stop the master's work. One that
+// has been running for long is the work of a backup, and must not keep a restarting director away.
+func TestByDefaultAStopWaitsOnlyForARecentBackupHandler(t *testing.T) {
+	const policy = `announce "10.0.0.1" { fit = function() return not store.get "outage" end }
+		virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+		on("backup", function() if store.get "outage" then sleep(takes) tell "finished" end end)`
+	for name, tt := range map[string]struct {
+		takes     string
+		stopAfter time.Duration
+		want      string
+	}{
+		"recent": {"30s", 10 * time.Second, "finished"},
+		"old":    {"150s", 2 * time.Minute, ""},
+	} {
+		withEventRig(t, name, `local takes = "`+tt.takes+`" `+policy, func(r *eventRig) {
+			advance(time.Minute)
+			r.eval(`store.set("outage", true)`)
+			advance(tt.stopAfter)
 
 			r.stop()
 

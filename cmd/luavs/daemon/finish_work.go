@@ -32,7 +32,7 @@ func (p *process) finishWork(ctx context.Context, stage model.StopStage) (wasInt
 func stageAfterRelease(vips []vrrp.Status, isInCluster bool) model.StopStage {
 	isNotHeld := func(vip vrrp.Status) bool { return vip.State != vrrp.Master }
 	if isInCluster || slices.ContainsFunc(vips, isNotHeld) {
-		return model.BeforeFailover
+		return model.AfterFailover
 	}
 	return model.BeforeExit
 }

@@ -69,7 +69,9 @@ func (o *owner) listWaiting(l Lane, q *queue, w *waitingEvent) {
 		defer o.mu.Unlock()
 		q.remove(w)
 	}
-	w.pending = o.active().add(&Item{work: described, run: runFor(l, described.Origin), caller: Caller{VIP: l.VIP}, drop: drop})
+	w.pending = o.active().add(&Item{
+		work: described, run: runFor(l, described.Origin), caller: Caller{VIP: l.VIP}, event: w.Kind, drop: drop,
+	})
 }
 
 func runFor(l Lane, origin model.WorkOrigin) *Run {
@@ -108,7 +110,7 @@ func (o *owner) dropVIPLanes() (vips []string) {
 // meanwhile, because nobody could tell which handlers of the next version are the remaining ones.
 func (o *owner) handle(l Lane, q *queue, e model.Event) {
 	version := o.active()
-	reservation := version.add(&Item{run: runFor(l, model.WorkOrigin{}), caller: Caller{VIP: l.VIP}})
+	reservation := version.add(&Item{run: runFor(l, model.WorkOrigin{}), caller: Caller{VIP: l.VIP}, event: e.Kind})
 	go func() {
 		defer reservation.End()
 		version.Handlers.Handle(context.Background(), l, e)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 )
 
@@ -13,12 +14,28 @@ func (r *Registry) DelaysStop(requested time.Time, stage model.StopStage) bool {
 	o := r.lock()
 	defer o.unlock()
 	return slices.ContainsFunc(o.versions, func(version *Registry) bool {
-		if stage == model.BeforeFailover && version.Grace == nil {
+		deadline := requested.Add(min(version.grace(), model.MaxStopDelay))
+		if !time.Now().Before(deadline) {
 			return false
 		}
-		deadline := requested.Add(min(version.grace(), model.MaxStopDelay))
-		return time.Now().Before(deadline) && version.hasRuns(deadline)
+		if stage >= model.AfterFailover && version.isBecomingBackup() {
+			return true
+		}
+		waitsForAllRuns := stage == model.BeforeExit || version.Grace != nil
+		return waitsForAllRuns && version.hasRuns(deadline)
 	})
+}
+
+// isBecomingBackup reports whether a recent event backup has not been handled yet. A handler that runs for longer is
+// the lasting work of a backup, and delays no stop.
+func (r *Registry) isBecomingBackup() bool {
+	for i := range r.items {
+		isRecent := time.Since(i.work.Since) < model.MaxStopDelay
+		if i.event == vrrp.Backup && isRecent && !i.isInterrupted {
+			return true
+		}
+	}
+	return false
 }
 
 // IsStopping reports whether the daemon is about to stop, so that no further job or remedy may begin.

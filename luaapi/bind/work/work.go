@@ -98,6 +98,9 @@ type Item struct {
 	caller   Caller     // zero unless it goes back to an event handler
 	outcome  *model.Run // nil unless it has started as part of a run
 
+	// event is set for an event that waits in its lane, and for the reservation that lasts while it is handled.
+	event model.EventKind
+
 	cancel context.CancelCauseFunc // nil for pending work and for a reservation
 	drop   func()                  // only for pending work
 	ended  chan struct{}
