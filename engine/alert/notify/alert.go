@@ -81,7 +81,7 @@ func (a Alert) resolvedAs(summary string) Alert {
 type origin struct {
 	director, policy string
 
-	// site takes the place of the director in the keys of joint problems that name no virtual server. Without it, all
+	// site takes the place of the director in the keys of problems that name no virtual server. Without it, all
 	// pairs with a file of the same name would resolve each other's alerts. It may be empty.
 	site string
 
@@ -203,7 +203,7 @@ func (o origin) alertFor(p problem.Problem) Alert {
 	}
 	id := o.idOf(p)
 	a = o.identify(a, id)
-	if o.isCommon() && p.Name.Kind().Joint && p.Service == "" {
+	if o.isCommon() && p.Service == "" {
 		a.Key = origin{director: o.site, policy: o.policy}.keyOf(id)
 	}
 	return a

@@ -264,28 +264,32 @@ func TestWithoutShareABackupReportsAJointProblemItself(t *testing.T) {
 	})
 }
 
-// The failure of a job names no virtual server, so nothing else would tell two sites with the same file apart.
-func TestPairsWithDifferentVIPsHaveDifferentKeysForTheSameJob(t *testing.T) {
-	keys := map[string]bool{}
-	for _, vip := range []string{"10.1.0.1/32", "10.2.0.1/32"} {
-		withPeers(t, 2, "", func(s *site) {
-			master, backup := asMaster, asBackup
-			master.Addresses = []vrrp.Address{{Prefix: netip.MustParsePrefix(vip)}}
-			backup.Addresses = master.Addresses
-			s.lb[0].become(master)
-			s.lb[1].become(backup)
-			s.setOpen(jobFailed())
-			opened := s.expect(atLength, "lb1 problem job-failed")
-			keys[opened[0].Key] = true
+// These problems name no virtual server, so nothing else would tell two sites with the same file apart.
+func TestPairsWithDifferentVIPsHaveDifferentKeysForTheSameProblem(t *testing.T) {
+	firing := func() problem.Problem { return problem.New(problem.AlertFiring, "half is down").About("farm") }
+	for _, open := range []func() problem.Problem{jobFailed, firing} {
+		name := string(open().Name)
+		keys := map[string]bool{}
+		for _, vip := range []string{"10.1.0.1/32", "10.2.0.1/32"} {
+			withPeers(t, 2, "", func(s *site) {
+				master, backup := asMaster, asBackup
+				master.Addresses = []vrrp.Address{{Prefix: netip.MustParsePrefix(vip)}}
+				backup.Addresses = master.Addresses
+				s.lb[0].become(master)
+				s.lb[1].become(backup)
+				s.setOpen(open())
+				opened := s.expect(atLength, "lb1 problem "+name)
+				keys[opened[0].Key] = true
 
-			// The alert keeps its key even if the addresses change.
-			s.elect(1)
-			s.expect(atLength)
-			s.setOpen()
-			s.wantSameKey(opened, s.expect(atLength, "lb2 resolved job-failed"))
-		})
-	}
-	if len(keys) != 2 {
-		t.Errorf("got the keys %v, want one for each pair", keys)
+				// The alert keeps its key even if the addresses change.
+				s.elect(1)
+				s.expect(atLength)
+				s.setOpen()
+				s.wantSameKey(opened, s.expect(atLength, "lb2 resolved "+name))
+			})
+		}
+		if len(keys) != 2 {
+			t.Errorf("%s: got the keys %v, want one for each pair", name, keys)
+		}
 	}
 }
