@@ -155,7 +155,6 @@ func memberOf(srv status.ServerStatus) model.DynamicServer {
 		Weight:     weight,
 		Tags:       tags,
 		AdminState: listed.Kind,
-		Failing:    listed.Failing,
 	}
 }
 
