@@ -123,24 +123,3 @@ func (g *gathering) takeOver(previous *gathering) {
 		g.firstChange, g.lastChange = first, last
 	}
 }
-
-// Hears reports whether [Notifier.Observe] reacts to a kind of event.
-func Hears(kind model.EventKind) bool {
-	switch kind {
-	case model.EventDrift, model.EventDrained, model.EventAdded, model.EventStop,
-		model.EventSuspect, model.EventTrusted, model.EventProblem, model.EventResolved:
-		return false
-	}
-	return true
-}
-
-// Observe tells the notifier of an event that may call for a message, and restarts the gather period. A
-// [model.EventChange] starts a period, but does not restart one that is running. Observe does not block. Calling it is
-// optional, because the notifier follows the list of problems by itself.
-func (n *Notifier) Observe(kind model.EventKind) {
-	if kind == model.EventChange {
-		n.gathering.start()
-	} else if Hears(kind) {
-		n.gathering.extend()
-	}
-}

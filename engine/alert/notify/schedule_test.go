@@ -37,22 +37,24 @@ func TestWhenAWarningIsSent(t *testing.T) {
 			want: []string{"10s web1 in shop down: refused"},
 		},
 		{
-			rule: "changes of the kernel and drains do not restart the gather period",
+			rule: "a new list with the same problems, as after a drain, does not restart the gather period",
 			script: func(r *rig) {
 				r.setOpen(serverDown("shop", 1))
 				r.runUntil(5 * time.Second)
-				r.notifier.Observe(model.EventChange)
-				r.notifier.Observe(model.EventDrained)
+				r.editList(func(*model.ProblemList) {})
 			},
 			want: []string{"10s web1 in shop down: refused"},
 		},
 		{
-			rule: "constant events delay a message by six gather periods at most",
+			rule: "constant changes delay a message by six gather periods at most",
 			script: func(r *rig) {
-				r.setOpen(serverDown("shop", 1))
-				for elapsed := 5 * time.Second; elapsed < 2*time.Minute; elapsed += 5 * time.Second {
+				lasting := serverDown("shop", 1)
+				r.setOpen(lasting)
+				for elapsed := 5 * time.Second; elapsed < 2*time.Minute; elapsed += 10 * time.Second {
 					r.runUntil(elapsed)
-					r.notifier.Observe(model.EventDown)
+					r.setOpen(lasting, serverDown("shop", 2))
+					r.runUntil(elapsed + 5*time.Second)
+					r.setOpen(lasting)
 				}
 			},
 			want: []string{"1m0s web1 in shop down: refused"},
