@@ -124,8 +124,12 @@ func Weigh(stage RunStage, r *Run) {
 // Result and IsIgnored of the run.
 func Explain(r Run) reason.Reason {
 	for _, rule := range runRules[Count] {
-		if rule.explain != nil && rule.explain(r) != reason.None {
-			return rule.explain(r)
+		if rule.explain == nil {
+			continue
+		}
+		why := rule.explain(r)
+		if why != reason.None {
+			return why
 		}
 	}
 	return reason.None
