@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"luavs/engine/control/request"
@@ -16,6 +15,7 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
 
@@ -34,7 +34,7 @@ func (p *process) runCommand(ctx context.Context, o request.Command) ([]request.
 	p.unsaved.save(ctx, p.store, o)
 	warning := p.unsavedWarning()
 	for i := range servers {
-		servers[i].Warning = joinNonEmpty("\n", servers[i].Warning, warning)
+		servers[i].Warning = phrase.JoinNonEmpty("\n", servers[i].Warning, warning)
 	}
 	return servers, err
 }
@@ -72,7 +72,7 @@ func (p *process) commandServers(ctx context.Context, o request.Command) ([]requ
 
 	hint := p.replicationHint(ctx, p.group.Overrides)
 	for i := range servers {
-		servers[i].Hint = joinNonEmpty("; ", servers[i].Hint, hint)
+		servers[i].Hint = phrase.JoinNonEmpty("; ", servers[i].Hint, hint)
 	}
 	return servers, err
 }
@@ -197,10 +197,4 @@ func (p *process) replicationHint(ctx context.Context, records *cluster.Records)
 		return "etcd is unavailable; the other directors get this command when it is back"
 	}
 	return "a peer is unreachable; it gets this command when it is back; see luavs status"
-}
-
-// joinNonEmpty joins the parts that are not empty. It may overwrite a slice that is passed as parts.
-func joinNonEmpty(separator string, parts ...string) string {
-	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
-	return strings.Join(parts, separator)
 }

@@ -6,6 +6,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/engine/control/request"
+	"luavs/engine/status/phrase"
 )
 
 // pause sets or ends pauses, and waits until they are saved and the other directors have them. The reply warns if not.
@@ -29,7 +30,7 @@ func (p *process) pause(ctx context.Context, r request.Pause) (api.PauseReply, e
 	}
 
 	notShared := p.replicationHint(ctx, p.group.Values)
-	return api.PauseReply{Pauses: pauses, Warning: joinNonEmpty("\n", p.unsavedWarning(), notShared)}, nil
+	return api.PauseReply{Pauses: pauses, Warning: phrase.JoinNonEmpty("\n", p.unsavedWarning(), notShared)}, nil
 }
 
 // resolvePauses returns the pauses that a resume stands for. A VIP that has yielded comes before a pause with its name.

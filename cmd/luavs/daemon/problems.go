@@ -10,6 +10,7 @@ import (
 
 	"luavs/engine/control/request"
 	"luavs/engine/model/problem"
+	"luavs/engine/status/phrase"
 	"luavs/engine/store"
 )
 
@@ -96,7 +97,7 @@ func commandText(o request.Command) string {
 	if o.Servers != nil {
 		words = append(words, *o.Servers...)
 	}
-	return joinNonEmpty(" ", words...)
+	return phrase.JoinNonEmpty(" ", words...)
 }
 
 func (u *unsavedCommands) problems(store *store.Store) []problem.Problem {

@@ -13,6 +13,7 @@ import (
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 	"luavs/engine/store"
 	"luavs/internal/metrics"
 	"luavs/internal/textfmt"
@@ -145,10 +146,10 @@ func (p *process) status(ctx context.Context) (status.Stream, error) {
 			addListenerHints(s, sockets)
 			s.Findings = findings.ProblemsOf(s.Name, s.Service)
 			s.Clients = clients[s.Service]
-			s.Hint = joinNonEmpty("; ", s.Hint, omitted.hint(s))
+			s.Hint = phrase.JoinNonEmpty("; ", s.Hint, omitted.hint(s))
 		} else if p.proxy != nil {
 			addProxyTraffic(s, p.proxy)
-			s.Hint = joinNonEmpty("; ", s.Hint, otherFamilyHint(s), loopHint(s), omitted.hint(s))
+			s.Hint = phrase.JoinNonEmpty("; ", s.Hint, otherFamilyHint(s), loopHint(s), omitted.hint(s))
 		}
 		return true
 	}

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"luavs/engine/status"
+	"luavs/engine/status/phrase"
 	"luavs/ipvs/hostcheck"
 )
 
@@ -18,7 +19,7 @@ func addListenerHints(s *status.ServiceStatus, sockets hostcheck.Sockets) {
 			continue
 		}
 		if missing, isMissing := sockets.FindMissing(s.View.Spec.ServiceKey, member); isMissing {
-			s.Hint = joinNonEmpty("; ", s.Hint, missing.Hint())
+			s.Hint = phrase.JoinNonEmpty("; ", s.Hint, missing.Hint())
 		}
 	}
 }

@@ -82,9 +82,10 @@ func JoinWithAnd(names []string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
-// JoinPhrases joins those of some phrases that are not empty.
-func JoinPhrases(phrases ...string) string {
-	return strings.Join(slices.DeleteFunc(phrases, func(phrase string) bool { return phrase == "" }), "; ")
+// JoinNonEmpty joins the parts that are not empty. It may overwrite a slice that is passed as parts.
+func JoinNonEmpty(separator string, parts ...string) string {
+	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+	return strings.Join(parts, separator)
 }
 
 // pluralVerbs has the plural of each verb with which an effect can begin.

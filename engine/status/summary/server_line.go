@@ -209,7 +209,7 @@ func linesOfGuests(s *status.ServiceStatus, notes noteWriter) (lines []ServerLin
 		if !hasLine[d.Addr] {
 			lines = append(lines, ServerLine{
 				Name: d.Addr, Addr: d.Addr, State: model.StateDraining.String(), Condition: assess.Hand, Since: d.Since,
-				Guest: true, Active: d.Active, Note: phrase.JoinPhrases(d.Why, notes.drainText(d.Addr)),
+				Guest: true, Active: d.Active, Note: phrase.JoinNonEmpty("; ", d.Why, notes.drainText(d.Addr)),
 			})
 		}
 	}

@@ -38,7 +38,7 @@ func newNoteWriter(s *status.ServiceStatus, now time.Time) noteWriter {
 }
 
 func (w noteWriter) noteOn(srv *status.ServerStatus) string {
-	return phrase.JoinPhrases(w.weightText(srv), withCheckedPorts(w.reasonText(srv), srv), w.drainText(srv.Addr))
+	return phrase.JoinNonEmpty("; ", w.weightText(srv), withCheckedPorts(w.reasonText(srv), srv), w.drainText(srv.Addr))
 }
 
 // weightText leaves out a weight that all servers have, and one that the reason gives.
@@ -164,7 +164,7 @@ func (w noteWriter) drainText(addr string) string {
 	if d.Active+d.Sessions > 0 && !d.Until.IsZero() {
 		deadline = "cut off in " + phrase.Age(d.Until.Sub(w.now))
 	}
-	return phrase.JoinPhrases(sessions, deadline)
+	return phrase.JoinNonEmpty("; ", sessions, deadline)
 }
 
 func hasFailed(c status.CheckStatus) bool { return c.Outcome == check.Fail.String() }
