@@ -100,7 +100,9 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	}
 	for _, p := range policies {
 		c := p.Config()
-		fmt.Fprintf(env.Out, "%s: ok, %s, %s\n", c.Name, count(len(c.Services), "virtual server"), count(countServers(c), "real server"))
+		services := textfmt.Count(len(c.Services), "virtual server")
+		servers := textfmt.Count(countServers(c), "real server")
+		fmt.Fprintf(env.Out, "%s: ok, %s, %s\n", c.Name, services, servers)
 		for _, vip := range c.VIPs {
 			fmt.Fprintf(env.Out, "%s: %v has %v\n", c.Name, vip, vip.Addresses)
 		}
@@ -182,7 +184,7 @@ func printHints(w io.Writer, c config.Config, director checkedDirector) {
 		fmt.Fprintf(w, "%s%s: %s\n", c.Name+hintMark, textfmt.ShortList(services[text], 1, ", "), text)
 	}
 	if len(texts) > maxHints {
-		fmt.Fprintf(w, "%s: %s\n", c.Name, count(len(texts)-maxHints, "more hint"))
+		fmt.Fprintf(w, "%s: %s\n", c.Name, textfmt.Count(len(texts)-maxHints, "more hint"))
 	}
 }
 
@@ -192,5 +194,3 @@ func countServers(c config.Config) (n int) {
 	}
 	return n
 }
-
-func count(n int, word string) string { return textfmt.Count(n, word) }

@@ -8,6 +8,7 @@ import (
 	"luavs/cmd/luavs/await"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/control/request"
+	"luavs/internal/textfmt"
 )
 
 func closeCommand() command {
@@ -78,7 +79,7 @@ func describeWholeService(r request.Result) string {
 	if r.Active == 0 {
 		return text + cutOffText(r)
 	}
-	text += "; the real servers have " + count(int(r.Active), "active connection")
+	text += "; the real servers have " + textfmt.Count(int(r.Active), "active connection")
 	if !r.Until.IsZero() {
 		text += ", " + cutOff(r.Until, time.Now())
 	}

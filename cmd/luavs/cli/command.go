@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 )
 
@@ -125,5 +126,6 @@ func (c command) checkOperands(args []string) error {
 	case len(args) == 0:
 		return usagef("%s: no %s given; usage: %s", c.name, c.operands.noun, usage)
 	}
-	return usagef("%s: expected %s, got %d; usage: %s", c.name, count(c.operands.min, "argument"), len(args), usage)
+	expected := textfmt.Count(c.operands.min, "argument")
+	return usagef("%s: expected %s, got %d; usage: %s", c.name, expected, len(args), usage)
 }

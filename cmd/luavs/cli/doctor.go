@@ -136,13 +136,16 @@ func printDiagnosis(w io.Writer, findings []doctor.Finding, services int) {
 		counts[f.Severity]++
 		printFinding(w, f)
 	}
-	fmt.Fprintf(w, "%s: %s, %s, %s not examined\n", count(services, "virtual server"),
-		count(counts[doctor.Problem], "problem"), count(counts[doctor.Hint], "hint"), count(counts[doctor.Unexamined], "item"))
+	fmt.Fprintf(w, "%s: %s, %s, %s not examined\n",
+		textfmt.Count(services, "virtual server"),
+		textfmt.Count(counts[doctor.Problem], "problem"),
+		textfmt.Count(counts[doctor.Hint], "hint"),
+		textfmt.Count(counts[doctor.Unexamined], "item"))
 }
 
 func printOtherProblems(w io.Writer, n int) {
 	if n > 0 {
-		fmt.Fprintf(w, "The daemon has %s; see luavs status.\n", count(n, "other problem"))
+		fmt.Fprintf(w, "The daemon has %s; see luavs status.\n", textfmt.Count(n, "other problem"))
 	}
 }
 

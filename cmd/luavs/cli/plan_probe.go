@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 )
 
 // printProbes prints what each source and check of a virtual server returned. It reports whether the plan
@@ -14,11 +15,12 @@ import (
 func printProbes(w io.Writer, v *model.ServiceView) (complete bool) {
 	complete = true
 	for _, s := range v.Sources {
+		servers := textfmt.Count(s.Servers, "server")
 		switch {
 		case s.Problem == "":
-			fmt.Fprintf(w, "%s: %s: %s\n", v.Name, s.Name, count(s.Servers, "server"))
+			fmt.Fprintf(w, "%s: %s: %s\n", v.Name, s.Name, servers)
 		case s.Complete:
-			fmt.Fprintf(w, "%s: %s: %s, with a warning: %s\n", v.Name, s.Name, count(s.Servers, "server"), s.Problem)
+			fmt.Fprintf(w, "%s: %s: %s, with a warning: %s\n", v.Name, s.Name, servers, s.Problem)
 		default:
 			fmt.Fprintf(w, "%s: %s: failed: %s\n", v.Name, s.Name, s.Problem)
 			complete = false

@@ -15,6 +15,7 @@ import (
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/status"
+	"luavs/internal/textfmt"
 )
 
 // requestTimeout is how long a command waits for the daemon to apply a change.
@@ -155,14 +156,14 @@ func cutOffText(r request.Result) string {
 	if r.CutOff == 0 {
 		return ""
 	}
-	return ", cut off up to " + count(int(r.CutOff), "active connection")
+	return ", cut off up to " + textfmt.Count(int(r.CutOff), "active connection")
 }
 
 // clientsText counts what a drain waits for.
 func clientsText(active, sessions uint32) string {
-	text := count(int(active), "active connection")
+	text := textfmt.Count(int(active), "active connection")
 	if sessions > 0 {
-		text += ", " + count(int(sessions), "sticky client")
+		text += ", " + textfmt.Count(int(sessions), "sticky client")
 	}
 	return text
 }

@@ -19,6 +19,7 @@ import (
 	"luavs/engine/status/assess"
 	"luavs/engine/status/phrase"
 	"luavs/engine/status/summary"
+	"luavs/internal/textfmt"
 )
 
 const (
@@ -182,7 +183,8 @@ func (o *statusOptions) printSelected(ctx context.Context, w *page, client *api.
 	fmt.Fprintln(w)
 	printStatus(w, found, found.Now, o.rotationStyle())
 	if others > 0 {
-		fmt.Fprintf(w, "\nNot shown: problems of %s. Run luavs status --trouble.\n", count(others, "other virtual server"))
+		hidden := textfmt.Count(others, "other virtual server")
+		fmt.Fprintf(w, "\nNot shown: problems of %s. Run luavs status --trouble.\n", hidden)
 	}
 	if _, height := terminal.Size(); w.isTerminal() && w.lines >= height {
 		printReminder(w, health, shown)
@@ -307,7 +309,8 @@ func printSummary(w *page, v summary.View) {
 			w.printParts("  ", t.What(v.Now)+"; "+t.Did, w.domain.List(t.Names, t.Count))
 		}
 	}
-	terminal.Fprintf(w, "%d of %s healthy. For details, run luavs status with a NAME, --trouble or --all.\n", o.Services[assess.Well], count(countServices(o), "virtual server"))
+	terminal.Fprintf(w, "%d of %s healthy. For details, run luavs status with a NAME, --trouble or --all.\n",
+		o.Services[assess.Well], textfmt.Count(countServices(o), "virtual server"))
 	printAffected(w, v.Rows)
 }
 

@@ -75,7 +75,7 @@ func memberSummary(s status.ServiceStatus, members []status.MemberStatus) string
 			down++
 		}
 	}
-	text := count(len(members), "server")
+	text := textfmt.Count(len(members), "server")
 	if down > 0 {
 		text += fmt.Sprintf(", %d of them down", down)
 	}

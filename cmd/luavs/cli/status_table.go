@@ -142,7 +142,8 @@ func withOtherFigures(note string, s *status.ServiceStatus, srv *status.ServerSt
 		note += fmt.Sprintf("; %d inactive", srv.Inactive)
 	}
 	if t := srv.Stats; s.ServedAt != "" && t.Connections > 0 {
-		note += fmt.Sprintf("; %s, %s in, %s out", count(int(t.Connections), "connection"), byteSize(t.InBytes), byteSize(t.OutBytes))
+		connections := textfmt.Count(int(t.Connections), "connection")
+		note += fmt.Sprintf("; %s, %s in, %s out", connections, byteSize(t.InBytes), byteSize(t.OutBytes))
 	}
 	return strings.TrimPrefix(note, "; ")
 }

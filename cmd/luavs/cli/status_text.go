@@ -129,7 +129,8 @@ func printService(w *page, s status.ServiceStatus, now time.Time, style rotation
 		terminal.Fprintf(w, "  VRRP backup: the master balances the traffic, so this director sends new connections only to its local server, %s\n", s.PinnedTo)
 	}
 	if t := s.Stats; t.Connections > 0 {
-		terminal.Fprintf(w.details(), "  traffic: %s, %g new/s, %s in, %s out\n", count(int(t.Connections), "connection"), s.Rate(), byteSize(t.InBytes), byteSize(t.OutBytes))
+		terminal.Fprintf(w.details(), "  traffic: %s, %g new/s, %s in, %s out\n",
+			textfmt.Count(int(t.Connections), "connection"), s.Rate(), byteSize(t.InBytes), byteSize(t.OutBytes))
 	}
 	printDraining(w, s, now)
 	printClusterDrains(w, s)

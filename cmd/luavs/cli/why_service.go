@@ -17,6 +17,7 @@ import (
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
+	"luavs/internal/textfmt"
 )
 
 // A serviceStory is how a virtual server came to its rotation. Its JSON form is what luavs why --json prints.
@@ -241,7 +242,7 @@ func (l *groupedList) add(heading, row string) {
 
 func (l *groupedList) print(w io.Writer) {
 	for _, heading := range l.headings {
-		terminal.Fprintf(w, "  %s %s\n", count(len(l.rows[heading]), "server"), heading)
+		terminal.Fprintf(w, "  %s %s\n", textfmt.Count(len(l.rows[heading]), "server"), heading)
 		for _, row := range l.rows[heading] {
 			terminal.Fprintf(w, "  %s%s\n", partIndent, row)
 		}
