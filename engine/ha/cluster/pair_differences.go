@@ -88,7 +88,7 @@ func (p *pair) compareWith(n *neighbour) {
 	gaps := &p.g.gaps
 	switch {
 	case n.isInTouch() && n.failover == nil:
-		// Its release does not say, which is no difference.
+		// The peer omits this while its pair is being replaced, which is no difference.
 		n.variations = nil
 		gaps.update(n.addr, nil)
 	case !n.isInTouch(), n.failover.Routers == nil, n.failover.Offers == "":
