@@ -97,10 +97,14 @@ func (r *resolver) savedAlert(t *tracker, id problemID) Alert {
 
 // isRemoved reports whether a problem is the outage of a real server or a virtual server that no longer exists.
 func (r *resolver) isRemoved(id problemID, a Alert) bool {
-	name := a.problemName()
-	needsSubject := name == problem.ServerDown || name == problem.ServiceAffected
 	_, exists := r.outages[id]
-	return needsSubject && !exists
+	return a.isAboutOutage() && !exists
+}
+
+// isAboutOutage reports whether an alert is about a problem that [outageOf] returns.
+func (a Alert) isAboutOutage() bool {
+	name := a.problemName()
+	return name == problem.ServerDown || name == problem.ServiceAffected
 }
 
 // isUndecided reports whether it is too early to say that an absent problem is over.

@@ -121,7 +121,7 @@ func (n *Notifier) saveProblems(key string, reported problemSet) error {
 	var packedIDs []byte
 	alerts := problemSet{}
 	alertsSize := 0
-	ids := slices.Sorted(maps.Keys(reported))
+	ids := inSavingOrder(reported)
 	for _, id := range ids[:min(len(ids), maxSavedIDs)] {
 		p := reported[id]
 		// Marshal cannot fail for a struct of strings, numbers and booleans.
@@ -139,6 +139,20 @@ func (n *Notifier) saveProblems(key string, reported problemSet) error {
 	idsErr := n.save(key, packedIDs)
 	alertsErr := n.save(alertsKey(key), alerts)
 	return errors.Join(idsErr, alertsErr)
+}
+
+// inSavingOrder returns the IDs of some problems. Outages come last, because [resolver.savedAlert] can rebuild their
+// alerts, while any other alert that does not fit may be resolved with the wrong key.
+func inSavingOrder(reported problemSet) []problemID {
+	var others, outages []problemID
+	for _, id := range slices.Sorted(maps.Keys(reported)) {
+		if reported[id].isAboutOutage() {
+			outages = append(outages, id)
+		} else {
+			others = append(others, id)
+		}
+	}
+	return append(others, outages...)
 }
 
 // savedProblems returns what saveProblems has saved. The result is never nil.

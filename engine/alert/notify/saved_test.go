@@ -239,3 +239,24 @@ func TestAProblemThatAMasterOfVersion050HasReportedIsResolvedWithItsKey(t *testi
 		}
 	})
 }
+
+// Only the alert of an outage can be rebuilt from its ID, so no other may lose its place to a thousand of them.
+func TestOutagesLeaveRoomForTheOtherSavedAlerts(t *testing.T) {
+	withNotifier(t, "", func(t *testing.T, r *rig) {
+		others := []problem.Problem{jobFailed(), problem.New(problem.AlertFiring, "half is down").About("farm")}
+		reported := problemSet{}
+		for _, p := range append(manyOutages(1000), others...) {
+			reported[idOf(p.Key())] = reportedProblem{Alert: r.notifier.ownOrigin().alertFor(p)}
+		}
+
+		wantError(t, r.notifier.saveProblems("test", reported), "")
+
+		saved := r.notifier.savedProblems("test")
+		for _, p := range others {
+			id := idOf(p.Key())
+			if got, want := saved[id].Key, reported[id].Key; got != want {
+				t.Errorf("%s has the key %q, want %q", p.Name, got, want)
+			}
+		}
+	})
+}
