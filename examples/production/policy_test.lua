@@ -17,6 +17,11 @@ local function start(t)
   expect_in_rotation(t, servers)
 end
 
+-- Declares a test only if the farm is large enough for its story.
+local function test_with_servers(minimum, name, body)
+  if #servers >= minimum then test(name, body) end
+end
+
 test("a hung server is restarted once for both ports, and only the chat is told", function(t)
   start(t)
   t:server(first):hangs()
@@ -48,8 +53,8 @@ test("a server that responds has three minutes to start, before and after a rest
   end
 end)
 
-test("a farm that stays mostly down pages once, and is not restarted", function(t)
-  if #servers < 3 then return end -- one of two is still half
+-- One of two servers would still be half.
+test_with_servers(3, "a farm that stays mostly down pages once, and is not restarted", function(t)
   start(t)
   for _, name in ipairs(others) do t:server(name):answers { status = 500 } end
   t:wait "1m"
@@ -79,8 +84,8 @@ for event, happen in pairs {
     for i = 2, #others do t:server(others[i]):refuses() end
   end,
 } do
-  test("the page for a farm that is mostly down stays open if " .. event, function(t)
-    if #servers < 4 then return end -- two must be down after the drain
+  -- Two servers must be down after the drain.
+  test_with_servers(4, "the page for a farm that is mostly down stays open if " .. event, function(t)
     start(t)
     for _, name in ipairs(others) do t:server(name):refuses() end
     t:wait "6m"
@@ -91,8 +96,7 @@ for event, happen in pairs {
   end)
 end
 
-test("a farm whose servers keep crashing pages once", function(t)
-  if #servers < 3 then return end
+test_with_servers(3, "a farm whose servers keep crashing pages once", function(t)
   start(t)
   for _ = 1, 4 do
     for _, name in ipairs(others) do t:server(name):refuses() end
