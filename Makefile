@@ -309,7 +309,7 @@ editor: ## what editors show and mark in policies (needs lua-language-server in 
 	go test -count=1 -tags editor -run Editor $(E2E)
 
 # These packages decide where clients go, who is notified and what may run.
-MUTATE := engine/rotation ipvs/plan engine/health/server engine/model engine/model engine/model \
+MUTATE := engine/rotation ipvs/plan engine/health/server engine/health/evidence engine/model \
 	engine/alert/tracker engine/pool/override engine/jobs/rollout engine/ha/cluster engine/ha/vrrp checks/check \
 	engine/alert/notify luaapi/reload internal/files/ownership
 
