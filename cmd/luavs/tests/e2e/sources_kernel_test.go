@@ -151,6 +151,14 @@ func (s *listers) table() string {
 	return text.String()
 }
 
+// list gives a list to all sources but the name server.
+func (s *listers) list(text string) {
+	s.mu.Lock()
+	s.text = text
+	s.mu.Unlock()
+	s.write(text)
+}
+
 // TestExtendedKernelRestartWithoutSources restarts a daemon while none of the four sources works, and again
 // while they are empty. The listed servers must stay in rotation, and be checked. Once the sources
 // work again, their lists apply.
@@ -172,10 +180,7 @@ func TestExtendedKernelRestartWithoutSources(t *testing.T) {
 	d.failing(4)
 	h.quiet("over a restart without sources")
 
-	s.write("[]")
-	s.mu.Lock()
-	s.text = "[]"
-	s.mu.Unlock()
+	s.list("[]")
 	s.serve(s.addr)
 	d.restart(syscall.SIGTERM)
 	d.failing(4)
@@ -183,12 +188,14 @@ func TestExtendedKernelRestartWithoutSources(t *testing.T) {
 	l.stop("web2")
 	eventually(t, "a server that is down is removed", func() bool { return !strings.Contains(l.rules(), "192.168.31.102") })
 	l.start("web2")
+	// After an empty list, the address of a server that has died may belong to another machine.
+	eventually(t, "it returns only where the source has failed, and is not empty", func() bool {
+		return strings.Count(l.rules(), "192.168.31.102") == 1
+	})
+	s.list(listed)
 	eventually(t, "all are in rotation again", served)
 
-	s.mu.Lock()
-	s.text = `["192.168.31.101:80"]`
-	s.mu.Unlock()
-	s.write(s.text)
+	s.list(`["192.168.31.101:80"]`)
 	s.startNSD()
 	d.failing(0)
 	eventually(t, "servers that are no longer listed are removed", func() bool {
