@@ -24,6 +24,8 @@ func TestKernelLossByFault(t *testing.T) {
 		setup lossSetup
 	}{
 		{"keepalived", (*lossLab).startKeepalived, lossSetup{forward: "nat", scheduler: "rr"}},
+		{"defaults", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", defaultTimeout: true}},
+		{"defaults, observe", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", defaultTimeout: true, observe: true}},
 		{"LuaVS", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr"}},
 		{"LuaVS, fail_open", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", failOpen: true}},
 		{"HAProxy", (*lossLab).startHAProxy, lossSetup{forward: "nat", scheduler: "rr"}},
@@ -256,8 +258,11 @@ func (l *lab) haproxy(conf string) {
 	})
 }
 
-// longestOutage is by when every balancer has given up on a server.
+// longestOutage is by when every balancer has given up on a server that refuses connections.
 const longestOutage = 10 * time.Second
+
+// longestSilence is the same for a server that does not respond, whose checks must first time out.
+const longestSilence = 15 * time.Second
 
 // awaitServersUp returns just after a scheduled check of the first server.
 func (l *lossLab) awaitServersUp() {
@@ -299,7 +304,7 @@ func (l *lossLab) failUnderTraffic(how serverFault, phase time.Duration, seed ui
 	return clients
 }
 
-// lost returns how many requests fail until the first server is removed from IPVS, or in longestOutage.
+// lost returns how many requests fail until the first server is removed from IPVS, or in longestSilence.
 func (l *lossLab) lost(how serverFault, phase time.Duration, seed uint64) int {
 	l.t.Helper()
 	clients := l.failUnderTraffic(how, phase, seed)
@@ -307,9 +312,9 @@ func (l *lossLab) lost(how serverFault, phase time.Duration, seed uint64) int {
 	return clients.stop()
 }
 
-// awaitRemoval waits until a server is removed from IPVS, or for longestOutage.
+// awaitRemoval waits until a server is removed from IPVS, or for longestSilence.
 func (l *lossLab) awaitRemoval() {
-	servertest.Poll(longestOutage, nil, func() error { // a server that stays is a result, too
+	servertest.Poll(longestSilence, nil, func() error { // a server that stays is a result, too
 		return servertest.Want(len(l.weights()) == len(lossHosts)-1, "the server is in IPVS")
 	})
 }

@@ -30,6 +30,7 @@ type lossSetup struct {
 	observe            bool
 	handshakes         bool // observe is on, with its handshake probes
 	failOpen           bool
+	defaultTimeout     bool // LuaVS's checks have no timeout of their own
 	oneWorker          bool // see lossServer
 	rareChecks         bool // no scheduled check follows the first, and failures take no server down
 	idleServices       int  // so many other virtual servers have no clients, and do not use the first server
@@ -135,9 +136,13 @@ func (l *lossLab) writePolicy(weight int) string {
 	if l.rareChecks {
 		every, fall = time.Hour, 100
 	}
+	timeout := "'1s'"
+	if l.defaultTimeout {
+		timeout = "nil"
+	}
 	var text strings.Builder
 	fmt.Fprintf(&text, "virtual_server %q {\n  forward = %q, scheduler = %q,\n", l.vip(), l.forward, l.scheduler)
-	fmt.Fprintf(&text, "  check = check.http { port = %d, every = %q, timeout = '1s', fall = %d },\n", healthPort, every, fall)
+	fmt.Fprintf(&text, "  check = check.http { port = %d, every = %q, timeout = %s, fall = %d },\n", healthPort, every, timeout, fall)
 	if l.scheduler == "mh" {
 		text.WriteString("  scheduler_flags = { 'mh-port', 'mh-fallback' },\n") // all clients have one address
 	}
