@@ -78,7 +78,7 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 	}{
 		"stop":                     {anycast + slow, stop, both},
 		"stop by default":          {anycast + `takes = "20s" `, stop, both},
-		"stop beyond a minute":     {anycast + `takes = "40s" `, stop, both[:1]},
+		"stop beyond a minute":     {anycast + `takes = "35s" `, stop, both[:1]},
 		"stop without grace":       {anycast + `takes, grace = "300ms", 0 `, stop, nil},
 		"stop beyond the grace":    {anycast + tooSlow, stop, nil},
 		"stop with part of it":     {anycast + slow, stopDuringWork, both[:1]},
