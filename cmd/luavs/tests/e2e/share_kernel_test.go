@@ -40,7 +40,9 @@ func (s *sharingSite) breakEverything() {
 
 	d = s.lb[len(s.lb)-2] // of ten, it checks a single server
 	d.cut("inner")
+	d.reachesNoServer = true
 	s.survive("cut off from the servers", 3, func() { d.says("not fit", "fit"); d.says(d.name+" abstains", "status"); d.mend("inner") })
+	d.reachesNoServer = false
 
 	d.cut("store")
 	s.survive("cut off from etcd", 2, func() { d.mend("store") })
@@ -79,7 +81,9 @@ func (s *sharingSite) survive(fault string, resyncs int, mend func()) {
 			if in|1 != allServers || out[d] && in == allServers {
 				s.t.Fatalf("%s: after %v, %s has %012b\n%s", fault, time.Since(began), d.name, in, s.lb[len(s.lb)-1].command("status"))
 			}
-			if out != nil {
+			// A director that begins to abstain withdraws its own vote, and may believe in the server until the others
+			// have all failed it. It serves no client either way.
+			if out != nil && !d.reachesNoServer {
 				out[d] = in != allServers
 			}
 		}

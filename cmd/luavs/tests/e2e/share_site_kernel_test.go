@@ -38,6 +38,8 @@ type sharer struct {
 	program string
 	kernel  *ipvs.Client
 	stopped bool // its process is dead or frozen
+
+	reachesNoServer bool
 }
 
 func newSharingSite(t *testing.T, directors int) *sharingSite {
