@@ -40,10 +40,11 @@ func TestSettingsOfTheAPIInAFile(t *testing.T) {
 }
 
 func FuzzParseAPIFile(f *testing.F) {
-	for _, seed := range []string{validAPIFile, "\ufeff# lb1\nLUAVS_ROOTS='ca.crt'", "\xff\xfe#\x00", "hush"} {
+	for _, seed := range []string{validAPIFile, "\ufeff# lb1\nLUAVS_ROOTS='ca.crt'", "\xff\xfe#\x00", "hush", "hush\x00"} {
 		f.Add([]byte(seed))
 	}
-	withoutContent := regexp.MustCompile(`^api:\d+: want LUAVS_API=, LUAVS_KEY= or LUAVS_ROOTS= and a value$`)
+	withoutContent := regexp.MustCompile(`^api:\d+: want LUAVS_API=, LUAVS_KEY= or LUAVS_ROOTS= and a value$|` +
+		`^api: (it has NUL bytes|it ends with Ctrl-Z|its lines end with CR alone)[^=]*$`)
 	f.Fuzz(func(t *testing.T, text []byte) {
 		variables, err := parseAPIFile("api", text)
 		if err != nil && !withoutContent.MatchString(err.Error()) {
