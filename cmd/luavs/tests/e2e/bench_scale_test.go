@@ -17,7 +17,6 @@ import (
 	"luavs/engine/control/request"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
-	"luavs/luaapi/lua/compile"
 )
 
 // A site has virtual servers with five servers each, and a daemon with a simulated kernel.
@@ -62,7 +61,8 @@ func (s *site) write(services, files int) {
 		}
 		texts[i%files] = append(text, "}\n"...)
 	}
-	if len(texts[0]) > compile.MaxSize {
+	const mostWrittenOut = 1000 // more virtual servers exceed the limit on the values in one function
+	if services/files > mostWrittenOut {
 		texts[0] = fmt.Appendf(nil, `local tcp = check.tcp { every = "1m", timeout = "10s" }
 			for i = 0, %d do
 			  local farm, net = { check = tcp }, math.floor(i / 250)
