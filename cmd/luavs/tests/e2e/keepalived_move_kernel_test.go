@@ -79,6 +79,7 @@ install -m 644 keepalived.conf /etc/keepalived/
 systemctl enable --now keepalived
 wait_for keepalived_is_ready
 checks_work
+wait_for grep -q 'C0A81F65:0050 *Masq *1 ' /proc/net/ip_vs # with alpha, the first server awaits its own check
 
 useradd --system --no-create-home luavs
 install -d -m 750 -g luavs /etc/luavs
