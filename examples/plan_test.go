@@ -126,8 +126,7 @@ func TestThePlanAgreesWithTheDaemon(t *testing.T) {
 					_, start := w.At(time.Now())
 					time.Sleep(time.Until(start) - 2*settleTime)
 				}
-				d.engine = control.New(d.kernel, slog.New(slog.DiscardHandler))
-				d.engine.Rehearse()
+				d.engine = control.New(control.Options{Kernel: d.kernel, Log: slog.New(slog.DiscardHandler), Simulated: true})
 				ctx, stop := context.WithCancel(t.Context())
 				var running sync.WaitGroup
 				running.Go(func() { d.engine.Run(ctx) })

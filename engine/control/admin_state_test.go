@@ -139,8 +139,7 @@ func TestAListedMarkEndsWhenThePolicyDeclaresItsServer(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			kernel, saved := ipvs.NewMemory(), newMemorySaver()
 			start := func() (*Engine, func()) {
-				e := New(kernel, slog.New(slog.DiscardHandler))
-				e.UseSaver(saved)
+				e := New(Options{Kernel: kernel, Log: slog.New(slog.DiscardHandler), Services: saved})
 				return e, startEngine(t, e)
 			}
 			discovering := farms(1)
@@ -171,8 +170,7 @@ func TestAResumeOverridesTheListedMarkOfARemovedServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kernel, saved := ipvs.NewMemory(), newMemorySaver()
 		start := func() (*Engine, func()) {
-			e := New(kernel, slog.New(slog.DiscardHandler))
-			e.UseSaver(saved)
+			e := New(Options{Kernel: kernel, Log: slog.New(slog.DiscardHandler), Services: saved})
 			return e, startEngine(t, e)
 		}
 		b := farms(1).Services[0].Servers[1]

@@ -302,7 +302,7 @@ func TestAClusterSharesAClosure(t *testing.T) {
 		etcd := etcdtest.NewMemory()
 		join := func(name string) (*Engine, *ipvs.Memory) {
 			kernel := ipvs.NewMemory()
-			e := New(kernel, discardLog)
+			e := New(Options{Kernel: kernel, Log: discardLog})
 			startEngine(t, e)
 			mustLoad(t, e, farms(1))
 			joinCluster(t, e, name, etcd, cluster.Spec{Observers: 1, DownIf: 1})

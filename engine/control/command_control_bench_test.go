@@ -50,8 +50,7 @@ func poolConfig(size int) config.Config {
 }
 
 func startPool(b *testing.B, size int) runningPool {
-	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
-	e.UseSaver(discardingSaver{})
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: slog.New(slog.DiscardHandler), Services: discardingSaver{}})
 	go e.Run(b.Context())
 	b.Cleanup(func() { <-e.done })
 

@@ -192,7 +192,7 @@ func (p *sharedPause) Get() *model.Pause { return p.Load() }
 func TestAPeerObeysAForceThatFollowsThePauseOfAWindow(t *testing.T) {
 	peerKernel := ipvs.NewMemory()
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-		peer := New(peerKernel, discardLog)
+		peer := New(Options{Kernel: peerKernel, Log: discardLog})
 		startEngine(t, peer)
 		var pause sharedPause
 		withWindow := farm(respondsWrongly)

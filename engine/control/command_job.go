@@ -8,9 +8,7 @@ import (
 	"strings"
 
 	"luavs/engine/control/request"
-	"luavs/engine/ha/vrrp"
 	"luavs/engine/jobs"
-	"luavs/engine/model/history"
 	"luavs/engine/status"
 )
 
@@ -71,10 +69,3 @@ func jobNotFound(r request.Job) error {
 	}
 	return fmt.Errorf("there is no job %q; luavs jobs lists them", r.Name)
 }
-
-// UseJobSaver preserves the schedules and last results of tracked jobs across restarts. Call it before Run.
-func (e *Engine) UseJobSaver(k history.Saver) { e.shared.jobs.UseSaver(k) }
-
-// UseVIPs makes jobs wait for the first election of each vrrp. The function must not wait for a policy. Call UseVIPs
-// before Run.
-func (e *Engine) UseVIPs(all func() []vrrp.Status) { e.shared.elections.VIPs = all }

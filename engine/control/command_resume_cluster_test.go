@@ -40,7 +40,7 @@ func newClusterMember(t *testing.T, name string, etcd *etcdtest.Memory, observer
 	m := &clusterMember{}
 	m.response.Store(&healthy)
 	log := slog.New(slog.NewTextHandler(&m.log, nil))
-	m.engine = New(ipvs.NewMemory(), log)
+	m.engine = New(Options{Kernel: ipvs.NewMemory(), Log: log})
 	startEngine(t, m.engine)
 
 	config := farmWith(func(c *model.Check) {

@@ -4,14 +4,11 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"net"
-	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"luavs/checks/connect"
 	"luavs/checks/poller"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
@@ -45,11 +42,11 @@ type Engine struct {
 	// firstLoad says whether every policy has been loaded since the start.
 	firstLoad firstLoad
 
-	// isSimulated is true if the engine must not touch this machine; see [Engine.Rehearse].
+	// isSimulated is true if the engine must not touch this machine; see [Options.Simulated].
 	isSimulated bool
-	// flush is true if Run deletes our services from the kernel when it ends; see [Engine.FlushAtEnd].
+	// flush is true if Run deletes our services from the kernel when it ends; see [Options.FlushAtEnd].
 	flush bool
-	// describeDirector adds to a status what the engine does not know; see [Engine.UseDirector].
+	// describeDirector adds to a status what the engine does not know; see [Options.DescribeDirector].
 	describeDirector func(*status.Status)
 
 	// group is the cluster of directors, or nil if this director shares nothing.
@@ -64,7 +61,7 @@ type Engine struct {
 	requests chan func(loopSet)
 	done     chan struct{}
 
-	// findObstacles is the argument of [Engine.UseObstacles], or nil.
+	// findObstacles is [Options.Obstacles].
 	findObstacles func() map[string]string
 }
 
@@ -86,55 +83,8 @@ type policyLoop struct {
 	vips []vrrp.Spec
 }
 
-// A localizer is a user-space data plane. If the machine does not have a VIP, Local returns the address that the data
-// plane uses in its place.
-type localizer interface {
-	Local(netip.AddrPort) netip.AddrPort
-}
-
-// New returns an engine that has no policies yet.
-func New(kernel plan.Kernel, log *slog.Logger) *Engine {
-	pages := sorrypage.NewServer(log)
-	if proxy, ok := kernel.(localizer); ok {
-		listen := pages.Listen
-		pages.Listen = func(addr netip.AddrPort) (net.Listener, error) { return listen(proxy.Local(addr)) }
-	}
-	e := &Engine{
-		kernel:   kernel,
-		paths:    datapath.NewPaths(kernel, log, datapath.DefaultFWMarks),
-		stalls:   stall.NewDetector(log),
-		traffic:  passive.NewWatcher(kernel),
-		poller:   poller.NewPoller(),
-		shared:   newShared(),
-		machine:  connect.NewMachine(),
-		files:    monitor.NewOpenFiles(),
-		pages:    pages,
-		log:      log,
-		owners:   serviceOwners{},
-		requests: make(chan func(loopSet)),
-		done:     make(chan struct{}),
-		changed:  changedTopics{ready: make(chan struct{}, 1)},
-	}
-	e.shared.subjects = e.subjects
-	e.shared.readLoops = e.readLoops
-	e.shared.commands.OnRunEnd = e.changed.add
-	return e
-}
-
-// UseFWMarkRange sets the range of firewall marks for the private services that data-path checks use. The default is
-// [datapath.DefaultFWMarks]. Call it before Run.
-func (e *Engine) UseFWMarkRange(m datapath.FWMarkRange) { e.paths.Marks = m }
-
-// UseResync sets how often the IPVS table is read; the default is 5 s. Drift lasts no longer
-// than that, and rejected changes are tried again as often. Call it before Run.
-func (e *Engine) UseResync(every time.Duration) { e.paths.ResyncInterval = every }
-
-// FlushAtEnd has Run delete the services we own from the kernel when it ends, and no others.
-// Call it before Run.
-func (e *Engine) FlushAtEnd() { e.flush = true }
-
 // Run runs the policies until ctx ends, and returns when everything it started has ended. It
-// leaves the IPVS table in place, unless [Engine.FlushAtEnd] was called. Call it once.
+// leaves the IPVS table in place, unless [Options.FlushAtEnd] is set. Call it once.
 func (e *Engine) Run(ctx context.Context) error {
 	defer close(e.done)
 
@@ -268,12 +218,4 @@ func (e *Engine) stopAll(loops loopSet) {
 	for _, l := range loops {
 		<-l.done
 	}
-}
-
-// Rehearse isolates the engine from this machine for a simulation: it reads none of the machine's addresses, watches no
-// traffic, and opens no port for sorry pages. Call it before Run.
-func (e *Engine) Rehearse() {
-	e.isSimulated = true
-	e.machine = nil
-	e.pages.Listen = nil
 }

@@ -31,8 +31,7 @@ func TestFlushAtEndDeletesOnlyOwnedServices(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				kernel := ipvs.NewMemory()
 				ipvstest.MustApply(t, kernel, plan.Plan(nil, ipvstest.Table(foreign)))
-				e := New(kernel, discardLog)
-				e.FlushAtEnd()
+				e := New(Options{Kernel: kernel, Log: discardLog, FlushAtEnd: true})
 				stop := startEngine(t, e)
 
 				config := farm(passes)
@@ -95,7 +94,7 @@ func TestPassWaitsForALoopThatHangs(t *testing.T) {
 }
 
 func TestAStoppedEngineReturnsErrStopped(t *testing.T) {
-	e := New(ipvs.NewMemory(), discardLog)
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 	stop := startEngine(t, e)
 	stop()
 
@@ -119,7 +118,7 @@ func TestRunReturnsAlthoughProbesHang(t *testing.T) {
 		return check.Result{}
 	})
 	synctest.Test(t, func(t *testing.T) {
-		e := New(ipvs.NewMemory(), discardLog)
+		e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 		stop := startEngine(t, e)
 		mustLoad(t, e, farm(hangs))
 		time.Sleep(2500 * time.Millisecond)

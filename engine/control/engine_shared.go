@@ -14,6 +14,7 @@ import (
 	"luavs/engine/pool/override"
 	"luavs/engine/pool/roster"
 	"luavs/engine/rotation/localnode"
+	"luavs/engine/store"
 	"luavs/ipvs"
 )
 
@@ -66,19 +67,28 @@ func newShared() *shared {
 	return r
 }
 
-// UseSaver has the engine save its state, and start from what was saved. Call it before Run.
-func (e *Engine) UseSaver(k model.Saver) {
-	e.shared.saver = k
-	for key, saved := range k.Recall() {
-		e.shared.saved[key] = saved
-		e.shared.owned[key] = true
-		e.shared.persisted[key] = true
+// restore starts from what was saved, and saves all later changes. Each argument may be nil; see [Options.Store].
+func (r *shared) restore(disk *store.Store, services model.Saver) {
+	if disk != nil && disk.Lasts() {
+		r.saver = disk
+		r.events.UseSaver(disk.Records("journal"))
+		r.commands.UseSaver(disk.Records("commands"))
+		r.jobs.UseSaver(disk.Records("jobs"))
+		r.problems.UseSaver(disk.Records("problems"))
+		r.departed.UseSaver(disk.Records("departed"))
+	}
+	if services != nil {
+		r.saver = services
+	}
+	if r.saver == nil {
+		return
+	}
+	for key, saved := range r.saver.Recall() {
+		r.saved[key] = saved
+		r.owned[key] = true
+		r.persisted[key] = true
 	}
 }
-
-// UseCommandSaver has the engine save the commands of virtual servers that were removed recently, in case they return
-// after a restart. Those of all others are part of [Engine.UseSaver]. Call it before Run.
-func (e *Engine) UseCommandSaver(k history.Saver) { e.shared.commands.UseSaver(k) }
 
 // owns reports whether we own a service: a policy has activated it since the start, or it was
 // saved as ours.

@@ -173,8 +173,7 @@ func TestAServiceThatAnotherProgramDeletesIsRestoredAtTheNextResync(t *testing.T
 	for _, interval := range []time.Duration{time.Second, 40 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			kernel := ipvs.NewMemory()
-			e := New(kernel, discardLog)
-			e.UseResync(interval)
+			e := New(Options{Kernel: kernel, Log: discardLog, Resync: interval})
 			startEngine(t, e)
 			mustLoad(t, e, farm(passes))
 

@@ -178,7 +178,7 @@ func onRandomSites(t *testing.T, test func(*testing.T, *randomSite)) {
 		t.Run(fmt.Sprintf("%s, seed %d", timing.name, i), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newRandomSite(timing, uint64(i))
-				e := New(s.kernel, slog.New(slog.NewTextHandler(s, nil)))
+				e := New(Options{Kernel: s.kernel, Log: slog.New(slog.NewTextHandler(s, nil))})
 				startEngine(t, e)
 				e.machine = machineWith("")
 				mustLoad(t, e, s.config())

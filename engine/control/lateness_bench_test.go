@@ -31,7 +31,7 @@ func BenchmarkLateness(b *testing.B) {
 			Checks:      []model.Check{check},
 		})
 	}
-	e := New(ipvs.NewMemory(), discardLog)
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 	startEngine(b, e)
 	mustLoad(b, e, config.Config{Name: "bench", Services: []model.Service{web}})
 

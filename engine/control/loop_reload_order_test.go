@@ -43,7 +43,7 @@ func TestACommandWaitsForAReloadThatIsUnderWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log servertest.LogText
 		kernel := laggingKernel{ipvs.NewMemory()}
-		e := New(kernel, slog.New(slog.NewTextHandler(&log, nil)))
+		e := New(Options{Kernel: kernel, Log: slog.New(slog.NewTextHandler(&log, nil))})
 		startEngine(t, e)
 		mustLoad(t, e, largeFarm(1))
 		time.Sleep(time.Minute)

@@ -73,8 +73,7 @@ func (k *stuckSaver) Sync(ctx context.Context) error {
 func withStuckDisk(t *testing.T, test func(t *testing.T, e *Engine, kernel *ipvs.Memory)) {
 	synctest.Test(t, func(t *testing.T) {
 		kernel := ipvs.NewMemory()
-		e := New(kernel, discardLog)
-		e.UseSaver(&stuckSaver{})
+		e := New(Options{Kernel: kernel, Log: discardLog, Services: &stuckSaver{}})
 		startEngine(t, e)
 		test(t, e, kernel)
 	})

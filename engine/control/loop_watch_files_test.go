@@ -120,7 +120,7 @@ func runFileScenarios(t *testing.T, scenarios []fileScenario) {
 			probe.Folder = files.Path(probe.Folder)
 			daily := farmCheck(probe)
 			daily.Schedule = schedule.Every(24 * time.Hour)
-			e := New(ipvs.NewMemory(), discardLog)
+			e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 			startEngine(t, e)
 			mustLoad(t, e, sharingFarm(1, 1, daily))
 			probe.await(t, check.Pass)

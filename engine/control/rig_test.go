@@ -82,7 +82,7 @@ func startEngine(t testing.TB, e *Engine) (stop func()) {
 // withEngine runs f with a running engine in virtual time. The test fails if a goroutine of the engine outlives Run.
 func withEngine(t *testing.T, k plan.Kernel, f func(t *testing.T, e *Engine)) {
 	synctest.Test(t, func(t *testing.T) {
-		e := New(k, slog.New(slog.NewTextHandler(t.Output(), nil)))
+		e := New(Options{Kernel: k, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 		startEngine(t, e)
 		f(t, e)
 	})

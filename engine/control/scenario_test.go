@@ -129,8 +129,7 @@ func (s *scenario) run() {
 // start starts an engine with the saved state.
 func (s *scenario) start() {
 	output := io.MultiWriter(&s.log, s.t.Output())
-	s.engine = New(s.kernel, slog.New(slog.NewTextHandler(output, nil)))
-	s.engine.UseSaver(s.saved)
+	s.engine = New(Options{Kernel: s.kernel, Log: slog.New(slog.NewTextHandler(output, nil)), Services: s.saved})
 	s.engine.machine = machineWith("")
 	s.engine.pages.Listen = s.pages.listen
 	s.stopEngine = startEngine(s.t, s.engine)

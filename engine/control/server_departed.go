@@ -8,16 +8,12 @@ import (
 
 	"luavs/engine/health/server"
 	"luavs/engine/model"
-	"luavs/engine/model/history"
 	"luavs/engine/pool/roster"
 	"luavs/ipvs"
 )
 
 // An event about a server has its name, address, tags and origin, also after the server has gone. This file enters
 // servers in a [roster.Departed], and describes them from there.
-
-// UseDepartedSaver lets events name the servers that were removed before a restart. Call it before Run.
-func (e *Engine) UseDepartedSaver(k history.Saver) { e.shared.departed.UseSaver(k) }
 
 func identityOf(srv *server.Server) roster.Identity {
 	return roster.Identity{

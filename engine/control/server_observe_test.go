@@ -229,7 +229,7 @@ func TestTheSearchForAHealthyPeerEnds(t *testing.T) {
 func TestTheVotesOfOtherDirectorsRestoreNoSuspect(t *testing.T) {
 	withPassiveChecks(t, nil, func(r *passiveRig) {
 		// The other director has the same service, and all its checks pass.
-		other := New(ipvs.NewMemory(), discardLog)
+		other := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 		startEngine(r.T, other)
 		service := r.newService()
 		for _, srv := range service.Servers {

@@ -74,8 +74,7 @@ func (r *reportingServer) Combine(_ context.Context, v *model.ServerView) check.
 }
 
 func (r *reportingServer) start() {
-	r.engine = New(r.kernel, slog.New(slog.NewTextHandler(r.t.Output(), nil)))
-	r.engine.UseSaver(r)
+	r.engine = New(Options{Kernel: r.kernel, Log: slog.New(slog.NewTextHandler(r.t.Output(), nil)), Services: r})
 	r.stop = startEngine(r.t, r.engine)
 
 	config := farm(check.Func(func(context.Context, check.Target) check.Result {

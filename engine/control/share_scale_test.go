@@ -101,7 +101,7 @@ func (s *site) start(n int) (join, kill func()) {
 	name := fmt.Sprint("lb", n)
 	log := slog.New(slog.DiscardHandler)
 	kernel := ipvs.NewMemory()
-	e := control.New(kernel, log)
+	e := control.New(control.Options{Kernel: kernel, Log: log})
 	g := cluster.New(cluster.Options{
 		Name:    name,
 		Log:     log,

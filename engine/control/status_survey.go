@@ -9,7 +9,6 @@ import (
 
 	"luavs/engine/alert/tracker"
 	"luavs/engine/model"
-	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
@@ -30,13 +29,6 @@ const (
 	// surveyDelayFactor lengthens that delay on large sites, to this multiple of the time that the last survey took.
 	surveyDelayFactor = 20
 )
-
-// UseDirector sets a callback that adds to each status what the engine does not know about the director, such as its
-// VIPs. The callback must be safe for concurrent use. Call UseDirector before Run.
-func (e *Engine) UseDirector(describe func(*status.Status)) { e.describeDirector = describe }
-
-// UseProblemSaver makes open problems survive a restart, so that none is reported twice. Call it before Run.
-func (e *Engine) UseProblemSaver(k history.Saver) { e.shared.problems.UseSaver(k) }
 
 // trackProblems surveys the director and reports what has changed, until ctx ends.
 func (e *Engine) trackProblems(ctx context.Context) {

@@ -13,7 +13,7 @@ import (
 // that only notifiers need.
 func BenchmarkSurveyOfAnOutage(b *testing.B) {
 	const services, servers = 1000, 5
-	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: slog.New(slog.DiscardHandler)})
 	go e.Run(b.Context())
 	b.Cleanup(func() { <-e.done })
 	mustLoad(b, e, sharingFarm(services, servers, farmCheck(fails)))

@@ -105,7 +105,7 @@ func BenchmarkSurvey(b *testing.B) {
 		b.Run(bc.name, func(b *testing.B) {
 			check := farmCheck(bc.probe)
 			check.Shared = true
-			e := New(ipvs.NewMemory(), discardLog)
+			e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 			startEngine(b, e)
 			mustLoad(b, e, sharingFarm(services, serversOfEach, check))
 			servertest.Await(b, func() error {
@@ -138,8 +138,7 @@ func (selectsNobody) Decide(context.Context, *model.ServiceView) (model.Decision
 
 func TestASurveyExaminesAServiceOnItsSorryPageAlthoughAllChecksPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := New(ipvs.NewMemory(), discardLog)
-		e.Rehearse()
+		e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog, Simulated: true})
 		startEngine(t, e)
 		config := farm(passes)
 		config.Services[0].Decider = selectsNobody{}

@@ -21,7 +21,7 @@ func TestTCPChecksKeepRunningAcrossReloads(t *testing.T) {
 	must(t, err)
 	defer listener.Close()
 	addr := listener.Addr().(*net.TCPAddr).AddrPort()
-	e := New(ipvs.NewMemory(), discardLog)
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 	startEngine(t, e)
 
 	for range 3 {
@@ -60,7 +60,7 @@ func TestFrequentReloadsLetARunOfThePollerTimeOut(t *testing.T) {
 	must(t, err)
 	defer silent.Close()
 	addr := silent.Addr().(*net.TCPAddr).AddrPort()
-	e := New(ipvs.NewMemory(), discardLog)
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 	startEngine(t, e)
 
 	servertest.Await(t, func() error {
@@ -79,7 +79,7 @@ func TestAReloadEndsThePolledRunOfARemovedCheck(t *testing.T) {
 	must(t, err)
 	defer silent.Close()
 	addr := silent.Addr().(*net.TCPAddr).AddrPort()
-	e := New(ipvs.NewMemory(), discardLog)
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: discardLog})
 	startEngine(t, e)
 	load := func(id, expect string) {
 		config := farmWith(func(c *model.Check) {

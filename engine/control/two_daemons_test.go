@@ -27,7 +27,7 @@ type testDaemon struct {
 // number. The only server of both has that number too, so the daemons disagree about service 1.
 func newTestDaemon(t *testing.T, kernel plan.Kernel, number int) *testDaemon {
 	d := &testDaemon{}
-	d.engine = New(kernel, slog.New(slog.NewTextHandler(&d.log, nil)))
+	d.engine = New(Options{Kernel: kernel, Log: slog.New(slog.NewTextHandler(&d.log, nil))})
 	d.stop = startEngine(t, d.engine)
 
 	srv := model.Server{Name: fmt.Sprint(number), Destination: ipvs.Destination{Addr: ipvstest.RIP(number), Weight: 1}}

@@ -10,10 +10,6 @@ import (
 	"luavs/engine/model/history"
 )
 
-// UseObstacles tells the engine which virtual servers cannot work on this host although their checks pass. The function
-// returns a map with their keys or names, and must not wait. Call UseObstacles before Run.
-func (e *Engine) UseObstacles(find func() map[string]string) { e.findObstacles = find }
-
 // A standingTally rates the services that count, for the comparison with other directors.
 type standingTally struct {
 	isVIP     map[netip.Addr]bool

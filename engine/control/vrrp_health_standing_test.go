@@ -27,7 +27,7 @@ func TestTheStandingRatesEachServiceThatCounts(t *testing.T) {
 		"an obstacle by key":  {shop.Spec.ServiceKey.String(), vrrp.Lost, "site1, site2"},
 	} {
 		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-			e.UseObstacles(func() map[string]string { return map[string]string{tt.obstructed: "ip_forward is 0"} })
+			e.findObstacles = func() map[string]string { return map[string]string{tt.obstructed: "ip_forward is 0"} }
 			healthOf(t, e, []model.Service{shop, uplink, unchecked}, []model.Service{db, unrelated})
 
 			got, err := e.Health(t.Context(), "file0")

@@ -93,7 +93,7 @@ func withPinRig(t *testing.T, test func(*pinRig)) {
 
 // start starts a new engine on the rig's kernel, and loads the config.
 func (r *pinRig) start() {
-	r.engine = New(r.kernel, slog.New(slog.NewTextHandler(&r.log, nil)))
+	r.engine = New(Options{Kernel: r.kernel, Log: slog.New(slog.NewTextHandler(&r.log, nil))})
 	r.engine.machine = machineWith(ipvstest.RIP(1).Addr().String())
 	r.stop = startEngine(r.T, r.engine)
 	mustLoad(r.T, r.engine, r.config())

@@ -41,7 +41,7 @@ virtual_server "192.0.2.1:80" (shop)`, servers)
 		return 0
 	}))
 	alone := idle(2 * time.Second)
-	e := control.New(ipvs.NewMemory(), policytest.DiscardLog)
+	e := control.New(control.Options{Kernel: ipvs.NewMemory(), Log: policytest.DiscardLog})
 	ctx, stop := context.WithCancel(b.Context())
 	var running sync.WaitGroup
 	running.Go(func() { e.Run(ctx) })

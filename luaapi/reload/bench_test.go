@@ -60,7 +60,7 @@ func BenchmarkReloadManyFiles(b *testing.B) {
 // benchSet starts a Set for the policies of a directory. It does not call Run, so only the benchmark reloads.
 func benchSet(b *testing.B, dir string) *Set {
 	kernel := ipvs.NewMemory()
-	e := control.New(kernel, discardLog)
+	e := control.New(control.Options{Kernel: kernel, Log: discardLog})
 	var running sync.WaitGroup
 	running.Go(func() { e.Run(b.Context()) })
 	set := New([]string{dir}, e, policy.Options{Kernel: kernel, Log: discardLog})

@@ -87,9 +87,7 @@ func (d *director) start() {
 	log := slog.New(slog.NewTextHandler(d.Output(), nil)).With("on", d.name)
 	store, err := store.Open(d.folder.path("state"), log)
 	must(d, err)
-	e := control.New(d, log)
-	e.Rehearse()
-	e.UseSaver(store)
+	e := control.New(control.Options{Kernel: d, Log: log, Store: store, Simulated: true})
 	d.group = cluster.New(cluster.Options{
 		Name:    d.name,
 		Log:     log,

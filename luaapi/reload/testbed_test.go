@@ -161,20 +161,17 @@ func (b *testbed) tryStart() error {
 // assemble creates the store, the engine and the Set.
 func (b *testbed) assemble() {
 	log := slog.New(slog.NewTextHandler(&b.logged, nil))
-	b.engine = control.New(b.kernel, log)
 	b.store = store.Volatile()
 	if b.savesState {
 		store, err := store.Open(b.stateDir, log)
 		must(b.t, err)
 		b.store = store
-		b.engine.UseSaver(store)
-		b.engine.UseJobSaver(store.Records("jobs"))
 	}
+	b.engine = control.New(control.Options{Kernel: b.kernel, Log: log, Store: b.store, Simulated: b.isSimulated})
 
 	options := policy.Options{Kernel: b.kernel, Log: log, Print: b.print, Store: b.store, Allow: b.allow}
 	b.set = New(b.pathsOf(b.paths...), b.engine, options)
 	if b.isSimulated {
-		b.engine.Rehearse()
 		b.set.options.Mocks = &host.Mocks{}
 	} else {
 		// On a busy machine, any file can be slow.

@@ -37,7 +37,6 @@ type daemon struct {
 	root     string // stands for /
 	options  policy.Options
 	saved    savedState
-	jobs     savedJobs
 	texts    map[string][]byte        // of the policies, by path
 	data     map[string][]byte        // overrides files in their directories, by name; nil for a deleted file
 	followed map[string]follow.Values // of data.follow, by path
@@ -95,18 +94,19 @@ func readText(path string) ([]byte, error) { return regularfile.Read(path, compi
 // load makes the present texts of some policies active, and starts the engine if it does not run.
 func (d *daemon) load(paths ...string) error {
 	if d.engine == nil {
-		d.engine, d.policies = control.New(d.kernel, d.options.Log), map[string]*policy.Policy{}
+		var vips *vrrp.Set
+		d.engine = control.New(control.Options{
+			Kernel: d.kernel, Log: d.options.Log, Services: &d.saved, Simulated: true,
+			DescribeDirector: func(s *status.Status) { s.VIPs = vips.Status() },
+			VIPs:             func() []vrrp.Status { return vips.Status() },
+		})
+		d.policies = map[string]*policy.Policy{}
 		d.ctx, d.end = context.WithCancel(context.Background())
 		d.metrics = metrics.NewRegistry()
-		d.engine.Rehearse()
-		d.engine.UseSaver(&d.saved)
-		d.engine.UseJobSaver(&d.jobs)
 		d.options.VIPs = vrrp.NewSet(vrrp.Options{
 			Log: d.options.Log, History: d.engine.History(), Saver: store.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health,
 		})
-		vips := d.options.VIPs
-		d.engine.UseDirector(func(s *status.Status) { s.VIPs = vips.Status() })
-		d.engine.UseVIPs(vips.Status)
+		vips = d.options.VIPs
 		d.tasks.Go(func() { d.engine.Run(d.ctx) })
 		d.tasks.Go(func() { vips.Run(d.ctx) })
 	}

@@ -47,7 +47,7 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := control.New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
+	e := control.New(control.Options{Kernel: ipvs.NewMemory(), Log: slog.New(slog.DiscardHandler)})
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	running.Go(func() { e.Run(t.Context()) })

@@ -84,7 +84,7 @@ func scrape(t *testing.T, all status.Status, custom *metrics.Registry) ([]metric
 	source := metricsSource{
 		status:    func(context.Context) (status.Stream, error) { return status.StreamOf(all), nil },
 		perServer: true,
-		policies:  reload.New(nil, control.New(ipvs.NewMemory(), discardLog), policy.Options{Log: discardLog}),
+		policies:  reload.New(nil, control.New(control.Options{Kernel: ipvs.NewMemory(), Log: discardLog}), policy.Options{Log: discardLog}),
 		custom:    custom,
 		started:   time.Now(),
 	}

@@ -216,16 +216,15 @@ func (d *pagingDirector) start() {
 		Network: cluster.Options{Dial: s.etcd.Dialer(d.name), Host: s.peers.Host(d.ip)},
 
 		ComparesPeers: true,
+		editStatus: func(current *status.Status) {
+			if edit := s.editStatus.Load(); edit != nil {
+				(*edit)(d, current)
+			}
+		},
 	}
 	log := slog.New(slog.NewTextHandler(&s.logged, nil)).With("director", d.name)
 	p, err := newSimulated(config, surroundings, d, log)
 	must(s.T, err)
-	p.engine.UseDirector(func(current *status.Status) {
-		p.describeDirector(current)
-		if edit := s.editStatus.Load(); edit != nil {
-			(*edit)(d, current)
-		}
-	})
 
 	d.startedAt.Store(new(time.Now()))
 	d.admin = p.newAdminServer(p.newMetricsSource())

@@ -131,16 +131,15 @@ func (r *rig) start() {
 	if r.prepare != nil {
 		r.prepare(p)
 	}
-	p.assemble(r.kernel)
-	p.engine.UseDirector(func(s *status.Status) {
-		p.describeDirector(s)
+	p.surroundings.editStatus = func(s *status.Status) {
 		if r.keyClockOffset > 0 {
 			s.Reported = append(s.Reported, p.keys.Problems(s.Now.Add(r.keyClockOffset))...)
 		}
 		if r.editStatus != nil && r.isBroken.Load() {
 			r.editStatus(s)
 		}
-	})
+	}
+	p.assemble(r.kernel)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

@@ -130,6 +130,9 @@ func (p *process) describeDirector(s *status.Status) {
 	s.Silenced = p.config.Silenced
 	s.Diagnosing = p.config.Dataplane == Kernel && !latest.Complete
 	s.Reported = append(p.ownProblems(s.Now), s.Reported...)
+	if p.surroundings.editStatus != nil {
+		p.surroundings.editStatus(s)
+	}
 }
 
 // status returns the status of the engine, with what the data plane knows of each virtual server. Like

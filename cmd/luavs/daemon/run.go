@@ -110,7 +110,6 @@ func (p *process) assemble(kernel host.Kernel) {
 		Forwarder:     c.forwarder(),
 		WithdrawAtEnd: c.OnExit == Flush,
 	})
-	p.engine.UseVIPs(p.vips.Status)
 	if p.predecessor.exists() {
 		p.inherit(inherited)
 	}
@@ -139,9 +138,7 @@ func (p *process) assemble(kernel host.Kernel) {
 		Table:    kernel,
 		Host:     &watch.LocalHost{},
 	})
-	obstacles := obstacleFinder{proxyListen: c.ProxyListen, diagnosis: p.diagnoser.Diagnosis}
-	p.engine.UseObstacles(obstacles.unforwarded)
-	p.offerReporter = newOfferReporter(p.engine, p.group, p.vipsForPeers, obstacles)
+	p.offerReporter = newOfferReporter(p.engine, p.group, p.vipsForPeers, p.obstacles())
 	p.vips.Changed = func() {
 		p.vipFollower.notify()
 		p.offerReporter.notify()
@@ -164,27 +161,31 @@ func (p *process) assemble(kernel host.Kernel) {
 // newEngine returns an engine that saves its state in the store, unless that is only in memory. Under the proxy, it
 // always keeps the state of the virtual servers for a successor.
 func (p *process) newEngine(kernel host.Kernel, inherited handOverState) *control.Engine {
-	e := control.New(kernel, p.log)
-	e.UseFWMarkRange(p.config.PathMarks)
-	e.UseResync(p.config.Resync)
-	e.UseDirector(p.describeDirector)
+	options := control.Options{
+		Kernel:  kernel,
+		Log:     p.log,
+		Store:   p.store,
+		FWMarks: p.config.PathMarks,
+		Resync:  p.config.Resync,
+		// The proxy needs no flush, because it closes its services itself.
+		FlushAtEnd:       p.config.OnExit == Flush && p.config.Dataplane != Proxy,
+		Simulated:        p.surroundings.areSimulated(),
+		DescribeDirector: p.describeDirector,
+		// These two parts need the engine, so they are created after it.
+		VIPs:      func() []vrrp.Status { return p.vips.Status() },
+		Obstacles: func() map[string]string { return p.obstacles().unforwarded() },
+	}
 	if p.proxy != nil {
 		p.services = newServiceSaver(p.store, inherited.Services)
-		e.UseSaver(p.services)
-	} else if p.store.Lasts() {
-		e.UseSaver(p.store)
+		options.Services = p.services
 	}
+	e := control.New(options)
 	if p.store.Lasts() {
-		e.History().UseSaver(p.store.Records("journal"))
-		e.UseCommandSaver(p.store.Records("commands"))
-		e.UseJobSaver(p.store.Records("jobs"))
-		e.UseProblemSaver(p.store.Records("problems"))
-		e.UseDepartedSaver(p.store.Records("departed"))
 		recordLosses(p.store, e.History())
 	}
-	// The proxy needs no flush, because it closes its services itself.
-	if p.config.OnExit == Flush && p.config.Dataplane != Proxy {
-		e.FlushAtEnd()
-	}
 	return e
+}
+
+func (p *process) obstacles() obstacleFinder {
+	return obstacleFinder{proxyListen: p.config.ProxyListen, diagnosis: p.diagnoser.Diagnosis}
 }

@@ -7,6 +7,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/status"
 	"luavs/luaapi/bind/host"
 )
 
@@ -20,6 +21,9 @@ type Surroundings struct {
 
 	// ComparesPeers lets the simulated VIPs count as real ones in the comparison with the peers.
 	ComparesPeers bool
+
+	// editStatus lets the tests of this package provoke problems that no simulated fault causes. It may be nil.
+	editStatus func(*status.Status)
 }
 
 func (s Surroundings) areSimulated() bool { return s.Mocks != nil }
@@ -58,6 +62,5 @@ func newSimulated(c Config, s Surroundings, kernel host.Kernel, log *slog.Logger
 	}
 	p.keys = api.NewKeysWithoutDashboard(p.store.Records("dashboard"))
 	p.assemble(kernel)
-	p.engine.Rehearse()
 	return p, nil
 }

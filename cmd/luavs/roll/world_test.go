@@ -199,8 +199,7 @@ func (d *director) start() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	ctx, end := context.WithCancel(context.Background())
-	e := control.New(d.kernel, d.log())
-	e.UseSaver(&d.saved)
+	e := control.New(control.Options{Kernel: d.kernel, Log: d.log(), Services: &d.saved})
 	vips := vrrp.NewSet(vrrp.Options{Log: d.log(), History: e.History(), Saver: d.store.Records("yield"), Kernel: d.kernel, Health: e.Health})
 	d.engine, d.vips, d.end, d.policy = e, vips, end, nil
 	d.running.Go(func() { e.Run(ctx) })

@@ -115,13 +115,15 @@ func startDirector(t *testing.T, mocks *host.Mocks, source string) *director {
 func (d *director) start(source string) {
 	d.t.Helper()
 	d.policy = nil
-	d.engine = control.New(d.options.Kernel, d.options.Log)
-	d.engine.UseDirector(func(s *status.Status) { s.Director = d.name })
-	if d.savesState {
-		d.engine.UseSaver(d.options.Store)
-		d.engine.History().UseSaver(d.options.Store.Records("journal"))
-		d.engine.UseProblemSaver(d.options.Store.Records("problems"))
+	options := control.Options{
+		Kernel:           d.options.Kernel,
+		Log:              d.options.Log,
+		DescribeDirector: func(s *status.Status) { s.Director = d.name },
 	}
+	if d.savesState {
+		options.Store = d.options.Store
+	}
+	d.engine = control.New(options)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

@@ -83,7 +83,7 @@ func write(t *testing.T, path, text string) {
 func runService(t *testing.T, source model.Source) *ipvs.Memory {
 	t.Helper()
 	kernel := ipvs.NewMemory()
-	e := control.New(kernel, slog.New(slog.DiscardHandler))
+	e := control.New(control.Options{Kernel: kernel, Log: slog.New(slog.DiscardHandler)})
 	var running sync.WaitGroup
 	running.Go(func() { e.Run(t.Context()) })
 	t.Cleanup(running.Wait)

@@ -65,7 +65,7 @@ func WithActivePolicy(t *testing.T, src string, f func(l *Live)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLive(t)
 		handler := slog.NewTextHandler(l.Logged, &slog.HandlerOptions{ReplaceAttr: dropLogTime})
-		l.Engine = control.New(l.Kernel, slog.New(handler))
+		l.Engine = control.New(control.Options{Kernel: l.Kernel, Log: slog.New(handler)})
 
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -93,7 +93,7 @@ func WithActivePolicy(t *testing.T, src string, f func(l *Live)) {
 func StartInRealTime(t *testing.T, src string) *Live {
 	t.Helper()
 	l := newLive(t)
-	l.Engine = control.New(l.Kernel, slog.New(slog.NewTextHandler(t.Output(), nil)))
+	l.Engine = control.New(control.Options{Kernel: l.Kernel, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 	var running sync.WaitGroup
 	running.Go(func() { l.Engine.Run(t.Context()) })
 	t.Cleanup(running.Wait)

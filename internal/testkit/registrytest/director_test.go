@@ -32,7 +32,7 @@ type director struct {
 
 func newDirector(t testing.TB) *director {
 	d := &director{t: t, dir: t.TempDir(), kernel: newRecorder(), logged: &servertest.LogText{}}
-	d.engine = control.New(d.kernel, d.log())
+	d.engine = control.New(control.Options{Kernel: d.kernel, Log: d.log()})
 	d.write("token", registrytest.Token+"\n")
 	return d
 }

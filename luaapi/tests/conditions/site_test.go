@@ -72,8 +72,7 @@ func (s *site) must(err error) {
 func (s *site) log() *slog.Logger { return slog.New(slog.NewTextHandler(&s.logged, nil)) }
 
 func (s *site) start() {
-	e := control.New(s.kernel, s.log())
-	e.UseSaver(&s.saved)
+	e := control.New(control.Options{Kernel: s.kernel, Log: s.log(), Services: &s.saved})
 	vips := vrrp.NewSet(vrrp.Options{
 		Log: s.log(), History: e.History(), Saver: store.Volatile().Records("yield"), Kernel: s.kernel, Health: e.Health,
 	})

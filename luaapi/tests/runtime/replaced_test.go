@@ -35,7 +35,7 @@ func activate(t *testing.T, src string, o policy.Options) (p *policy.Policy, ker
 	o.Log = slog.New(slog.NewTextHandler(t.Output(), nil))
 
 	// The engine does not use the test's context, because it must still run while the policies are closed.
-	e := control.New(kernel, policytest.DiscardLog)
+	e := control.New(control.Options{Kernel: kernel, Log: policytest.DiscardLog})
 	ctx, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { e.Run(ctx) })

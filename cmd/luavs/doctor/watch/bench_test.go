@@ -21,7 +21,7 @@ import (
 // real engine and this host, and skips the time between rounds. The counters and connections are simulated.
 func BenchmarkWatch(b *testing.B) {
 	log := slog.New(slog.DiscardHandler)
-	e := control.New(ipvs.NewMemory(), log)
+	e := control.New(control.Options{Kernel: ipvs.NewMemory(), Log: log})
 	var running sync.WaitGroup
 	b.Cleanup(running.Wait)
 	running.Go(func() { e.Run(b.Context()) })
