@@ -6,6 +6,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/etcdclient"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/status"
 	"luavs/luaapi/bind/host"
@@ -32,7 +33,7 @@ func (s Surroundings) dialEtcd() func(context.Context, cluster.Connection) (clus
 	if s.areSimulated() {
 		return s.Network.Dial
 	}
-	return cluster.DialEtcd
+	return etcdclient.Dial
 }
 
 // vipsForPeers returns the state of the VIPs as the peers are to see it.

@@ -26,7 +26,7 @@ type Options struct {
 	// Saver saves the records.
 	Saver history.Saver
 
-	// Dial connects to etcd; see [DialEtcd].
+	// Dial connects to etcd.
 	Dial func(context.Context, Connection) (Store, error)
 
 	// Host is the network through which peers are reached. Nil stands for that of this machine.

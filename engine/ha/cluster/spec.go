@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"crypto/tls"
 	"io"
 	"net/netip"
 	"time"
@@ -59,7 +58,7 @@ func CheckSecret(path string) error {
 	return err
 }
 
-// A Store is an [etcd.Client], or a simulation of one.
+// A Store is a client of etcd, or a simulation of one.
 type Store interface {
 	keys
 	leases
@@ -76,23 +75,4 @@ type leases interface {
 	Grant(context.Context, time.Duration) (etcd.Lease, error)
 	Renew(context.Context, etcd.Lease) error
 	Revoke(context.Context, etcd.Lease) error
-}
-
-// DialEtcd is [Options.Dial] for a real etcd.
-func DialEtcd(ctx context.Context, c Connection) (Store, error) {
-	config, err := c.TLS.Config()
-	if err != nil {
-		return nil, err
-	}
-	// Health checks allow old cipher suites and renegotiation, but HTTP/2 does not.
-	config.CipherSuites = nil
-	config.Renegotiation = tls.RenegotiateNever
-	return etcd.Dial(ctx, etcd.Config{
-		Endpoints:    c.Endpoints,
-		TLS:          config,
-		User:         c.User,
-		Password:     c.Password,
-		PasswordFile: c.PasswordFile,
-		Prefix:       c.Prefix,
-	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/etcd"
+	"luavs/engine/ha/etcdclient"
 	"luavs/engine/model"
 )
 
@@ -68,7 +69,7 @@ func (e *Etcd) Watch(ctx context.Context, publish func(model.Listing, error)) er
 func (e *Etcd) read(ctx context.Context) (store cluster.Store, keys []etcd.Entry, revision int64, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, e.Timeout, fmt.Errorf("no answer within %v", e.Timeout))
 	defer cancel()
-	store, err = cluster.DialEtcd(ctx, e.Connection)
+	store, err = etcdclient.Dial(ctx, e.Connection)
 	if err != nil {
 		return nil, nil, 0, err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/etcd"
+	"luavs/engine/ha/etcdclient"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/doctest"
 	"luavs/internal/testkit/servertest"
@@ -35,7 +36,7 @@ func dial(t *testing.T, c cluster.Connection) cluster.Store {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	s, err := cluster.DialEtcd(ctx, c)
+	s, err := etcdclient.Dial(ctx, c)
 	must(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -142,7 +143,7 @@ func TestTheRoleOfTheManualIsEnough(t *testing.T) {
 		"unknown authority":                 untrusting,
 		"wanted to match etcd.example.org":  misnamed,
 	} {
-		if _, err := cluster.DialEtcd(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := etcdclient.Dial(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/etcd"
+	"luavs/engine/ha/etcdclient"
 	"luavs/internal/testkit/etcdtest"
 	"luavs/internal/testkit/servertest"
 )
@@ -93,13 +95,13 @@ func etcdFields(t *testing.T, dump []string) (all []string) {
 type etcdCluster struct {
 	t      *testing.T
 	url    string
-	client *etcd.Client
+	client cluster.Store
 }
 
 func startEtcd(t *testing.T) *etcdCluster {
 	c := &etcdCluster{t: t, url: etcdtest.Etcd(t, "http", "")}
 	servertest.Await(t, func() (err error) {
-		c.client, err = etcd.Dial(t.Context(), etcd.Config{Endpoints: []string{c.url}, Prefix: "/luavs/"})
+		c.client, err = etcdclient.Dial(t.Context(), cluster.Connection{Endpoints: []string{c.url}, Prefix: "/luavs/"})
 		return err
 	})
 	t.Cleanup(func() { c.client.Close() })

@@ -1,4 +1,4 @@
-package etcd
+package etcdclient
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"luavs/engine/ha/etcd"
 )
 
 // LeaseGrant uses the TTL as the ID.
@@ -31,6 +33,6 @@ func TestAnExpiredLeaseCanBeRevokedButNotRenewed(t *testing.T) {
 	m.hasExpired.Store(true)
 	c := dial(t, m.url)
 
-	expect(t, "a renewal fails with ErrExpired", errors.Is(c.Renew(patient(t), 1), ErrExpired), true)
+	expect(t, "a renewal fails with ErrExpired", errors.Is(c.Renew(patient(t), 1), etcd.ErrExpired), true)
 	expect(t, "error of revoking", c.Revoke(patient(t), 1), nil)
 }

@@ -1,4 +1,4 @@
-package etcd
+package etcdclient
 
 import (
 	"cmp"
@@ -10,34 +10,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/proto"
-)
 
-// An Entry is a key with its value. The deletion of a key is an entry with an empty value.
-type Entry struct {
-	Key   string
-	Value []byte
-
-	// Created and Revision are the revisions of the cluster at which the key was created and last changed.
-	Created  int64
-	Revision int64
-
-	Lease Lease
-}
-
-// A Write sets a key, or deletes it if the value is empty.
-type Write struct {
-	Key   string
-	Value []byte
-	Lease Lease
-
-	// If is the [Entry.Revision] that the key must have, or 0 if it must not exist. Nil is no condition.
-	If *int64
-}
-
-// Limits of one call of [Client.Write], within the defaults of etcd.
-const (
-	MaxWrites = 100
-	MaxBytes  = 1 << 20
+	"luavs/engine/ha/etcd"
 )
 
 const (
@@ -56,18 +30,18 @@ func (c *Client) readFrom(ctx context.Context, key string, opts ...clientv3.OpOp
 	return page, err
 }
 
-func (c *Client) entry(kv *mvccpb.KeyValue) Entry {
-	return Entry{
+func (c *Client) entry(kv *mvccpb.KeyValue) etcd.Entry {
+	return etcd.Entry{
 		Key:      strings.TrimPrefix(string(kv.GetKey()), c.config.Prefix),
 		Value:    kv.GetValue(),
 		Created:  kv.GetCreateRevision(),
 		Revision: kv.GetModRevision(),
-		Lease:    Lease(kv.GetLease()),
+		Lease:    etcd.Lease(kv.GetLease()),
 	}
 }
 
 // List returns all keys as they were at one revision.
-func (c *Client) List(ctx context.Context) (all []Entry, revision int64, err error) {
+func (c *Client) List(ctx context.Context) (all []etcd.Entry, revision int64, err error) {
 	from := ""
 	size := 0
 	for size < maxListBytes {
@@ -93,7 +67,7 @@ func (c *Client) List(ctx context.Context) (all []Entry, revision int64, err err
 
 // Write makes writes of different keys in one revision, and reports for each whether its condition held.
 // After an error they may have been made or not.
-func (c *Client) Write(ctx context.Context, writes []Write) (done []bool, revision int64, err error) {
+func (c *Client) Write(ctx context.Context, writes []etcd.Write) (done []bool, revision int64, err error) {
 	var operations []clientv3.Op
 	for _, w := range writes {
 		operations = append(operations, c.operation(w))
@@ -116,7 +90,7 @@ func (c *Client) Write(ctx context.Context, writes []Write) (done []bool, revisi
 }
 
 // operation converts a write. One with a condition becomes a nested transaction, so that it fails alone.
-func (c *Client) operation(w Write) clientv3.Op {
+func (c *Client) operation(w etcd.Write) clientv3.Op {
 	key := c.config.Prefix + w.Key
 	op := clientv3.OpDelete(key)
 	if len(w.Value) > 0 {

@@ -1,4 +1,4 @@
-package etcd
+package etcdclient
 
 import (
 	"context"
@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
+	"luavs/engine/ha/etcd"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/servertest"
 )
@@ -113,7 +114,7 @@ func patient(t *testing.T) context.Context {
 
 func dial(t *testing.T, url string) *Client {
 	t.Helper()
-	c, err := Dial(patient(t), config(url))
+	c, err := dialFirst(patient(t), config(url))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +129,7 @@ func wantError(t *testing.T, err error, want string) {
 	}
 }
 
-func stopWatching([]Entry) error { return errors.New("a change arrived") }
+func stopWatching([]etcd.Entry) error { return errors.New("a change arrived") }
 
 func TestRenewalsNeedNoFurtherLogin(t *testing.T) {
 	m := newMember(t)
@@ -159,7 +160,7 @@ func TestDialSkipsAMemberThatIsDown(t *testing.T) {
 	both := config("http://" + servertest.Port(t).String())
 	both.Endpoints = append(both.Endpoints, m.url)
 
-	c, err := Dial(patient(t), both)
+	c, err := dialFirst(patient(t), both)
 
 	if err != nil {
 		t.Fatal(err)
@@ -173,7 +174,7 @@ func TestCallsDoNotWaitForADeadMember(t *testing.T) {
 	c := dial(t, m.url)
 	ctx := patient(t)
 
-	stopMember := func([]Entry) error {
+	stopMember := func([]etcd.Entry) error {
 		m.stop()
 		return nil
 	}
@@ -224,13 +225,13 @@ func TestDialSaysWhatIsWrong(t *testing.T) {
 		"connection refused":            "http://" + servertest.Port(t).String(),
 		"the response is not from etcd": web.URL,
 	} {
-		_, err := Dial(patient(t), config(url))
+		_, err := dialFirst(patient(t), config(url))
 		wantError(t, err, "etcd "+url+": connect: "+want)
 	}
 
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, errors.New("no answer in time"))
 	defer cancel()
-	_, err := Dial(ctx, config("http://"+checktest.Serve(t, checktest.Hold).String()))
+	_, err := dialFirst(ctx, config("http://"+checktest.Serve(t, checktest.Hold).String()))
 	wantError(t, err, "connect: no answer in time")
 }
 
@@ -256,6 +257,6 @@ func TestTheClientIgnoresProxiesAndPrintsNothing(t *testing.T) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	_, err := Dial(ctx, config("http://"+complaining.String()))
+	_, err := dialFirst(ctx, config("http://"+complaining.String()))
 	wantError(t, err, "connect: ")
 }

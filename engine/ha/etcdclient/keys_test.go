@@ -1,4 +1,4 @@
-package etcd
+package etcdclient
 
 import (
 	"context"
@@ -12,6 +12,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
+
+	"luavs/engine/ha/etcd"
 )
 
 func expect[T comparable](t *testing.T, what string, got, want T) {
@@ -57,7 +59,7 @@ func TestAllPagesAreReadAtTheRevisionOfTheFirst(t *testing.T) {
 	all, revision, err := c.List(t.Context())
 
 	expect(t, "error", err, nil)
-	expect(t, "keys", fmt.Sprint(all), fmt.Sprint([]Entry{{Key: "a"}, {Key: "b"}}))
+	expect(t, "keys", fmt.Sprint(all), fmt.Sprint([]etcd.Entry{{Key: "a"}, {Key: "b"}}))
 	expect(t, "revision", revision, 7)
 }
 
@@ -70,7 +72,7 @@ func TestAWriteWithAConditionFailsAlone(t *testing.T) {
 		return &pb.TxnResponse{Header: at(7), Responses: []*pb.ResponseOp{{}, {}, {}, succeeded}}
 	}}.client()
 
-	done, revision, err := c.Write(t.Context(), []Write{
+	done, revision, err := c.Write(t.Context(), []etcd.Write{
 		{Key: "a", Value: []byte("1")},
 		{Key: "b"},
 		{Key: "c", If: new(int64(3))},
@@ -85,7 +87,7 @@ func TestAWriteWithAConditionFailsAlone(t *testing.T) {
 func TestAResponseWithoutResultsIsNotFromEtcd(t *testing.T) {
 	c := scriptedKeys{onTxn: func(*pb.TxnRequest) *pb.TxnResponse { return &pb.TxnResponse{} }}.client()
 
-	_, _, err := c.Write(t.Context(), []Write{{Key: "a"}})
+	_, _, err := c.Write(t.Context(), []etcd.Write{{Key: "a"}})
 
 	wantError(t, err, "write: the response is not from etcd")
 }

@@ -1,4 +1,4 @@
-package etcd
+package etcdclient
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"luavs/checks/credential"
+	"luavs/engine/ha/cluster"
 )
 
 // Config says how to reach a cluster.
@@ -43,9 +44,28 @@ type Client struct {
 // dialStagger is how long a member has the lead over the next one.
 const dialStagger = 200 * time.Millisecond
 
-// Dial returns a client of the first member that is part of a working cluster and lets the user read. Its
+// Dial is [cluster.Options.Dial] for a real etcd.
+func Dial(ctx context.Context, c cluster.Connection) (cluster.Store, error) {
+	config, err := c.TLS.Config()
+	if err != nil {
+		return nil, err
+	}
+	// Health checks allow old cipher suites and renegotiation, but HTTP/2 does not.
+	config.CipherSuites = nil
+	config.Renegotiation = tls.RenegotiateNever
+	return dialFirst(ctx, Config{
+		Endpoints:    c.Endpoints,
+		TLS:          config,
+		User:         c.User,
+		Password:     c.Password,
+		PasswordFile: c.PasswordFile,
+		Prefix:       c.Prefix,
+	})
+}
+
+// dialFirst returns a client of the first member that is part of a working cluster and lets the user read. Its
 // error says what went wrong with each.
-func Dial(ctx context.Context, config Config) (*Client, error) {
+func dialFirst(ctx context.Context, config Config) (*Client, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	var first atomic.Pointer[Client]

@@ -1,4 +1,4 @@
-package etcd
+package etcdclient
 
 import (
 	"cmp"
@@ -11,6 +11,8 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/errgroup"
+
+	"luavs/engine/ha/etcd"
 )
 
 // auditEvery is how often a silent watch is compared with the keys, and how long a change may take to arrive.
@@ -20,10 +22,10 @@ var errStalled = errors.New("changes no longer arrive")
 
 // Watch passes all changes after a revision to changed, in order, and those of one revision together. It
 // ends only with an error, which may be that of changed. It also ends if changes are made but do not arrive.
-func (c *Client) Watch(ctx context.Context, after int64, changed func([]Entry) error) error {
+func (c *Client) Watch(ctx context.Context, after int64, changed func([]etcd.Entry) error) error {
 	// received is the revision of the last change that has arrived.
 	var received atomic.Int64
-	receive := func(all []Entry) error {
+	receive := func(all []etcd.Entry) error {
 		for _, e := range all {
 			received.Store(e.Revision)
 		}
@@ -39,7 +41,7 @@ func (c *Client) Watch(ctx context.Context, after int64, changed func([]Entry) e
 
 // watch uses the stream itself, because the library's Watcher would wait in silence for a dead member to
 // return, and queues changes without a limit.
-func (c *Client) watch(ctx context.Context, after int64, changed func([]Entry) error) error {
+func (c *Client) watch(ctx context.Context, after int64, changed func([]etcd.Entry) error) error {
 	stream, err := etcdserverpb.NewWatchClient(c.etcd.ActiveConnection()).Watch(ctx)
 	if err != nil {
 		return err
@@ -63,7 +65,7 @@ func (c *Client) watch(ctx context.Context, after int64, changed func([]Entry) e
 		if response.Canceled || response.CompactRevision != 0 {
 			return errors.New(cmp.Or(response.CancelReason, "its history was compacted"))
 		}
-		var all []Entry
+		var all []etcd.Entry
 		for _, event := range response.Events {
 			all = append(all, c.entry(event.Kv))
 		}
