@@ -44,7 +44,7 @@ func recordExamples(t *testing.T, path string) {
 		}
 	}
 	for _, file := range []string{"web.csv", "sorry.html"} {
-		write(t, filepath.Join(filepath.Dir(path), file), read(t, root+"/luaapi/testdata/docs/"+file))
+		write(t, filepath.Join(filepath.Dir(path), file), read(t, root+"/luaapi/policy/testdata/docs/"+file))
 	}
 	write(t, path, string(txtar.Format(&all)))
 }

@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// lastRelease is the commit of 0.18.0.
-const lastRelease = "a85f835c"
+// lastRelease is the commit of 0.19.0.
+const lastRelease = "6135b3c6"
 
 var recording = flag.Bool("record", false, "record what the present code promises as that of lastRelease")
 
