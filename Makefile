@@ -14,8 +14,10 @@ E2E          := ./cmd/luavs/tests/e2e
 FUZZ_AMOUNT  := 10000x
 VULNDB       := https://vuln.go.dev
 
-# make dist builds with this Go, which the go command fetches. go.mod has the oldest one that works.
-DIST_GO := 1.27.3
+# make dist and make go take the newest patch release of this Go, or the one that a full version such as 1.27.5 names. The
+# go command fetches it. go.mod has the oldest Go that works.
+DIST_GO := 1.27
+DIST_TOOLCHAIN = go$(shell PATH='$(PATH)' go -C / list -m -f '{{.Version}}' go@$(DIST_GO))
 
 # $(call tagged,TAG) lists the test files with a build tag, and $(call matching,REGEXP,FILES) the files with a match.
 # $(call packages,FILES) lists the packages of files, and $(call tests,FILES,PREFIX) is a pattern for their tests.
@@ -118,7 +120,7 @@ clean: ## remove what was built
 ##@ Installation and packages
 .PHONY: go generated install uninstall staged deb rpm dist
 
-go: ## install Go for this clone alone, as root on Debian or Ubuntu
+go: ## install or update Go for this clone alone, as root on Debian or Ubuntu
 	@.ci/setup go
 
 # What stands below PREFIX after `make install`.
@@ -187,10 +189,10 @@ deb rpm: staged
 UNSTRIPPED := build/unstripped
 
 dist: go-found ## make both packages and a static binary for amd64 and arm64 in build/dist, and check them for vulnerabilities
-	@GOTOOLCHAIN=go$(DIST_GO) go version || { echo "dist: could not get Go $(DIST_GO) (see above). To use another release: make dist DIST_GO=VERSION"; exit 1; }
+	@GOTOOLCHAIN=$(DIST_TOOLCHAIN) go version || { echo "dist: could not get Go $(DIST_GO) (see above). To use another release: make dist DIST_GO=VERSION"; exit 1; }
 	@mkdir -p $(DIST)
 	rm -f $(DIST)/luavs[-_]* $(DIST)/SHA256SUMS
-	export GOTOOLCHAIN=go$(DIST_GO); for arch in $(ARCHS); do \
+	export GOTOOLCHAIN=$(DIST_TOOLCHAIN); for arch in $(ARCHS); do \
 		$(MAKE) --no-print-directory deb rpm ARCH=$$arch PACKAGES=$(DIST) && cp $(STAGE)/usr/bin/luavs $(DIST)/luavs-linux-$$arch || exit; \
 		GOARCH=$$arch go build -o $(UNSTRIPPED)/luavs-linux-$$arch ./cmd/luavs || exit; \
 	done
@@ -224,7 +226,7 @@ cross: ## build the system calls that differ by processor for arm64
 	GOARCH=arm64 go build ./checks/poller ./ipvs/proxy
 
 vulnerabilities: ## look for calls of functions with known vulnerabilities
-	@.ci/vulnerabilities -db=$(VULNDB) ./...
+	@GOTOOLCHAIN=$(DIST_TOOLCHAIN) .ci/vulnerabilities -db=$(VULNDB) ./...
 
 # Each test runs in one stage: in make race if its package starts goroutines or guards against them. The tests in
 # BUILDING mostly run a luavs that they build without the detector, and would compile it at the same time as make lint.

@@ -43,8 +43,12 @@ func TestExtendedDist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if setting := "\nDIST_GO := " + strings.TrimPrefix(info.GoVersion, "go") + "\n"; !strings.Contains(readMakefile(t), setting) {
-		t.Errorf("the binary was built with %s, which is not DIST_GO", info.GoVersion)
+	series := regexp.MustCompile(`(?m)^DIST_GO := (\d+\.\d+)$`).FindStringSubmatch(readMakefile(t))
+	if series == nil {
+		t.Fatal("DIST_GO must not name a patch release, which would get known vulnerabilities")
+	}
+	if newest := output(t, "go", "-C", "/", "list", "-m", "-f", "go{{.Version}}", "go@"+series[1]); info.GoVersion != strings.TrimSpace(newest) {
+		t.Errorf("the binary was built with %s, want %s", info.GoVersion, newest)
 	}
 	file, err := elf.Open(binary)
 	if err != nil {
