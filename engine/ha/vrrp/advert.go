@@ -19,7 +19,7 @@ type advert struct {
 	// hasFailed is true for a resignation with the [failedMark].
 	hasFailed bool
 
-	// standing is what the sender could serve, if hasStanding is true.
+	// standing is what the sender could serve, if hasStanding is true. It comes in a packet of its own.
 	standing    Standing
 	hasStanding bool
 
@@ -46,7 +46,12 @@ func (s Spec) encodeFarewell(from, to netip.Addr) packet {
 
 // encodeBarred returns the sign of life of a director that must not take the VIPs.
 func (s Spec) encodeBarred(from, to netip.Addr) packet {
-	trailer := append([]byte(barredMark), s.ID)
+	return s.encodePrivate(from, to, barredMark)
+}
+
+// encodePrivate returns a packet that only LuaVS reads; see [noID].
+func (s Spec) encodePrivate(from, to netip.Addr, markAndData string) packet {
+	trailer := append([]byte(markAndData), s.ID)
 	s.ID = noID
 	return s.encodeWith(from, to, noPriority, string(trailer))
 }

@@ -16,7 +16,7 @@
 // holders, the syncer, the prober, and the one that watches the interfaces. They reach the host through a network
 // (linux*.go, simulated*.go).
 //
-// Directors compare what they could serve through their adverts (standing.go, instance_standings.go).
+// Directors compare what they could serve in packets that precede their adverts (standing.go, instance_standings.go).
 //
 // A lone director keeps its VIPs when the daemon exits, because they have a lifetime only while another director is
 // known. So does a master whose backups are ineligible (instance_last_resort.go). If the daemon itself forwards the

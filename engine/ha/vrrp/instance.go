@@ -266,13 +266,14 @@ func (in *instance) advertise(now time.Time) {
 		return
 	}
 
+	in.sayStanding()
 	self := in.site.self
 	problem := ""
 	for _, priority := range priorities {
 		if priority == noPriority {
 			in.sayFailed()
 		}
-		encode := func(to netip.Addr) packet { return in.encode(to, priority) }
+		encode := func(to netip.Addr) packet { return in.Spec.encode(self, to, priority) }
 		problem = in.socket.sendTo(in.Spec, self, encode)
 	}
 	in.sentAt = now

@@ -27,19 +27,24 @@ func (in *instance) receive(now time.Time, p packet) bool {
 		return false
 	}
 
+	if p.isStanding() || p.isBarred() {
+		// A farewell ends no standing, because the kernel of a master that has stopped goes on serving.
+		in.standings.hear(now, a, in.groupEligibility)
+	}
+	if p.isStanding() {
+		// The advert that follows wakes the instance.
+		return true
+	}
+
 	in.noteDifference(now, a.from, in.Spec.difference(p, a))
 	isFarewell := p.isFarewell()
 	in.roster.hear(now, a.from, isFarewell)
 	in.vacancyWatch.hear(now, a)
-	if !isFarewell {
-		// The kernel of a master that has stopped goes on serving, so its last standing stays in force.
-		in.standings.hear(now, a, in.groupEligibility)
-	}
 	if a.priority != noPriority {
 		in.holderSearch = holderSearch{}
 	}
 	if !isFarewell && !p.isBarred() {
-		in.inbox = append(in.inbox, a)
+		in.inbox = append(in.inbox, in.standings.withStanding(a))
 	}
 	in.wakeUp()
 	return true

@@ -8,14 +8,11 @@ import (
 	"time"
 )
 
-// Alone, a director cannot tell a farm that is down from one that only it has lost. So each appends its standing to its
+// Alone, a director cannot tell a farm that is down from one that only it has lost. So each sends its standing before its
 // adverts, and one rule decides: a director is ineligible while another serves all that it serves, and more.
 
 // evidenceTime is how long a director must do better. If a farm fails for all, they differ for a shorter time.
 const evidenceTime = 20 * time.Second
-
-// maxUnfragmented is the longest message that fits into an Ethernet frame behind the header of IPv6, or of IPv4.
-const maxUnfragmented = 1500 - 40
 
 // A standingWatch has the standings of the other directors.
 type standingWatch map[netip.Addr]otherStanding
@@ -33,7 +30,7 @@ func (o otherStanding) isBetterThan(own eligibility) bool {
 	return !own.overrules(o.isImpaired) && o.outdoes(own.Standing)
 }
 
-// hear takes a valid advert of another director.
+// hear takes a private packet of another director. One without a valid standing ends the last one.
 func (w standingWatch) hear(now time.Time, a advert, own eligibility) {
 	if !a.hasStanding {
 		delete(w, a.from)
@@ -52,6 +49,13 @@ func (w standingWatch) hear(now time.Time, a advert, own eligibility) {
 		other.betterSince = now
 	}
 	w[a.from] = other
+}
+
+// withStanding adds the last standing of its sender to an advert.
+func (w standingWatch) withStanding(a advert) advert {
+	other, isKnown := w[a.from]
+	a.standing, a.hasStanding, a.isImpaired = other.Standing, isKnown, other.isImpaired
+	return a
 }
 
 // renew keeps the standings in force without an advert, for a master whose daemon has stopped while its kernel serves.
@@ -78,22 +82,15 @@ func (w standingWatch) whyOutdone(f eligibility) string {
 	return ""
 }
 
-// encode returns an advert of the instance. keepalived rejects a packet with a standing, so a master sends one only
-// after it has received one.
-func (in *instance) encode(to netip.Addr, priority uint8) packet {
-	m := &in.machine
-	isGreeting := m.role == backup && priority == noPriority
-	isUnderstood := isGreeting || len(in.standings) > 0
-	if !m.greets || !isUnderstood {
-		return in.Spec.encode(in.site.self, to, priority)
+// sayStanding precedes the adverts of a director that greets. A failure is ignored, because the election works without
+// standings.
+func (in *instance) sayStanding() {
+	if !in.machine.greets {
+		return
 	}
-	trailer := markOfStanding(in.groupEligibility.Impaired) + string(in.offer())
-	p := in.Spec.encodeWith(in.site.self, to, priority, trailer)
-	if len(p.body) > maxUnfragmented {
-		// The election must not depend on fragments, so the directors do without the comparison.
-		return in.Spec.encode(in.site.self, to, priority)
-	}
-	return p
+	self := in.site.self
+	standing := markOfStanding(in.groupEligibility.Impaired) + string(in.offer())
+	in.socket.sendTo(in.Spec, self, func(to netip.Addr) packet { return in.Spec.encodePrivate(self, to, standing) })
 }
 
 // offer returns the standing that the director claims. It is empty unless the director could serve the VIPs.

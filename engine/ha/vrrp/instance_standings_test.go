@@ -69,27 +69,76 @@ func TestABackupThatServesLessIsEligibleOnceItsMasterIsGone(t *testing.T) {
 	})
 }
 
-func TestOnlyADirectorThatHasSentAStandingGetsOneFromItsMaster(t *testing.T) {
-	withPriority := testSpec(3)
-	withPriority.Priority = usualPriority
-	for name, tt := range map[string]struct {
-		spec     Spec
-		greeting string
-		want     bool
-	}{
-		"this release":    {testSpec(3), standingMark, true},
-		"0.18.0":          {testSpec(3), "pass", false},
-		"keepalived":      {testSpec(3), "", false},
-		"with a priority": {withPriority, standingMark, false},
-	} {
-		in := newTestInstance(tt.spec, host(2))
-		in.machine.rules, in.machine.role = tt.spec.rules(host(2)), master
-		in.standings = standingWatch{}
+// A tap is a conn that keeps what is sent.
+type tap struct {
+	silentConn
+	sent []packet
+}
 
-		in.receive(time.Now(), tt.spec.encodeWith(host(3), host(2), noPriority, tt.greeting))
+func (c *tap) send(p packet) error {
+	c.sent = append(c.sent, p)
+	return nil
+}
 
-		expect(t, name+" gets appended bytes", len(in.encode(host(3), usualPriority).trailer()) > 0, tt.want)
+// sentBy returns the packets with which a director that serves everything advertises a priority.
+func sentBy(in *instance, priority uint8) []packet {
+	c := &tap{}
+	in.socket = &sharedSocket{conn: c}
+	in.isCandidate, in.Fitness = true, serving("SS")
+	in.machine.send(priority)
+	in.advertise(time.Now())
+	return c.sent
+}
+
+// keepalived and FRR reject an advertisement that is longer than its addresses, and then take the VIPs too.
+func TestAThirdRouterGetsOnlyStandardAdverts(t *testing.T) {
+	for _, spec := range []Spec{testSpec(2), testSpec(3)} {
+		first, second := newTestInstance(spec, host(2)), newTestInstance(spec, host(3))
+		greeting := sentBy(second, noPriority)
+		for _, p := range greeting {
+			first.receive(time.Now(), p)
+		}
+
+		for _, p := range append(greeting, sentBy(first, usualPriority)...) {
+			if p.body[idAt] == spec.ID {
+				expect(t, "appended bytes", string(p.trailer()), "")
+			}
+		}
 	}
+}
+
+func TestAStandingCountsForTheNextAdvertAndIsNoResignation(t *testing.T) {
+	first, second := newTestInstance(testSpec(3), host(2)), newTestInstance(testSpec(3), host(3))
+
+	for _, p := range sentBy(first, usualPriority) {
+		second.receive(time.Now(), p)
+	}
+
+	expect(t, "adverts", len(second.inbox), 1)
+	want := advert{from: host(2), priority: usualPriority, every: time.Second, standing: standingOf("SS"), hasStanding: true}
+	expect(t, "advert", second.inbox[0], want)
+
+	second.receive(time.Now(), first.Spec.encodeBarred(host(2), host(3)))
+	expect(t, "standings once the sender is barred", len(second.standings), 0)
+}
+
+func TestADirectorWithAPrioritySendsNoStanding(t *testing.T) {
+	spec := testSpec(3)
+	spec.Priority = usualPriority
+
+	for _, p := range sentBy(newTestInstance(spec, host(2)), usualPriority) {
+		expect(t, "the ID in the header", p.body[idAt], spec.ID)
+	}
+}
+
+func TestAnAdvertWithAppendedBytesStillCounts(t *testing.T) {
+	spec := testSpec(3)
+	in := newTestInstance(spec, host(2))
+
+	// This is how the last release greets.
+	in.receive(time.Now(), spec.encodeWith(host(3), host(2), noPriority, standingMark+string(standingOf("SS"))))
+
+	expect(t, "adverts", in.inbox, []advert{{from: host(3), every: time.Second}})
 }
 
 func TestNoDirectorPreemptsAMasterThatMayDoBetter(t *testing.T) {

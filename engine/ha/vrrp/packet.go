@@ -60,22 +60,25 @@ const (
 // no such message. Only directors that greet send it.
 const farewellMark = "bye!"
 
-// standingMark precedes a [Standing], which directors that greet append to their advertisements.
-const standingMark = "able"
-
-// impairedMark replaces the standingMark while a tracked check with a weight is down. A greeting has no priority that
-// could show this.
-const impairedMark = "weak"
-
 // failedMark is appended to the resignation that a worker sends for a dead or frozen proxy, which cannot report its own
 // failure. keepalived rejects a packet with a mark, so a plain resignation follows.
 const failedMark = "dead"
 
-// barredMark is appended by a director that is running, but must not take the VIPs. Its ID follows the mark, and the
-// header has noID instead. Other VRRP routers therefore ignore the packet, and do not count on a successor.
+// noID is in the header of a private packet, which other VRRP routers therefore ignore. They would reject an
+// advertisement that is longer than its addresses, and so miss the master. After the addresses, a private packet has one
+// of the marks below, any data, and the real ID.
+const noID = 0
+
 const (
+	// barredMark comes from a director that is running, but must not take the VIPs, so nobody may count on it as a successor.
 	barredMark = "out"
-	noID       = 0
+
+	// standingMark precedes a [Standing], which directors that greet send before their advertisements.
+	standingMark = "able"
+
+	// impairedMark replaces the standingMark while a tracked check with a weight is down. A greeting has no priority that
+	// could show this.
+	impairedMark = "weak"
 )
 
 var (
@@ -104,16 +107,26 @@ func (p packet) id() uint8 {
 	if len(p.body) <= idAt {
 		return noID
 	}
-	if p.isBarred() {
+	if p.isBarred() || p.isStanding() {
 		return p.body[len(p.body)-1]
 	}
 	return p.body[idAt]
 }
 
-// isBarred reports whether the packet has the [barredMark].
-func (p packet) isBarred() bool {
-	beforeID := p.body[:len(p.body)-1]
-	return p.body[idAt] == noID && bytes.HasSuffix(beforeID, []byte(barredMark))
+// private returns the mark and the data of a packet with [noID], and nothing for any other.
+func (p packet) private() []byte {
+	if len(p.body) < headerSize || p.body[idAt] != noID {
+		return nil
+	}
+	withID := p.trailer()
+	return withID[:max(0, len(withID)-1)]
+}
+
+func (p packet) isBarred() bool { return string(p.private()) == barredMark }
+
+// isStanding reports whether the packet has the mark of a standing, which need not be valid.
+func (p packet) isStanding() bool {
+	return p.isImpaired() || bytes.HasPrefix(p.private(), []byte(standingMark))
 }
 
 func (p packet) version() uint8 { return p.body[versionAndTypeAt] >> typeBits }
@@ -152,7 +165,7 @@ func (p packet) isFarewell() bool { return p.hasMark(farewellMark) }
 
 func (p packet) hasMark(mark string) bool { return string(p.trailer()) == mark }
 
-func (p packet) isImpaired() bool { return bytes.HasPrefix(p.trailer(), []byte(impairedMark)) }
+func (p packet) isImpaired() bool { return bytes.HasPrefix(p.private(), []byte(impairedMark)) }
 
 func markOfStanding(isImpaired bool) string {
 	if isImpaired {
@@ -163,7 +176,7 @@ func markOfStanding(isImpaired bool) string {
 
 // standing returns the standing in a packet, if it has a valid one.
 func (p packet) standing() (s Standing, isValid bool) {
-	data, hasMark := bytes.CutPrefix(p.trailer(), []byte(markOfStanding(p.isImpaired())))
+	data, hasMark := bytes.CutPrefix(p.private(), []byte(markOfStanding(p.isImpaired())))
 	if !hasMark {
 		return "", false
 	}

@@ -38,7 +38,7 @@ type Rating struct {
 	IsOnVIP bool
 }
 
-// A Standing has the ratings of a director as they travel in its adverts, sorted by ID. Each has the ID in network
+// A Standing has the ratings of a director as they travel to the others, sorted by ID. Each has the ID in network
 // byte order, and then a byte with the level and the onVIPFlag.
 type Standing string
 
@@ -47,7 +47,8 @@ const (
 	ratingSize = idSize + 1
 	onVIPFlag  = 0x80
 
-	// maxRatings lets a standing fit into one Ethernet frame. The services with the highest IDs are left out.
+	// maxRatings lets a standing and about 100 IPv4 VIPs fit into one Ethernet frame. The services with the
+	// highest IDs are left out.
 	maxRatings = 200
 )
 
@@ -70,7 +71,7 @@ func NewStanding(ratings []Rating) Standing {
 	return Standing(data)
 }
 
-// parseStanding accepts only what [NewStanding] can return. Any host can send an advert, and the levels of a later
+// parseStanding accepts only what [NewStanding] can return. Any host can send a packet, and the levels of a later
 // release must not be misread.
 func parseStanding(data []byte) (s Standing, isValid bool) {
 	s = Standing(data)

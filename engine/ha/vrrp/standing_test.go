@@ -1,8 +1,7 @@
 package vrrp
 
 import (
-	"fmt"
-	"net/netip"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -86,31 +85,9 @@ func TestAServiceBeyondTheCutOffDoesNotCountAsLost(t *testing.T) {
 	expect(t, "outdoes", withExtra.outdoes(lacksOne), true)
 }
 
-func TestAStandingNeverMakesAnAdvertExceedAFrame(t *testing.T) {
-	const ipv4HeaderSize = 20
-	for vips, wantStanding := range map[int]bool{100: true, 200: false} {
-		spec := testSpec(3)
-		spec.Addresses = nil
-		for i := range vips {
-			spec.Addresses = append(spec.Addresses, Address{Prefix: netip.PrefixFrom(host(byte(10+i)), 32), Interface: "eth0"})
-		}
-		in := newTestInstance(spec, host(2))
-		in.isCandidate = true
-		in.Fitness = serving(strings.Repeat("S", maxRatings))
-
-		greeting := in.encode(host(3), noPriority)
-
-		_, hasStanding := greeting.standing()
-		expect(t, fmt.Sprint("has a standing beside ", vips), hasStanding, wantStanding)
-		expect(t, fmt.Sprint("fits with ", vips), ipv4HeaderSize+len(greeting.body) <= 1500, true)
-	}
-}
-
-func TestAnAdvertWithAMalformedStandingCountsAsOneWithout(t *testing.T) {
+func TestAMalformedStandingCountsAsNone(t *testing.T) {
 	spec := testSpec(3)
 	for trailer, want := range map[string]bool{
-		"":                          false,
-		"pass":                      false, // a greeting of 0.18.0
 		standingMark:                true,
 		standingMark + "0001a0002d": true,
 		standingMark + "0001a000":   false,
@@ -119,7 +96,7 @@ func TestAnAdvertWithAMalformedStandingCountsAsOneWithout(t *testing.T) {
 		standingMark + "0001e":      false,
 		standingMark + "0001A":      false,
 	} {
-		a, err := spec.decode(spec.encodeWith(host(2), host(3), usualPriority, trailer))
+		a, err := spec.decode(spec.encodePrivate(host(2), host(3), trailer))
 
 		must(t, err)
 		expect(t, trailer+" has a standing", a.hasStanding, want)
@@ -141,9 +118,12 @@ func FuzzStanding(f *testing.F) {
 	})
 }
 
-// decodeStanding returns the standing of an advert with a trailer, and requires that a director could have made it.
+// decodeStanding returns the standing of a private packet, and requires that a director could have made it.
 func decodeStanding(t *testing.T, spec Spec, trailer string) Standing {
-	a, err := spec.decode(spec.encodeWith(host(2), host(3), usualPriority, trailer))
+	a, err := spec.decode(spec.encodePrivate(host(2), host(3), trailer))
+	if errors.Is(err, errOtherID) {
+		return "" // It has no known mark.
+	}
 	must(t, err)
 	var ratings []Rating
 	for i := range a.standing.count() {

@@ -142,7 +142,12 @@ func (h *fakeHost) open(key socketKey) (conn, error) { return fakeConn{h}, h.cal
 
 type fakeConn struct{ host *fakeHost }
 
-func (c fakeConn) send(p packet) error { return c.host.call("send %d to %v", p.body[priorityAt], p.to) }
+func (c fakeConn) send(p packet) error {
+	if p.isStanding() {
+		return nil
+	}
+	return c.host.call("send %d to %v", p.body[priorityAt], p.to)
+}
 
 func (c fakeConn) receive() (packet, bool) {
 	select {

@@ -16,6 +16,7 @@ import (
 type kernel struct {
 	*ipvs.Memory
 	director *director
+	inFlight []advert
 	adverts  chan advert
 	arrived  chan struct{}
 	changed  chan struct{}
@@ -103,9 +104,14 @@ func (k *kernel) SendAdvert(from, to netip.Addr, body []byte) {
 	}
 	for _, d := range w.directors {
 		if d.ip == to && d.hasProcess && !d.isOff && !d.isCut {
-			receiver, sent := d.kernel, advert{from, to, slices.Clone(body)}
+			// Timers of one moment fire in any order, but a link keeps the order of its packets.
+			receiver := d.kernel
+			receiver.inFlight = append(receiver.inFlight, advert{from, to, slices.Clone(body)})
 			time.AfterFunc(latency, func() {
-				offer(receiver.adverts, sent)
+				w.locked(func() {
+					offer(receiver.adverts, receiver.inFlight[0])
+					receiver.inFlight = receiver.inFlight[1:]
+				})
 				offer(receiver.arrived, struct{}{})
 			})
 		}
