@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/urfave/cli/v3"
 
@@ -109,7 +110,10 @@ var (
 
 // parse sets the flags of the command, and returns the other words. Its error is [errHelp] or a usage error.
 func (c command) parse(words []string) ([]string, error) {
-	operands, err := parseFlags(words, &cli.Command{Flags: c.flags})
+	operands, err := parseFlags(c.shielded(words), &cli.Command{Flags: c.flags})
+	for i, operand := range operands {
+		operands[i] = strings.TrimPrefix(operand, shield)
+	}
 	if err == nil || errors.Is(err, errHelp) {
 		return operands, err
 	}
@@ -119,6 +123,30 @@ func (c command) parse(words []string) ([]string, error) {
 		suggestion = didYouMean("--"+match[1], c.longFlags())
 	}
 	return nil, usagef("%s: %s; luavs %[1]s -h shows the flags%[3]s", c.name, problem, suggestion)
+}
+
+// shield is a character that no argument of a program can contain.
+const shield = "\x00"
+
+// shielded returns the words with a [shield] before each operand that begins with white space. The library trims a word
+// before it looks for a dash, and so would take an indented Lua comment for a flag.
+func (c command) shielded(words []string) (all []string) {
+	isValue := false
+	for _, word := range words {
+		isIndented := strings.IndexFunc(word, unicode.IsSpace) == 0
+		if isIndented && !isValue {
+			word = shield + word
+		}
+		all = append(all, word)
+		isValue = !isValue && c.takesNextWord(word)
+	}
+	return all
+}
+
+// takesNextWord reports whether a word is a flag whose value follows it.
+func (c command) takesNextWord(word string) bool {
+	flag, isFlag := c.flagOf(word).(cli.DocGenerationFlag)
+	return isFlag && flag.TakesValue() && strings.HasPrefix(word, "-") && !strings.Contains(word, "=")
 }
 
 // parseFlags lets the library set the flags of parser, and returns the other words. The library prints nothing.

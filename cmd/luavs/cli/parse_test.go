@@ -58,6 +58,24 @@ func TestFormsOfACommandLine(t *testing.T) {
 	}
 }
 
+func TestAWordThatBeginsWithWhiteSpaceIsNoFlag(t *testing.T) {
+	for line, want := range map[string]string{
+		"eval,\n  -- the answer\n  return 42":  "eval \n  -- the answer\n  return 42",
+		"eval,--json,\t--[[ a ]] 1,--listen,s": "eval --listen=s --json \t--[[ a ]] 1",
+		"eval,--policy=a, --json":              "eval --policy=a  --json",
+		"eval,\n--\n":                          "eval \n--\n",
+		"report,web1,fail, -h is unknown":      "report web1 fail  -h is unknown",
+		"drain,web1,--why, -- see ticket":      "drain --why= -- see ticket web1",
+		"drain,--why,--why, -h":                "drain --why=--why  -h",
+		"roll,www,--,sh,-c, -x":                "roll www sh -c  -x",
+	} {
+		got, err := readLine(strings.Split(line, ",")...)
+		if err != nil || got != want {
+			t.Errorf("%q: got %q, %v; want %q", line, got, err, want)
+		}
+	}
+}
+
 func TestEmptyFlagsAreRefusedUnlessTheyWidenNothing(t *testing.T) {
 	harmless := []string{
 		"why", "exec e", "add name", "report weight", "test junit", "run state", "run metrics", "run api-certificate",
