@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"os"
-	"slices"
+	"regexp"
 	"strings"
 
 	miekg "github.com/miekg/dns"
@@ -38,21 +38,30 @@ func System() (Resolver, error) {
 	return r, nil
 }
 
+// emptySearch matches a line that glibc ignores, but for which the library drops the domains of earlier lines.
+var emptySearch = regexp.MustCompile(`(?m)^\s*(search|domain)\s*$`)
+
 // parseResolvConf parses resolv.conf(5). Without a line "search" or "domain", names are searched in the domain of the
 // host name.
 func parseResolvConf(text string) (Resolver, error) {
+	text = emptySearch.ReplaceAllString(text, "")
 	config, err := miekg.ClientConfigFromReader(strings.NewReader(text))
 	if err != nil {
 		return Resolver{}, err
 	}
-	r := Resolver{Search: config.Search, Dots: config.Ndots}
-	if len(r.Search) == 0 {
+	if len(config.Search) == 0 {
 		host, _ := os.Hostname() // An unknown name has no domain.
 		_, domain, _ := strings.Cut(host, ".")
-		r.Search = []string{domain}
+		config.Search = []string{domain}
 	}
-	// systemd-resolved writes "search ." for no domain.
-	r.Search = slices.DeleteFunc(r.Search, func(domain string) bool { return domain == "" || domain == "." })
+	r := Resolver{Dots: config.Ndots}
+	for _, domain := range config.Search {
+		// glibc accepts a leading dot, and systemd-resolved writes "search ." for no domain.
+		domain = strings.Trim(domain, ".")
+		if domain != "" {
+			r.Search = append(r.Search, domain)
+		}
+	}
 	for _, server := range config.Servers {
 		if ip, err := netip.ParseAddr(server); err == nil {
 			r.Servers = append(r.Servers, netip.AddrPortFrom(ip, serverPort))

@@ -12,6 +12,9 @@ func TestResolvConf(t *testing.T) {
 		{"servers", "# comment\nnameserver 192.0.2.53\nnameserver fe80::1%eth0\nnameserver nonsense\nnameserver\n; nameserver 192.0.2.54\nsearch .\n",
 			"[192.0.2.53:53 [fe80::1%eth0]:53] [] 1"},
 		{"the last of domain and search", "domain a.example\nsearch b.example c.example\n", "[] [b.example c.example] 1"},
+		{"dots around a domain", "search .a.example b.example. ..\n", "[] [a.example b.example] 1"},
+		{"a leading dot in domain", "domain .a.example\n", "[] [a.example] 1"},
+		{"lines without a domain", "search a.example\nsearch \ndomain\r\noptions ndots:2\n", "[] [a.example] 2"},
 		{"options", "search .\noptions rotate ndots:3\n", "[] [] 3"},
 		{"invalid options", "search .\noptions ndots:x\noptions ndots:99\n", "[] [] 15"},
 	} {
