@@ -40,11 +40,13 @@ func TestSettingsOfTheAPIInAFile(t *testing.T) {
 }
 
 func FuzzParseAPIFile(f *testing.F) {
-	for _, seed := range []string{validAPIFile, "\ufeff# lb1\nLUAVS_ROOTS='ca.crt'", "\xff\xfe#\x00", "hush", "hush\x00"} {
+	for _, seed := range []string{validAPIFile, "\ufeff# lb1\nLUAVS_ROOTS='ca.crt'", "\xff\xfe#\x00", "hush", "hush\x00", "hush\x1a", "hush\rhush"} {
 		f.Add([]byte(seed))
 	}
-	withoutContent := regexp.MustCompile(`^api:\d+: want LUAVS_API=, LUAVS_KEY= or LUAVS_ROOTS= and a value$|` +
-		`^api: (it has NUL bytes|it ends with Ctrl-Z|its lines end with CR alone)[^=]*$`)
+	withoutContent := regexp.MustCompile(`^api(:\d+: want LUAVS_API=, LUAVS_KEY= or LUAVS_ROOTS= and a value` +
+		`|: it has NUL bytes, so it is not text, or is UTF-16 without a byte order mark: save it as UTF-8` +
+		`|: it ends with Ctrl-Z, as files of DOS do: remove that character` +
+		`|: its lines end with CR alone: save it with LF or CRLF)$`)
 	f.Fuzz(func(t *testing.T, text []byte) {
 		variables, err := parseAPIFile("api", text)
 		if err != nil && !withoutContent.MatchString(err.Error()) {
