@@ -1,8 +1,6 @@
 package control
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
 	"luavs/engine/health/server"
@@ -81,13 +79,8 @@ func (s *service) restoreAdminStates(saved *model.SavedService) []model.Added {
 			continue
 		}
 		all := append(model.AdminStateSet{*k.AdminState}, k.OtherAdminStates...)
-		// A saved admin state may only record that service discovery reported the server as failing. It is not restored,
-		// because the saved server list has the same information.
-		all = slices.DeleteFunc(all, func(m model.AdminState) bool { return m.Failing })
-		for i := range all {
-			m := &all[i]
-			*m = restoredAdminState(*m, now)
-			m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
+		for i, m := range all {
+			all[i] = restoredAdminState(m, now)
 		}
 		s.storeAdminStates(k.Addr, all)
 	}

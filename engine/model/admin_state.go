@@ -58,10 +58,6 @@ type AdminState struct {
 	// author. Only the admin state's command saves it.
 	Job string `json:"-"`
 
-	// Failing exists to read the saved state of version 0.4.0, which drained a server that failed its registry's check.
-	// Such a server is now down instead ([DynamicServer.Failing]), so a saved admin state with Failing is dropped.
-	Failing bool `json:"failing,omitempty"`
-
 	// Out is when the server was deleted from the kernel's table. It is zero while the server is still there.
 	Out time.Time `json:"out,omitzero"`
 }

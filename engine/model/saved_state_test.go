@@ -39,11 +39,10 @@ func TestAChangeOfStateMustBeSaved(t *testing.T) {
 			`"addr": ` + someAddr + `,`, `"state": "up",`, `"health": "up",`, `"since": ` + someTime + `,`,
 			`"failed": true,`, `"serves": true,`, `"weight": 1,`, `"declared": 1,`, `"drain": 1,`, `"flaps": 1,`,
 			`"held_until": ` + someTime + `,`, `"ramp_since": ` + someTime + `,`, `"returned": ` + someTime + `,`,
-			`"taken_by_policy": true,`, `"was_standby": true,`, `"promoted": ` + someTime + `,`,
-			`"standby_failed": ` + someTime + `,`,
+			`"was_standby": true,`, `"promoted": ` + someTime + `,`,
 		},
 		"mark": {
-			`"kind": "drain"`, `"owner": "policy"`, `"why": "a"`, `"by": "a"`, `"grace": 1`, `"failing": true`,
+			`"kind": "drain"`, `"owner": "policy"`, `"why": "a"`, `"by": "a"`, `"grace": 1`,
 			`"since": ` + someTime, `"until": ` + someTime, `"expires": ` + someTime, `"out": ` + someTime,
 		},
 		"check": {

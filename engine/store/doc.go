@@ -19,8 +19,8 @@
 // has locked it. Every release must be able to read the files in testdata, which earlier releases wrote.
 //
 // The earliest files (commit 45d910f, release 0.1.0) lack the buckets versions and records, and are otherwise the same.
-// Open adds those buckets, and 0.1.0 drops them again after a downgrade. That release also saved the settings of checks
-// and the URLs of sources verbatim, so Open replaces the secrets in them by keyed hashes.
+// Open adds those buckets, and 0.1.0 drops them again after a downgrade. Open also converts the entries of earlier
+// releases (migrate.go), unless only their policy can interpret them.
 //
 // Whatever Open cannot read is listed in a fourth file, named lost. [Store.Loss] reports it until an operator deletes
 // that file.

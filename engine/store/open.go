@@ -114,6 +114,7 @@ func (s *Store) parse(path string) (err error) {
 	if err != nil && !s.damage.altered {
 		return err
 	}
+	s.desired.migrate()
 	s.loadServices()
 	s.loadVersions()
 	s.loadValues()

@@ -156,8 +156,7 @@ func (c content) readBucket(tx *bolt.Tx, name string) error {
 	})
 }
 
-// loadServices parses the saved services for [Store.Recall]. It also cleans s.desired, the content that the file is to
-// have: unreadable entries are dropped, and entries that contain secrets are replaced with redacted ones.
+// loadServices parses the saved services for [Store.Recall], and drops those that are unreadable.
 func (s *Store) loadServices() {
 	s.servicesAtOpen = map[ipvs.ServiceKey]*model.SavedService{}
 	for e, text := range s.desired {
@@ -173,11 +172,6 @@ func (s *Store) loadServices() {
 		if err := json.Unmarshal(text, service); err != nil {
 			s.dropUnreadable(e)
 			continue
-		}
-
-		hadSecrets := redactSecrets(service)
-		if hadSecrets {
-			s.desired.apply(map[entry]any{e: service})
 		}
 		s.servicesAtOpen[key] = service
 	}

@@ -159,9 +159,10 @@ func serviceOf(policy string) *model.SavedService {
 		Combined:  &model.SavedCheck{State: model.StateDown, Reason: "two of three"},
 	}
 	return &model.SavedService{
-		Policy:  policy,
-		Step:    &model.SavedStep{Since: at, Began: []netip.AddrPort{addr}},
-		Servers: []model.SavedServer{server},
+		Policy:   policy,
+		Commands: &model.SavedOverrides{},
+		Step:     &model.SavedStep{Since: at, Began: []netip.AddrPort{addr}},
+		Servers:  []model.SavedServer{server},
 	}
 }
 

@@ -98,8 +98,8 @@ func (s *Store) loadVersions() {
 
 func (s *Store) loadVersion(e entry, text []byte) {
 	policy := e.key
-	var saved savedVersion
-	if err := json.Unmarshal(text, &saved); err != nil {
+	var saved sealedVersion
+	if err := json.Unmarshal(text, &saved); err != nil || saved.Sealed == nil {
 		s.dropUnreadable(e)
 		return
 	}
@@ -119,11 +119,6 @@ func (s *Store) loadVersion(e entry, text []byte) {
 			"fix", "if you need that version, restore both state.db and key in the --state directory")
 		s.damage.undecryptable = append(s.damage.undecryptable, e)
 		return
-	}
-
-	// An earlier release saved this version in clear text, so it is encrypted now.
-	if saved.Sealed == nil {
-		s.desired[e] = seal(text)
 	}
 	s.versionsAtOpen[policy] = version
 }

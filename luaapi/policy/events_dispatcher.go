@@ -34,10 +34,9 @@ type dispatcher struct {
 	skippedStarts []string
 }
 
-// Hears implements [model.Observer]. The dispatcher also needs the events start and reload while an interrupted remedy
-// has left servers drained, even without a handler, because [dispatcher.Handle] then releases those servers.
+// Hears implements [model.Observer].
 func (d *dispatcher) Hears(kind model.EventKind, service ipvs.ServiceKey) bool {
-	return len(d.handlersFor(kind, service)) > 0 || d.rt.inheritsRepairs(kind)
+	return len(d.handlersFor(kind, service)) > 0
 }
 
 // Observe implements [model.Observer]. It never waits for a handler.
@@ -59,9 +58,6 @@ func (d *dispatcher) lanesFor(e model.Event) (lanes []work.Lane) {
 		if !slices.Contains(lanes, l) {
 			lanes = append(lanes, l)
 		}
-	}
-	if d.rt.inheritsRepairs(e.Kind) {
-		add(remedyLibrary)
 	}
 	for _, h := range d.handlersFor(e.Kind, subject.service) {
 		add(h.library())
@@ -116,9 +112,6 @@ func (d *dispatcher) runNow(ctx context.Context, e model.Event) {
 
 // Handle implements [work.Handlers]. An error in one handler does not stop the others.
 func (d *dispatcher) Handle(ctx context.Context, l work.Lane, e model.Event) {
-	if l.Library == remedyLibrary && d.rt.inheritsRepairs(e.Kind) {
-		d.rt.releaseInterruptedRepairs(ctx)
-	}
 	handlers := d.handlersIn(l, e.Kind)
 	if l.Topic == work.TopicSetUp {
 		d.handleSetUp(ctx, handlers, e)

@@ -8,7 +8,7 @@ import (
 	"luavs/ipvs"
 )
 
-// remedyLibrary is the library in whose lane the servers of interrupted remedies are released.
+// remedyLibrary is the library of the handlers that are remedies.
 const remedyLibrary = "remedy"
 
 // library returns the field of a [work.Lane] for the handler. The files of one directory share a lane.

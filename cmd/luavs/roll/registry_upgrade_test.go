@@ -10,7 +10,7 @@ import (
 	"luavs/engine/model"
 )
 
-// Version 0.4.0 saved the failure that a registry reported as a drain.
+// Version 0.4.0 saved the failure that a registry reported as a drain, of which the migration leaves only the state.
 func TestASavedDrainForAFailedCheckDoesNotOutlastAnUpgrade(t *testing.T) {
 	inWorld(t, 1, discovered, func(w *world) {
 		d := w.directors[0]
@@ -20,7 +20,6 @@ func TestASavedDrainForAFailedCheckDoesNotOutlastAnUpgrade(t *testing.T) {
 		for _, kept := range d.saved.Recall() {
 			first := &kept.Servers[0]
 			first.State, first.Health, first.Failed = model.StateDraining, model.StateUp, false
-			first.AdminState = &model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerSource, Failing: true, Since: time.Now()}
 		}
 		w.policy = strings.Replace(w.policy, "local list = {}", "sleep(60) local list = {}", 1) // no new list ends the drain
 		d.start()

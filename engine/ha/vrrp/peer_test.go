@@ -71,9 +71,8 @@ func TestWhenASavedPeerIsLost(t *testing.T) {
 		want         netip.Addr
 	}{
 		{name: "the record of 0.5.0", record: `["10.0.0.4","10.0.0.3"]`, want: host(3)},
-		{name: "the record of 0.4.0", record: `"10.0.0.3"`, want: host(3)},
-		{name: "with keepalived, whose backups are silent", record: `"10.0.0.3"`, priority: 100},
-		{name: "before it could be heard", record: `"10.0.0.3"`, declaredAt: time.Now().Add(time.Hour)},
+		{name: "with keepalived, whose backups are silent", record: `["10.0.0.3"]`, priority: 100},
+		{name: "before it could be heard", record: `["10.0.0.3"]`, declaredAt: time.Now().Add(time.Hour)},
 	} {
 		saved := newDisk()
 		saved.records["web"] = []byte(tt.record)

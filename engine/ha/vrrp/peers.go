@@ -48,17 +48,11 @@ func recallPeers(saver history.Saver) knownPeers {
 	return p
 }
 
-// restore reads a saved record, which is a list of directors, the single director that 0.4.0 saves, or the stops of a
-// vrrp. It ignores anything else.
+// restore reads a saved record, which is a list of directors or the stops of a vrrp. It ignores anything else.
 func (p knownPeers) restore(key string, record []byte) {
 	var all []netip.Addr
 	if err := json.Unmarshal(record, &all); err == nil {
 		p.expected[key] = all
-		return
-	}
-	var only netip.Addr
-	if err := json.Unmarshal(record, &only); err == nil {
-		p.expected[key] = []netip.Addr{only}
 		return
 	}
 	var stopped stops

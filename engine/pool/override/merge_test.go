@@ -83,7 +83,9 @@ func TestWhatAnEarlierVersionHasEndedStaysEnded(t *testing.T) {
 		a.putOneOfEach()
 		settle(a, b)
 
-		a.start(&model.SavedService{Servers: []model.SavedServer{{Addr: web1, Weight: 5, Declared: 1}}})
+		// This is what the migration derives from the state of a release that saved no commands.
+		weight := &Record{Server: web1, Override: model.Override{Do: DoWeight, Weight: 5, Declared: 1, Stamp: 1}}
+		a.start(&model.SavedService{Commands: &model.SavedOverrides{Records: []*Record{weight}}})
 		expectCommands("weight by operator", a, b)
 	})
 }

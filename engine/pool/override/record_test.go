@@ -80,8 +80,7 @@ func TestEveryFieldOfACommandIsReplicated(t *testing.T) {
 func TestARecordHoldsEveryFieldOfAMarkAndOfAMember(t *testing.T) {
 	adminState := filled[model.AdminState]()
 	adminState.Until, adminState.Expires = adminState.Since.Add(time.Minute), adminState.Since.Add(time.Hour)
-	// No command sets these.
-	adminState.Failing, adminState.Out = false, time.Time{}
+	adminState.Out = time.Time{} // No command sets it.
 	if got := adminStateOf(new(OfAdminState(web1, adminState))); got != adminState {
 		t.Errorf("got %+v, want %+v", got, adminState)
 	}

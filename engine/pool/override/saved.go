@@ -2,7 +2,6 @@ package override
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -22,10 +21,7 @@ func (sc *Service) restore(saved *model.SavedService, now time.Time) {
 		sc.isShared = true
 		return
 	}
-	kept := saved.Commands
-	if kept == nil {
-		kept = commandsOfEarlierVersion(saved)
-	}
+	kept := cmp.Or(saved.Commands, &model.SavedOverrides{})
 	sc.isShared = kept.Shared
 	for _, stored := range kept.Records {
 		if stored == nil || !isValid(stored.Override, settings[stored.Do]) {
@@ -44,44 +40,4 @@ func restoredTime(t, now time.Time) time.Time {
 		return now
 	}
 	return schedule.Monotonic(t, now)
-}
-
-// commandsOfEarlierVersion derives the commands from the state of the servers, which is all that versions before 0.6.0
-// save. They also drop the commands that a later version has saved, so what changes during a rollback is not undone.
-func commandsOfEarlierVersion(saved *model.SavedService) *model.SavedOverrides {
-	var all []*Record
-	add := func(r Record) {
-		r.Stamp = int64(len(all) + 1)
-		all = append(all, &r)
-	}
-	addAdminState := func(server netip.AddrPort, m model.AdminState, absence model.Absence) {
-		m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
-		r := OfAdminState(server, m)
-		r.Absence = absence
-		if !m.Owner.IsDerived() && !m.Failing {
-			add(r)
-		}
-	}
-
-	for _, a := range saved.Added {
-		if a.Origin == model.OriginAdded {
-			add(OfMember(a.DynamicServer))
-		}
-	}
-	// Admin states are saved with the newest first.
-	for _, a := range slices.Backward(saved.Absent) {
-		addAdminState(a.Addr, a.AdminState, model.Absence{Name: a.Name, Since: a.Since, Out: a.AdminState.Out})
-	}
-	for _, srv := range saved.Servers {
-		for _, m := range slices.Backward(srv.OtherAdminStates) {
-			addAdminState(srv.Addr, m, model.Absence{})
-		}
-		if srv.AdminState != nil {
-			addAdminState(srv.Addr, *srv.AdminState, model.Absence{})
-		}
-		if srv.Weight != srv.Declared {
-			add(Record{Server: srv.Addr, Override: model.Override{Do: DoWeight, Weight: srv.Weight, Declared: srv.Declared}})
-		}
-	}
-	return &model.SavedOverrides{Records: all}
 }

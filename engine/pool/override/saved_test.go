@@ -7,29 +7,6 @@ import (
 	"luavs/engine/model"
 )
 
-func TestCommandsAreDerivedFromTheStateOfAnEarlierVersion(t *testing.T) {
-	withPair(t, func(a, b *director) {
-		saved := &model.SavedService{
-			Added: []model.Added{
-				{DynamicServer: model.DynamicServer{Addr: web9}, Origin: model.OriginAdded},
-				{DynamicServer: model.DynamicServer{Addr: web2}},
-			},
-			Servers: []model.SavedServer{{
-				Addr:       web1,
-				AdminState: &model.AdminState{Kind: model.AdminMaintenance, By: "alice", Since: time.Now()},
-				OtherAdminStates: []model.AdminState{
-					{Kind: model.AdminDrain, Owner: deploy},
-					{Kind: model.AdminDrain, Owner: model.OwnerSource},
-				},
-			}},
-		}
-
-		a.start(saved)
-
-		expectCommands("add by , drain by operator deploy, maintenance by operator", a, b)
-	})
-}
-
 func TestAClockThatWasSetBackProlongsNoCommand(t *testing.T) {
 	withPair(t, func(a, _ *director) {
 		drain := model.Override{Do: DoDrain, Owner: operator, For: time.Minute}

@@ -25,7 +25,8 @@ func TestStateOpensWhole(t *testing.T) {
 	eachSite(t, "state", func(t *testing.T, dir string) {
 		folder := copiedState(t, dir)
 		withStore(t, folder, func(s *store.Store) {
-			if diff := cmp.Diff(read(t, filepath.Join(dir, "recalled.json")), recalled(t, s)); diff != "" {
+			recorded := read(t, filepath.Join(dir, "recalled.json"))
+			if diff := cmp.Diff(decoded(t, recorded), decoded(t, recalled(t, s)), ignoreDerived); diff != "" {
 				t.Errorf("-recorded +present:\n%s", diff)
 			}
 			if value, _ := s.Values("site.lua").Get("weight"); string(value) != "7" {
@@ -189,6 +190,23 @@ func (d *runningDaemon) untilProblem(want problem.Problem) {
 		found := slices.ContainsFunc(open, func(p problem.Problem) bool { return p.Key() == want.Key() && p.Since.Equal(want.Since) })
 		return servertest.Want(found, "want %+v among the problems %+v", want, open)
 	})
+}
+
+// ignoreDerived ignores the commands and owners that the migration adds to the state of releases that saved none.
+var ignoreDerived = cmp.FilterPath(func(path cmp.Path) bool {
+	index, isKey := path.Last().(cmp.MapIndex)
+	recorded, _ := path.Last().Values()
+	return isKey && !recorded.IsValid() && slices.Contains([]string{"commands", "owner"}, index.Key().String())
+}, cmp.Ignore())
+
+func decoded(t *testing.T, text string) (value any) {
+	t.Helper()
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&value); err != nil {
+		t.Fatal(err)
+	}
+	return value
 }
 
 // recalled returns what a store knows of services, as JSON.
