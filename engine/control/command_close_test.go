@@ -98,13 +98,13 @@ func webAndShop() (web, shop config.Config) {
 
 func TestARefusedCommandForSeveralVirtualServersClosesNone(t *testing.T) {
 	for want, o := range map[string]request.Command{
-		`unknown virtual server "shpo"`: {Do: request.DoClose, Services: &[]string{"web", "shpo"}},
-		`unknown virtual server "shop"`: {Do: request.DoClose, Services: &[]string{"web", "shop"}, Within: &[]string{"web"}},
-		"keep is 1":                     {Do: request.DoClose, Services: &[]string{"web", "shop"}},
-		"services: want":                {Do: request.DoClose, Services: &[]string{"web", ""}},
-		"one or more names":             {Do: request.DoClose, Services: &[]string{}},
-		"only one of":                   {Do: request.DoClose, Service: "web", Services: &[]string{"web"}},
-		"only close and reopen":         {Do: request.DoDrain, Server: "a", Services: &[]string{"web"}},
+		`unknown virtual server "shpo"`: {Do: request.DoClose, Services: []string{"web", "shpo"}},
+		`unknown virtual server "shop"`: {Do: request.DoClose, Services: []string{"web", "shop"}, Within: &[]string{"web"}},
+		"keep is 1":                     {Do: request.DoClose, Services: []string{"web", "shop"}},
+		"services: want":                {Do: request.DoClose, Services: []string{"web", ""}},
+		"one or more names":             {Do: request.DoClose, Services: []string{}},
+		"only one of":                   {Do: request.DoClose, Service: "web", Services: []string{"web"}},
+		"only close and reopen":         {Do: request.DoDrain, Server: "a", Services: []string{"web"}},
 	} {
 		kernel := ipvs.NewMemory()
 		withEngine(t, kernel, func(t *testing.T, e *Engine) {
@@ -132,7 +132,7 @@ func TestReopenChangesNothingIfAWindowClosesOneOfItsNames(t *testing.T) {
 		advance(time.Minute)
 		mustCommand(t, e, closeWeb)
 
-		_, err := e.Command(t.Context(), request.Command{Do: request.DoReopen, Services: &[]string{"web", "shop"}})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoReopen, Services: []string{"web", "shop"}})
 
 		if !strings.Contains(errorText(err), "closed by window night") || strings.Contains(closureEvents(e), "reopen") {
 			t.Errorf("got the error %v and the events %q", err, closureEvents(e))

@@ -105,7 +105,7 @@ func BenchmarkCommands(b *testing.B) {
 			return errors.Join(drainErr, resumeErr)
 		}},
 		{"DrainAndResumeHalf", func(ctx context.Context, p runningPool) error {
-			half := &map[string]string{"half": "0"}
+			half := map[string]string{"half": "0"}
 			_, drainErr := p.engine.Command(ctx, request.Command{Do: request.DoDrain, Tags: half})
 			_, resumeErr := p.engine.Command(ctx, request.Command{Do: request.DoResume, Tags: half})
 			return errors.Join(drainErr, resumeErr)

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAReplyCountsTheConnectionsThatWereCutOff(t *testing.T) {
-	for command, want := range map[request.Command]uint32{
+	for command, want := range map[*request.Command]uint32{
 		{Do: request.DoMaintenance}:                 5,
 		{Do: request.DoMaintenance, Deadline: "1m"}: 0,
 		{Do: request.DoDrain}:                       0,
@@ -22,7 +22,7 @@ func TestAReplyCountsTheConnectionsThatWereCutOff(t *testing.T) {
 			must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), 5, 0))
 			command.Server = "a"
 
-			changed, err := e.Command(t.Context(), command)
+			changed, err := e.Command(t.Context(), *command)
 
 			must(t, err)
 			if got := changed[0]; got.CutOff != want || got.CutOff+got.Active != 5 {

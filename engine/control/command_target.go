@@ -136,10 +136,10 @@ func (c command) targets(ctx context.Context, loops loopSet) (all []commandTarge
 	return all, nil
 }
 
-func (c command) hasTags() bool { return c.Tags != nil && len(*c.Tags) > 0 }
+func (c command) hasTags() bool { return len(c.Tags) > 0 }
 
 // matchesTags reports whether a target has the command's tags, if it has any.
-func (c command) matchesTags(t commandTarget) bool { return !c.hasTags() || t.tags.Match(*c.Tags) }
+func (c command) matchesTags(t commandTarget) bool { return !c.hasTags() || t.tags.Match(c.Tags) }
 
 // matchesService reports whether a target is in the command's service, if it names one.
 func (c command) matchesService(t commandTarget) bool {
@@ -149,7 +149,7 @@ func (c command) matchesService(t commandTarget) bool {
 // tagsText formats the command's tags for an error message. The command must have tags.
 func (c command) tagsText() string {
 	var pairs []string
-	for name, value := range *c.Tags {
+	for name, value := range c.Tags {
 		pairs = append(pairs, name+"="+value)
 	}
 	return listNames(pairs, textfmt.OneLine)

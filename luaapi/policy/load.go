@@ -17,7 +17,6 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
-	"luavs/engine/status"
 	"luavs/engine/store"
 	"luavs/internal/files/regularfile"
 	"luavs/internal/metrics"
@@ -62,10 +61,6 @@ type Options struct {
 	// Group is the connection to the other directors that share declares. It requires Store, and is nil outside the
 	// daemon.
 	Group *cluster.Group
-
-	// Diagnosis returns the problems that the daemon has found in the setup of the director, which notifiers report in
-	// addition to those of the engine. It must not block, and may be nil.
-	Diagnosis func() status.Diagnosis
 
 	// Share holds the settings of the flag --share, or is nil if the flag was not given.
 	Share *cluster.Spec
@@ -267,7 +262,6 @@ func newHost(name string, log func() *slog.Logger, o Options) *host.Host {
 		Allow:     o.Allow,
 		Store:     o.Store,
 		Mocks:     o.Mocks,
-		Diagnosis: o.Diagnosis,
 		Metrics:   cmp.Or(o.Metrics, metrics.NewRegistry()),
 		Folder:    cmp.Or(o.Folder, regularfile.FolderOf(name)),
 		Handle:    &model.Handle{},

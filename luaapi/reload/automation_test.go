@@ -36,12 +36,12 @@ func (d *director) expectRefusal(o request.Command, want string) {
 	expectError(d, err, want)
 }
 
-func numbered(servers ...int) *[]string {
+func numbered(servers ...int) []string {
 	var names []string
 	for _, n := range servers {
 		names = append(names, fmt.Sprintf("10.1.0.%d", n))
 	}
-	return &names
+	return names
 }
 
 func TestKeepCountsWhatALostQuorumLeaves(t *testing.T) {
@@ -128,7 +128,7 @@ func TestARefusalInOnePolicyChangesNoOther(t *testing.T) {
 		}
 
 		api := &[]string{"api"}
-		rackA := &map[string]string{"rack": "a"}
+		rackA := map[string]string{"rack": "a"}
 		d.expectRefusal(request.Command{Do: request.DoDrain, Tags: rackA, Within: api}, "no server has the tags rack=a")
 
 		revealsWeb := regexp.MustCompile(`web|10\.1\.0\.3`)
@@ -163,10 +163,10 @@ func TestKeepOfAPolicyIsItsOwnOption(t *testing.T) {
 func TestOrdersSelectByTagsAndOwners(t *testing.T) {
 	onSite(t, 1, taggedWeb(""), func(s *site) {
 		d := s.lb[0]
-		rackA := &map[string]string{"rack": "a"}
+		rackA := map[string]string{"rack": "a"}
 		d.expectRefusal(request.Command{Do: request.DoDrain, Tags: rackA, Servers: numbered(1, 3)},
 			"10.1.0.3 does not have the tags rack=a")
-		d.command(request.Command{Do: request.DoMaintenance, Tags: &map[string]string{"rack": "a", "id": "1000000"}})
+		d.command(request.Command{Do: request.DoMaintenance, Tags: map[string]string{"rack": "a", "id": "1000000"}})
 		s.expectTables(time.Second, "1 3 4 5 6")
 
 		d.command(request.Command{Do: request.DoDrain, Tags: rackA, Owner: "deploy"})
@@ -188,14 +188,14 @@ func TestInvalidFieldsOfAnOrderChangeNothing(t *testing.T) {
 			`keep "101%"`:   {Do: request.DoDrain, Keep: "101%"},
 			`for "0s"`:      {Do: request.DoDrain, For: "0s"},
 			"owner: want":   {Do: request.DoDrain, Owner: "a\nb"},
-			"servers: want": {Do: request.DoDrain, Servers: &[]string{}},
+			"servers: want": {Do: request.DoDrain, Servers: []string{}},
 			`take "keep"`:   {Do: request.DoResume, Keep: "1"},
 			"take an owner": {Do: request.DoRemove, Owner: "a"},
 		} {
 			o.Server = "10.1.0.1"
 			s.lb[0].expectRefusal(o, want)
 		}
-		s.lb[0].expectRefusal(request.Command{Do: request.DoDrain, Tags: &map[string]string{}}, "unknown server")
+		s.lb[0].expectRefusal(request.Command{Do: request.DoDrain, Tags: map[string]string{}}, "unknown server")
 		s.expectOnlyTable(time.Second, allSix)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -26,7 +27,7 @@ func TestAnEmptyOwnerIsNotAMissingOne(t *testing.T) {
 		}}
 		postHandler("order", s.command)(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, commandPath, strings.NewReader(body)))
 		got.By = ""
-		if got != want {
+		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", body, got, want)
 		}
 	}

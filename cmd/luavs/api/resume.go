@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -17,7 +18,7 @@ func mayNamePauses(cmd request.Command) bool {
 		Do: request.DoResume, Server: cmd.Server, Servers: cmd.Servers, All: cmd.All,
 		Repeat: cmd.Repeat, Why: cmd.Why, By: cmd.By,
 	}
-	return cmd == plain
+	return reflect.DeepEqual(cmd, plain)
 }
 
 // resume carries out a resume whose names can also stand for pauses. If one name is wrong, nothing changes.
@@ -34,7 +35,7 @@ func (s *Server) resume(ctx context.Context, cmd request.Command) (reply Command
 	}
 
 	if len(others) > 0 {
-		cmd.Server, cmd.Servers = "", &others
+		cmd.Server, cmd.Servers = "", others
 		reply, err = s.submit(ctx, cmd)
 		if err != nil {
 			return reply, mentionStillPaused(mentionPauses(err), paused)

@@ -30,7 +30,7 @@ func TestOnlyAPlainResumeOnTheSocketEndsAPause(t *testing.T) {
 		endsPause bool
 	}{
 		"a plain resume": {socket, plain, true},
-		"a list":         {socket, request.Command{Do: request.DoResume, Servers: &[]string{"nightly"}}, true},
+		"a list":         {socket, request.Command{Do: request.DoResume, Servers: []string{"nightly"}}, true},
 		"an API key":     {api, plain, false},
 		"a drain":        {socket, request.Command{Do: request.DoDrain, Server: "nightly"}, false},
 		"an owner":       {socket, request.Command{Do: request.DoResume, Server: "nightly", Owner: "deploy"}, false},

@@ -64,7 +64,7 @@ func (o *markOptions) wholeServiceFlags(others ...cli.Flag) []cli.Flag {
 
 // sendForServices sends the command for the virtual servers with some names, and carries out --wait.
 func (o *markOptions) sendForServices(names []string, env Env, goal await.Goal, done string) error {
-	o.command.Services = &names
+	o.command.Services = names
 	const noServer = ""
 	reply, err := o.send(noServer, env, describeWholeService)
 	if err != nil {

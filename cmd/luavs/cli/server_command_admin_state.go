@@ -61,11 +61,9 @@ func (o *markOptions) sendFor(names []string, env Env) (api.CommandReply, error)
 	case len(names) == 1:
 		single = names[0] // Only a single name can also stand for a VIP or a director.
 	case len(names) > 0:
-		o.command.Servers = &names
+		o.command.Servers = names
 	}
-	if o.tags != nil {
-		o.command.Tags = &o.tags
-	}
+	o.command.Tags = o.tags
 	now := time.Now()
 	return o.send(single, env, func(s request.Result) string { return describeState(s) + o.expiryText(now) })
 }

@@ -23,7 +23,7 @@ func (p *process) pause(ctx context.Context, r request.Pause) (api.PauseReply, e
 	pauses, err := p.engine.Pause(ctx, r)
 	// A request can fail after it has changed some pauses, and those changes must be saved too.
 	if len(pauses) > 0 {
-		p.unsaved.save(ctx, p.store, request.Command{Do: verb, Servers: &r.Names})
+		p.unsaved.save(ctx, p.store, request.Command{Do: verb, Servers: r.Names})
 	}
 	if err != nil {
 		return api.PauseReply{}, fmt.Errorf("%s: %w", verb, err)

@@ -91,12 +91,8 @@ func commandText(o request.Command) string {
 	if o.Do == request.DoClose || o.Do == request.DoReopen {
 		words = append(words, o.Service)
 	}
-	if o.Services != nil {
-		words = append(words, *o.Services...)
-	}
-	if o.Servers != nil {
-		words = append(words, *o.Servers...)
-	}
+	words = append(words, o.Services...)
+	words = append(words, o.Servers...)
 	return phrase.JoinNonEmpty(" ", words...)
 }
 

@@ -12,7 +12,6 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
-	"luavs/engine/status/summary"
 )
 
 var offeredVerbs = []string{
@@ -25,9 +24,6 @@ type command struct {
 
 	// Forecast is a [request.Forecast.Fingerprint].
 	Forecast string `json:"forecast"`
-
-	// Seen is an [summary.View.Seen], which a page of release 0.18.0 sends instead.
-	Seen string `json:"seen"`
 }
 
 // readCommand returns the command in a request, limited to what a key may see. If there is none, it responds with an
@@ -72,8 +68,7 @@ func (s *Server) command(w http.ResponseWriter, r *http.Request, key api.Key) {
 	if !ok {
 		return
 	}
-	isBlind := cmd.Forecast == "" && cmd.Seen == ""
-	if isBlind || strings.TrimSpace(cmd.Why) == "" {
+	if cmd.Forecast == "" || strings.TrimSpace(cmd.Why) == "" {
 		http.Error(w, "expected a reason in why, and the fingerprint from /v1/forecast in forecast", http.StatusBadRequest)
 		return
 	}
@@ -85,12 +80,12 @@ func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, cmd comman
 	s.commands <- struct{}{}
 	defer func() { <-s.commands }()
 	defer s.views.clear()
-	isCurrent, err := s.isCurrent(ctx, cmd)
+	current, err := s.Forecast(ctx, cmd.Command)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	if !isCurrent {
+	if current.Fingerprint != cmd.Forecast {
 		http.Error(w, "the forecast has changed in the meantime; read it, and confirm again", http.StatusConflict)
 		return
 	}
@@ -117,23 +112,4 @@ func warningsOf(servers []request.Result) (all []string) {
 		}
 	}
 	return all
-}
-
-// isCurrent reports whether what the operator saw still holds.
-func (s *Server) isCurrent(ctx context.Context, cmd command) (bool, error) {
-	if cmd.Forecast != "" {
-		now, err := s.Forecast(ctx, cmd.Command)
-		return now.Fingerprint == cmd.Forecast, err
-	}
-	// The operator saw the command's virtual server, or a whole small site.
-	for _, service := range slices.Compact([]string{cmd.Service, ""}) {
-		now, err := s.View(ctx, summary.Query{Service: service, Within: cmd.Within})
-		if err != nil {
-			return false, err
-		}
-		if now.Seen == cmd.Seen {
-			return true, nil
-		}
-	}
-	return false, nil
 }

@@ -19,7 +19,7 @@ func TestRolesAndVirtualServersOfKeysHold(t *testing.T) {
 		return summary.View{Seen: "own"}, nil
 	}
 	whole := b.send("GET", "/v1/outlook", "", b.key("maria", false)).Body.String() // fills the cache
-	const drain = `{"do": "drain", "server": "web1", "service": "s", "why": "disk", "seen": "own"}`
+	const drain = `{"do": "drain", "server": "web1", "service": "s", "why": "disk", "forecast": "now"}`
 	for role, want := range map[api.Role]int{api.RoleRead: 403, api.RoleReport: 403, api.RoleOperate: 200} {
 		key := api.Key{Name: "ci", Role: role, Services: &[]string{"s"}, Until: time.Now().Add(time.Hour)}
 		reply, _ := b.Keys.Change(t.Context(), api.KeyRequest{New: &key})
@@ -41,7 +41,7 @@ func TestOnlyAnOperatorsKeyClosesAndOnlyItsOwn(t *testing.T) {
 	key := api.Key{Name: "ci", Role: api.RoleOperate, Services: &[]string{"s"}, Until: time.Now().Add(time.Hour)}
 	reply, _ := b.Keys.Change(t.Context(), api.KeyRequest{New: &key})
 	for _, verb := range []string{"close", "reopen"} {
-		body := `{"do": "` + verb + `", "service": "s", "why": "migration", "seen": "now"}`
+		body := `{"do": "` + verb + `", "service": "s", "why": "migration", "forecast": "now"}`
 		if w := b.send("POST", "/v1/order", body, b.key("wall", true)); w.Code != 403 {
 			t.Errorf("%s with a read-only key: %d %s", verb, w.Code, w.Body)
 		}

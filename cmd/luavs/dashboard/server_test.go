@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"net/http/httptest"
@@ -134,23 +133,4 @@ func TestStreamsShareTheirViewsAndEndWithTheirKey(t *testing.T) {
 			t.Errorf("the engine was read %d times", b.views)
 		}
 	})
-}
-
-func TestACommandMayBeForTheWholeSiteAsItWasSeen(t *testing.T) {
-	b := newTestbed()
-	b.View = func(_ context.Context, q summary.Query) (summary.View, error) {
-		return summary.View{Seen: cmp.Or(q.Service, "site")}, nil
-	}
-	for fields, want := range map[string]int{
-		`"seen": "site"`:                   200,
-		`"seen": "site", "service": "web"`: 200,
-		`"seen": "web", "service": "web"`:  200,
-		`"seen": "web"`:                    409,
-		`"seen": "db", "service": "web"`:   409,
-	} {
-		body := `{"do": "drain", "servers": ["10.0.0.11:80", "10.0.0.11:443"], "why": "disk", ` + fields + "}"
-		if w := b.send("POST", "/v1/order", body, b.key("maria", false)); w.Code != want {
-			t.Errorf("%s: got %d %s, want %d", fields, w.Code, w.Body, want)
-		}
-	}
 }

@@ -91,7 +91,7 @@ func (d *recordingSite) Command(_ context.Context, cmd request.Command) ([]reque
 		service := &d.services[i]
 		service.Servers = slices.Clone(service.Servers)
 		for j, s := range service.Servers {
-			if _, isMeant := slices.BinarySearch(*cmd.Servers, s.Addr); isMeant && service.Service == cmd.Service {
+			if _, isMeant := slices.BinarySearch(cmd.Servers, s.Addr); isMeant && service.Service == cmd.Service {
 				d.apply(cmd, &service.Servers[j])
 			}
 		}

@@ -74,7 +74,7 @@ func (r *roll) drain(ctx context.Context, cmd request.Command, servers []Server)
 	keep := cmd.Keep
 	for _, group := range byService(servers) {
 		cmd.Service = group[0].Service.Service
-		cmd.Servers = new(addrsOf(group))
+		cmd.Servers = addrsOf(group)
 		cmd.Keep = cmp.Or(keep, r.rules.KeepOf(cmd.Service))
 		err := r.retry(ctx, func() error {
 			changed, err := r.daemon.Command(ctx, cmd)
@@ -106,7 +106,7 @@ func (r *roll) resume(ctx context.Context, snap snapshot, owner string, servers 
 	held := slices.DeleteFunc(slices.Clone(servers), isFree)
 	for _, group := range byService(held) {
 		service := group[0].Service.Service
-		cmd := request.Command{Do: request.DoResume, Service: service, Servers: new(addrsOf(group)), Owner: owner}
+		cmd := request.Command{Do: request.DoResume, Service: service, Servers: addrsOf(group), Owner: owner}
 		if _, err := r.daemon.Command(ctx, cmd); err != nil {
 			return fmt.Errorf("it could not be resumed: %w", err)
 		}

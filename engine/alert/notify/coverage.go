@@ -8,7 +8,6 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
-	"luavs/engine/status/assess"
 )
 
 // allPolicies is the value of the Lua field "services" that covers the virtual servers of every policy.
@@ -137,22 +136,8 @@ func (c *Coverage) hasSubject(p problem.Problem, policy string) bool {
 
 func (c *Coverage) excludesService(name string) bool { return !c.names[name] && !c.coversAllPolicies() }
 
-// problemList returns the problems of the director, or nil if they are not known yet. The daemon includes its findings
-// in that list. A program that embeds the engine supplies them through the [Env] instead, so they are added here.
+// problemList returns the problems of the director, or nil if they are not known yet.
 func (n *Notifier) problemList() *model.ProblemList {
 	// A reload disconnects the old version from the engine, although it may still be delivering.
-	list := n.newest.Load().env.Handle.Problems()
-	if list == nil || n.env.Diagnosis == nil {
-		return list
-	}
-
-	diagnosis := n.env.Diagnosis()
-	extended := *list
-	extended.Director = diagnosis.Director
-	extended.Diagnosed = diagnosis.Complete
-	extended.Complete = list.Complete && diagnosis.Complete
-	extended.Open = append(assess.FindingProblems(diagnosis.Findings), list.Open...)
-	// The version must change whenever the findings do. It is only compared for equality, so it need not increase.
-	extended.Version += uint64(checksum(fmt.Sprint(diagnosis)))
-	return &extended
+	return n.newest.Load().env.Handle.Problems()
 }

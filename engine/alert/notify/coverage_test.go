@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"luavs/engine/model/problem"
-	"luavs/engine/status"
 )
 
 func TestTheFieldsOfANotifierChooseItsProblems(t *testing.T) {
@@ -87,13 +86,6 @@ func TestWhichProblemsAreReported(t *testing.T) {
 
 // A finding is a problem that luavs doctor detects. It belongs to the director, and lists the affected virtual servers.
 func TestWhichFindingsAreReported(t *testing.T) {
-	supplyByHost := func(severity status.Severity) func(*rig) {
-		finding := status.Finding{Name: "no-route", Severity: severity}
-		diagnosis := status.Diagnosis{Complete: true, Findings: []status.Finding{finding}}
-		return func(r *rig) {
-			r.notifier.env.Diagnosis = func() status.Diagnosis { return diagnosis }
-		}
-	}
 	runScenarios(t, []scenario{
 		{
 			rule:   "findings of one kind are merged, and name only covered virtual servers",
@@ -117,15 +109,6 @@ func TestWhichFindingsAreReported(t *testing.T) {
 				"7.5s Clients of shop are affected: no-route",
 				"1m7.5s Clients of blog, shop are affected: no-route",
 			},
-		},
-		{
-			rule:   "a program that embeds the engine can supply findings through the host",
-			script: supplyByHost(status.SeverityProblem),
-			want:   []string{"0s Clients are affected: no-route"},
-		},
-		{
-			rule:   "a finding that is only a hint is left out",
-			script: supplyByHost(status.SeverityHint),
 		},
 	})
 }

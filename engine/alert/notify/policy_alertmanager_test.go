@@ -159,12 +159,12 @@ func TestAFindingFiresAnAlertForAsLongAsItLasts(t *testing.T) {
 		alertmanager := &receiver{}
 		d := newDirector(t, alertmanager.mocks())
 		findingEnds := time.Now().Add(90 * time.Second)
-		d.options.Diagnosis = func() status.Diagnosis {
-			diagnosis := status.Diagnosis{Director: "lb1", Complete: true}
+		d.name = "lb1"
+		d.findings = func() []status.Finding {
 			if time.Now().Before(findingEnds) {
-				diagnosis.Findings = []status.Finding{{Name: "no-route", Severity: status.SeverityProblem}}
+				return []status.Finding{{Name: "no-route", Severity: status.SeverityProblem}}
 			}
-			return diagnosis
+			return nil
 		}
 
 		d.start(shop() + `notify.alertmanager { url = "http://one" }`)

@@ -70,6 +70,9 @@ type director struct {
 	// name is what the flag --director would set.
 	name string
 
+	// findings takes the place of the diagnosis.
+	findings func() []status.Finding
+
 	// vips takes the place of VRRP. It is nil for a director that is not part of a pair.
 	vips func() []vrrp.Status
 
@@ -91,7 +94,7 @@ var realNetwork *host.Mocks
 
 // newDirector returns a director that has yet to be started. The world takes the place of the network.
 func newDirector(t *testing.T, mocks *host.Mocks) *director {
-	d := &director{t: t, stop: func() {}}
+	d := &director{t: t, stop: func() {}, findings: func() []status.Finding { return nil }}
 	d.options = policy.Options{
 		Log:    slog.New(slog.NewTextHandler(&d.logged, nil)),
 		Kernel: ipvs.NewMemory(),
@@ -116,7 +119,7 @@ func (d *director) start(source string) {
 	d.t.Helper()
 	d.policy = nil
 	d.engine = control.New(d.options.Kernel, d.options.Log)
-	d.engine.UseDirector(func(s *status.Status) { s.Director = d.name })
+	d.engine.UseDirector(func(s *status.Status) { s.Director, s.Findings = d.name, d.findings() })
 	if d.savesState {
 		d.engine.UseSaver(d.options.Store)
 		d.engine.History().UseSaver(d.options.Store.Records("journal"))

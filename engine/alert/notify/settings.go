@@ -6,7 +6,6 @@ import (
 
 	"luavs/engine/ha/leadership"
 	"luavs/engine/model"
-	"luavs/engine/status"
 	"luavs/engine/store"
 	"luavs/engine/store/identity"
 )
@@ -21,9 +20,6 @@ type Env struct {
 	Store  *store.Store
 
 	leadership.Elections
-
-	// Diagnosis returns further findings. It may be nil.
-	Diagnosis func() status.Diagnosis
 }
 
 // DefaultGather is the usual [Settings.GatherPeriod].

@@ -4,9 +4,6 @@ import "luavs/engine/pool/override"
 
 // A Command is what an operator asks for one or more servers, such as a drain. Its JSON form is what the admin socket
 // accepts.
-//
-// Lists and maps are behind pointers, so that programs that compare a Command with == or use it as a map key continue
-// to compile. Such a comparison does not look at their contents.
 type Command struct {
 	// Do is the verb, such as [DoDrain].
 	Do string `json:"do"`
@@ -31,12 +28,12 @@ type Command struct {
 	By string `json:"-"`
 
 	// Servers names several servers for drain, maintenance, force or resume. They change together or not at all.
-	Servers *[]string `json:"servers,omitempty"`
+	Servers []string `json:"servers,omitzero"`
 	// Services replaces Service to name several virtual servers for close or reopen, which also change together.
-	Services *[]string `json:"services,omitempty"`
+	Services []string `json:"services,omitzero"`
 	// Tags restricts the commands of Servers to the servers that have all of these tags. If no server is named,
 	// it selects all such servers.
-	Tags *map[string]string `json:"tags,omitempty"`
+	Tags map[string]string `json:"tags,omitzero"`
 	// Keep says how many servers a drain or maintenance must leave in rotation, such as "2" or "50%"; see
 	// [model.Reserve]. If it is empty, the setting of the service applies.
 	Keep string `json:"keep,omitempty"`

@@ -53,7 +53,7 @@ func (c Command) validateWholeService(fields verbFields) error {
 		return errors.New(`only close and reopen take "services"`)
 	case c.Services != nil && c.Service != "":
 		return errors.New(`want only one of "service" and "services"`)
-	case c.Services != nil && lacksAName(*c.Services):
+	case c.Services != nil && lacksAName(c.Services):
 		return errors.New("services: want one or more names, addresses or VIPs")
 	case isForWholeService && !namesOnlyServices:
 		return errors.New(`want the name, the address or the VIP of a virtual server in "service", and no "server"`)
@@ -107,7 +107,7 @@ func (c Command) validateOptions(fields verbFields) error {
 		return errors.New(`only resume and reopen take "repeat"`)
 	case c.Grace != "" && !isValidGrace:
 		return fmt.Errorf(`grace %q: want a duration such as "5m"`, textfmt.OneLine(c.Grace))
-	case c.Servers != nil && lacksAName(*c.Servers):
+	case c.Servers != nil && lacksAName(c.Servers):
 		return errors.New("servers: want one or more addresses or names")
 	case c.Keep != "" && keepErr != nil:
 		return fmt.Errorf("keep %q: %w", textfmt.OneLine(c.Keep), keepErr)

@@ -41,9 +41,6 @@ type director struct {
 	Abstains  bool   `json:"abstains,omitempty"`
 	Outvoted  bool   `json:"outvoted,omitempty"`
 
-	// ReportsDrains is always true. Without it, a director of 0.18.0 cannot wait for the drains of this one.
-	ReportsDrains bool `json:"reports_drains,omitempty"`
-
 	// VIPs is empty if the director declares none, and nil if it does not say.
 	VIPs map[string]VIPState `json:"vips,omitzero"`
 
@@ -137,15 +134,14 @@ func (g *Group) writeDirector(b *batch) {
 
 func (g *Group) ownDirector() director {
 	d := director{
-		Version:       g.Version,
-		Observers:     g.spec.Observers,
-		DownIf:        g.spec.DownIf,
-		Abstains:      g.abstains,
-		Outvoted:      g.isOutvoted,
-		ReportsDrains: true,
-		VIPs:          g.vips,
-		PublicKey:     g.keyring.public(),
-		BallotKeys:    map[string][]byte{},
+		Version:    g.Version,
+		Observers:  g.spec.Observers,
+		DownIf:     g.spec.DownIf,
+		Abstains:   g.abstains,
+		Outvoted:   g.isOutvoted,
+		VIPs:       g.vips,
+		PublicKey:  g.keyring.public(),
+		BallotKeys: map[string][]byte{},
 	}
 	for name, other := range g.directors {
 		d.Greets = max(d.Greets, other.joined)

@@ -14,10 +14,6 @@ import (
 // An activity is what one director does with a job. Only that director writes it, so unlike a claim it replaces nothing
 // of the others. It is replicated, so fields are never renamed.
 type activity struct {
-	// Claimed is the Begun of the last claim that the director has set out to make. Without it, a director of
-	// 0.18.0 does not wait for the result of the run.
-	Claimed time.Time `json:"claimed,omitzero"`
-
 	// IsBusy is true during a run. HasTasks is true if a task or a timer was left when the last run ended.
 	IsBusy   bool `json:"busy,omitempty"`
 	HasTasks bool `json:"tasks,omitempty"`

@@ -59,11 +59,11 @@ func (d *JobClaim) ClaimRun(ctx context.Context, due time.Time) (mayBegin bool) 
 		defer cancel()
 	}
 
-	// A claim cannot be taken back, and replaces that of another director. The answer to this first message brings any
-	// such claim, and leaves time to notice a failover, as after a stall or a flap of the link.
+	// A claim cannot be taken back, and replaces that of another director. The answer to the unchanged activity brings
+	// any such claim, and leaves time to notice a failover, as after a stall or a flap of the link.
 	lead := d.Leadership()
 	now := time.Now()
-	d.announce(func(a *activity) { a.Claimed = now })
+	d.announce(func(*activity) {})
 	isAnswered := d.group.Values.Sync(ctx)
 	if needsAnswers && !isAnswered {
 		return false

@@ -3,8 +3,8 @@ package override
 import "luavs/engine/model"
 
 // A shared record of admin states without an owner is never a current command. Version 0.2.0 has stored its only drain
-// or maintenance of a server there. A director of 0.18.0 repeats the admin state in effect there as a summary, which
-// becomes stale when a later version changes the admin states.
+// or maintenance of a server there. Releases up to 0.18.0 have stored a summary of the admin state in effect there,
+// which is stale.
 
 func (k Key) isOwnerless() bool { return k.Setting == AdminStates && k.Owner == "" }
 
@@ -24,7 +24,6 @@ func (u *update) adoptOwnerless(ownerless Key) {
 		u.publishMissing(k)
 	}
 
-	// The admin state would otherwise return after a resume. A director of 0.18.0 takes an end for a resume unless it is a
-	// summary.
-	u.others.write(ownerless, automatic, message{Override: model.Override{Do: doEnd}, Summary: true})
+	// The admin state would otherwise return after a resume.
+	u.others.write(ownerless, automatic, message{Override: model.Override{Do: doEnd}})
 }

@@ -37,15 +37,6 @@ func TestAnAdoptedDrainDoesNotReturnAfterAResume(t *testing.T) {
 	})
 }
 
-func TestAnAdoptionIsNoResumeForAPeerThatReadsSummaries(t *testing.T) {
-	withPair(t, func(a, _ *director) {
-		a.writeRaw("mark", ownerlessDrain)
-		a.update()
-
-		expect(a, "is a summary", a.service.shared().read(Key{Server: web1, Setting: AdminStates}).Summary, true)
-	})
-}
-
 func TestAStoredMarkWithoutAnOwnerWaitsForItsServer(t *testing.T) {
 	withPair(t, func(a, _ *director) {
 		a.declare(onlyWeb2)

@@ -13,7 +13,6 @@ import (
 	"luavs/engine/ha/leadership"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
-	"luavs/engine/status"
 	"luavs/engine/store"
 	"luavs/engine/store/identity"
 	"luavs/internal/files/regularfile"
@@ -67,8 +66,6 @@ type Host struct {
 	VIPs func() []vrrp.Status // of all policies; may be nil
 
 	Addrs func() map[netip.Addr]bool // of the machine, including the VIPs that it holds
-
-	Diagnosis func() status.Diagnosis // further findings for notifiers; may be nil
 
 	TLS tlsclient.Cache // the certificates that the policy has declared, or used in calls of modules
 

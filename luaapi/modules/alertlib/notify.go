@@ -132,7 +132,7 @@ func (m *notifyModule) newNotifier(L *lua.LState, name string, readReceiver rece
 func (m *notifyModule) env() notify.Env {
 	h := m.host
 	return notify.Env{
-		Policy: h.Name, Log: h.Log, Handle: h.Handle, Store: h.Store, Elections: h.Elections(), Diagnosis: h.Diagnosis,
+		Policy: h.Name, Log: h.Log, Handle: h.Handle, Store: h.Store, Elections: h.Elections(),
 	}
 }
 

@@ -262,7 +262,7 @@ func (s *site) step(verb string, args []string) {
 	case "force":
 		o := request.Command{Do: request.DoForce, Server: args[0], For: "1h"}
 		if o.Server == "all" {
-			o.Server, o.Tags = "", &map[string]string{"farm": "web"}
+			o.Server, o.Tags = "", map[string]string{"farm": "web"}
 		}
 		s.must(s.order(o))
 	case "wait":

@@ -95,7 +95,7 @@ func windowWith(field string) interruption {
 }
 
 var (
-	allServers = &[]string{"a", "b", "c"}
+	allServers = []string{"a", "b", "c"}
 	resumeAll  = request.Command{Do: request.DoResume, Servers: allServers}
 	stopAll    = request.Command{Do: request.DoMaintenance, Servers: allServers}
 	closure    = commands(request.Command{Do: request.DoClose, Service: "web"}, request.Command{Do: request.DoReopen, Service: "web"})

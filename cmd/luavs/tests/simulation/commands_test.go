@@ -91,10 +91,10 @@ func (w *world) complete(o *request.Command, s setting, options []option) []serv
 		case withReset:
 			o.Weight, o.Reset = nil, true
 		case byTag:
-			o.Server, o.Tags = "", &map[string]string{"canary": "true"}
+			o.Server, o.Tags = "", map[string]string{"canary": "true"}
 		case withNeighbour:
 			targets = append(targets, s.server+1)
-			o.Server, o.Servers = "", &[]string{targets[0].String(), targets[1].String()}
+			o.Server, o.Servers = "", []string{targets[0].String(), targets[1].String()}
 		}
 	}
 	return targets

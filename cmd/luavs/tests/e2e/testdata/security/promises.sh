@@ -67,8 +67,9 @@ try 'Anyone who can reach the --metrics address' metrics_address
 
 # click KEY CODE VERB sends a command for the server other1 as the page of the dashboard does.
 click() {
-	with "$1" 200 "$dashboard/v1/outlook?service=tcp+10.0.0.2:80"
-	order "$1" "$2" $dashboard "$(jq -c --arg verb "$3" '{"do": $verb, service: "tcp 10.0.0.2:80", server: "other1", why: "a test", seen: .view.seen}' body)"
+	local command='"do": "'$3'", "service": "tcp 10.0.0.2:80", "server": "other1", "why": "a test"' forecast=none
+	if with "$1" 200 $dashboard/v1/forecast -H 'Content-Type: application/json' -d "{$command}"; then forecast=$(jq -r .fingerprint body); fi
+	order "$1" "$2" $dashboard "{$command, \"forecast\": \"$forecast\"}"
 }
 
 dashboard_key() {
