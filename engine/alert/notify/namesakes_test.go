@@ -15,22 +15,32 @@ func (r *rig) addNamesake() {
 }
 
 func TestANewMasterContinuesThePageOfAFileWithANamesake(t *testing.T) {
-	withPeers(t, 2, "", func(s *site) {
-		s.lb[0].addNamesake()
-		s.lb[1].addNamesake()
-		s.expect(atLength)
+	for name, isFormerRelease := range map[string]bool{"this release": false, "0.18.0": true} {
+		t.Run(name, func(t *testing.T) {
+			withPeers(t, 2, "", func(s *site) {
+				if isFormerRelease {
+					// It logs the base name, as this release does for a file without a namesake.
+					s.lb[0].bench.Host.Name = namesakePath
+					s.lb[0].reload()
+				} else {
+					s.lb[0].addNamesake()
+				}
+				s.lb[1].addNamesake()
+				s.expect(atLength)
 
-		s.running = s.lb[:1]
-		outage := serverDown("shop", 1)
-		outage.Policy = namesakePath
-		s.setOpen(outage)
-		opened := s.expect(promptly, "lb1 problem server-down")
+				s.running = s.lb[:1]
+				outage := serverDown("shop", 1)
+				outage.Policy = namesakePath
+				s.setOpen(outage)
+				opened := s.expect(promptly, "lb1 problem server-down")
 
-		s.running = s.lb[1:]
-		s.elect(1)
-		s.expect(atLength)
+				s.running = s.lb[1:]
+				s.elect(1)
+				s.expect(atLength)
 
-		s.setOpen()
-		s.wantSameKey(opened, s.expect(atLength, "lb2 resolved server-down"))
-	})
+				s.setOpen()
+				s.wantSameKey(opened, s.expect(atLength, "lb2 resolved server-down"))
+			})
+		})
+	}
 }

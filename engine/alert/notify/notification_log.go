@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -46,7 +47,10 @@ type sharedChange struct {
 func (c sharedChange) opensProblem() bool { return c.Alert.Kind == kindProblem }
 
 // isFrom reports whether an entry belongs to the notifier in a file, which is given by its [Notifier.policyName].
-func (c sharedChange) isFrom(file string) bool { return slices.Contains(c.Files, file) }
+// Releases up to 0.18.0 have stored the base name even of a file that goes by its path.
+func (c sharedChange) isFrom(file string) bool {
+	return slices.Contains(c.Files, file) || slices.Contains(c.Files, filepath.Base(file))
+}
 
 // A notificationLog has the last delivered change of each alert, by the alert's key.
 type notificationLog map[string]sharedChange

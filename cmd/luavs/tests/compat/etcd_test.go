@@ -42,9 +42,9 @@ func TestEtcdGetsTheSameKeys(t *testing.T) {
 	servertest.Installed(t, "etcd-server")
 	dir := lastReleaseDir()
 	recordSiteOnce(t, dir)
-	// The last release writes a summary of marks when that is missing, and takes its commands from the keys of owners.
-	isSummary := func(line string) bool { return strings.Contains(line, `"summary":true`) }
-	recorded := etcdFields(t, slices.DeleteFunc(readLines(t, filepath.Join(dir, "etcd.txt")), isSummary))
+	// The last release writes this field only for the one before it, and never reads it.
+	isUnread := func(field string) bool { return strings.Contains(field, ".reports_drains ") }
+	recorded := slices.DeleteFunc(etcdFields(t, readLines(t, filepath.Join(dir, "etcd.txt"))), isUnread)
 	t.Run("from new orders", func(t *testing.T) {
 		cluster := startEtcd(t)
 		d := start(t, dir, t.TempDir(), cluster.flags("old")...)
