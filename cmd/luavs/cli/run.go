@@ -40,7 +40,7 @@ func runCommand() command {
 		flags: append([]cli.Flag{
 			dataplaneFlag(&c.Dataplane),
 			socketFlag(&c.Socket, "`PATH` of the daemon's admin socket"),
-			optionalStringFlag("state", &c.StateDir, "`DIR` for state that survives a restart, or none (default: "+daemon.DefaultStateDir+", or none with --dataplane memory)"),
+			optionalStringFlag("state", &c.StateDir, "`DIR` for state that survives a restart, or none (default: "+daemon.DefaultStateDir+", "+daemon.ProxyStateDir+" with --dataplane proxy, or none with --dataplane memory)"),
 			choiceFlag("on-exit", &c.OnExit, "`ACTION` on exit: keep the IPVS table so that traffic continues, or flush the services of LuaVS", daemon.Keep, daemon.Flush),
 			&cli.BoolFlag{Name: "watch", Value: true, Destination: &o.watch, Usage: "reload policies when their files change, which is the default; with --watch=false, only luavs reload and SIGHUP do"},
 			durationFlag("resync", &c.Resync, resyncRange, "`INTERVAL` between reads of the IPVS table, 1s to 1m; each read reverts changes made outside LuaVS"),

@@ -50,8 +50,8 @@ type Config struct {
 	// ProxyProtocol selects the PROXY protocol header, if any, that the proxy sends to real servers.
 	ProxyProtocol proxy.Header
 
-	// StateDir is the directory for saved state. If it is empty, a daemon that changes the machine uses
-	// DefaultStateDir, and others save nothing.
+	// StateDir is the directory for saved state. If it is empty, the kernel's data plane uses DefaultStateDir, the
+	// proxy uses ProxyStateDir, and that in memory saves nothing.
 	StateDir string
 
 	// Socket is the path of the admin socket. StatusGroup and ReportGroup name Unix groups that get a restricted socket

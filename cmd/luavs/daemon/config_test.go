@@ -25,14 +25,16 @@ func TestWhichSettingsOfTheAPIAreValid(t *testing.T) {
 	}
 }
 
-func TestOnlyADaemonThatChangesTheMachineHasADefaultStateDirectory(t *testing.T) {
+func TestEachDataPlaneHasItsOwnDefaultStateDirectory(t *testing.T) {
 	for _, tt := range []struct {
 		config Config
 		want   string
 	}{
 		{Config{Dataplane: Kernel}, DefaultStateDir},
-		{Config{Dataplane: Proxy}, DefaultStateDir},
-		{Config{Dataplane: Proxy, ProxyVIPs: true}, DefaultStateDir},
+		{Config{Dataplane: Proxy}, "/var/lib/luavs/proxy"},
+		{Config{Dataplane: Proxy, ProxyVIPs: true}, "/var/lib/luavs/proxy"},
+		{Config{Dataplane: Proxy, StateDir: DefaultStateDir}, DefaultStateDir},
+		{Config{Dataplane: Memory}, ""},
 		{Config{Dataplane: Kernel, StateDir: "none"}, ""},
 		{Config{Dataplane: Kernel, StateDir: "saved"}, "saved"},
 		{Config{Dataplane: Memory, StateDir: "saved"}, "saved"},

@@ -16,6 +16,10 @@ const (
 	// DefaultStateDir is the default directory for the saved state.
 	DefaultStateDir = "/var/lib/luavs"
 
+	// ProxyStateDir is the default of the proxy. The service names its directory, so such a proxy was started by hand,
+	// perhaps as a trial. With the state of that trial, the service would take its virtual servers for its own in IPVS.
+	ProxyStateDir = DefaultStateDir + "/proxy"
+
 	// noState is the value of --state that saves nothing.
 	noState = "none"
 
@@ -40,6 +44,8 @@ func (c Config) stateDir() string {
 	switch {
 	case c.StateDir == noState:
 		return ""
+	case c.StateDir == "" && c.Dataplane == Proxy:
+		return ProxyStateDir
 	case c.StateDir == "" && c.Dataplane != Memory:
 		return DefaultStateDir
 	}
