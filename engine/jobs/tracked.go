@@ -108,7 +108,11 @@ func (j *Job) runTracked() <-chan status.JobRun {
 	record, result := j.record, make(chan status.JobRun, 1)
 	j.set.env.BackgroundRun(func(ctx context.Context) {
 		err := j.claim.Perform(func() error { return j.runWhenRecorded(ctx) })
-		result <- record.End(err, time.Now())
+		run := record.End(err, time.Now())
+		if failure, ok := errors.AsType[model.JobFailure](err); ok {
+			run.Output = failure.Output
+		}
+		result <- run
 	})
 	return result
 }

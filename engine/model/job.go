@@ -62,6 +62,17 @@ type Tracking struct {
 	Run func(ctx context.Context) error
 }
 
+// A JobFailure is an error of [Tracking.Run], with what the last failed program of the run has written.
+type JobFailure struct {
+	Err error
+
+	// Output may have secrets. It is not part of the message, and only the operator who has started the run gets it.
+	Output string
+}
+
+func (f JobFailure) Error() string { return f.Err.Error() }
+func (f JobFailure) Unwrap() error { return f.Err }
+
 // If a run is stopped before it finishes, the error of [Tracking.Run] wraps one of these.
 var (
 	ErrJobTimeout     = errors.New("timed out")

@@ -40,6 +40,9 @@ type JobRun struct {
 	TookMS  float64   `json:"took_ms"`
 	Result  JobResult `json:"result"`
 	Error   string    `json:"error,omitempty"`
+
+	// Output is [model.JobFailure.Output]. It is empty in the status and in the saved state.
+	Output string `json:"output,omitempty"`
 }
 
 // Took returns the duration of the run.

@@ -22,7 +22,7 @@ func TestMustReportsAFailedCallWhereverItRuns(t *testing.T) {
 				t:wait "1m"
 				t:server("192.168.0.3:80"):refuses()
 				t:wait "1m"
-				t:expect_error "deploy: exit code 255: Permission denied"`)
+				t:expect_error "deploy: exit code 255" t:expect_logged "Permission denied"`)
 		})
 	}
 }

@@ -101,6 +101,9 @@ func (o *jobsOptions) runJob(client *api.Client, w io.Writer) error {
 		err = json.NewEncoder(w).Encode(run)
 	} else {
 		fmt.Fprintf(w, "%s: %s after %v\n", o.request.Name, run.Result, run.Took().Round(time.Millisecond))
+		if run.Output != "" {
+			fmt.Fprintln(w, "output of", terminal.Line(run.Output))
+		}
 	}
 	if run.Result != status.JobOK {
 		return fmt.Errorf("job %s: %s", o.request.Name, terminal.Line(run.Error))

@@ -39,6 +39,8 @@ type Run struct {
 	outcome *model.Run
 	// unhandled has the outcomes of the failed tasks and timers that nobody has waited for.
 	unhandled []*model.Run
+	// output is set by [NoteOutput].
+	output string
 }
 
 // A Key identifies a run to later versions of the policy.
@@ -83,6 +85,23 @@ func NoteTimeout(ctx context.Context, d time.Duration) {
 	if run := runOf(ctx); run != nil {
 		run.outcome.NoteTimeout(d)
 	}
+}
+
+// NoteOutput notes what a failed program of a run has written. It does nothing outside a run.
+func NoteOutput(ctx context.Context, output string) {
+	if run := runOf(ctx); run != nil {
+		defer run.first.registry.lock().unlock()
+		run.output = output
+	}
+}
+
+// Output returns what [NoteOutput] has last noted for the run of an item.
+func (i *Item) Output() string {
+	defer i.registry.lock().unlock()
+	if i.run == nil {
+		return ""
+	}
+	return i.run.output
 }
 
 // JobRunOf returns the run of a job to which a context belongs, or nil.

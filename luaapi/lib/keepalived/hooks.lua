@@ -21,7 +21,10 @@ hooks.QUORUM = "quorum"
 local function run_limited(hook)
   local res, err = exec.run(loader.queued(hook))
   if not res then error(err, 0) end
-  if not res.ok then error(("%s: exit code %d: %s"):format(hook[1], res.code, res.stderr), 0) end
+  if res.ok then return end
+  -- The error reaches notifiers, and the output may have a password.
+  log.error("program failed", { program = hook[1], output = res.stderr, fix = "run the program by hand as its user" })
+  error(("%s: exit code %d"):format(hook[1], res.code), 0)
 end
 
 ---Runs a hook, if there is one. A failure within HOOK_WAIT raises an error, which the status shows.

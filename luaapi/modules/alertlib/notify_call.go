@@ -30,7 +30,7 @@ func readCall(f *args.Fields, n *Notifier, s *notify.Settings) (to notify.Receiv
 		f.Mistake("", "want one function, as in notify.call { function(message) print(message.subject) end }")
 	}
 	send := func(ctx context.Context, m notify.Notification) error {
-		return call(ctx, m, func(_ *lua.LState, results []lua.LValue) error { return failureIn(results) })
+		return call(ctx, m, failureIn)
 	}
 	return notify.Function(send), ""
 }
@@ -112,56 +112,56 @@ func firstTwo(results []lua.LValue) (first, second lua.LValue) {
 
 // failureIn interprets the results of the function of notify.call. The delivery has failed if the function returns
 // false, nil with a reason, or an unsuccessful result of the modules exec and http. Returning nothing is a success.
-func failureIn(results []lua.LValue) error {
+func failureIn(L *lua.LState, results []lua.LValue) error {
 	first, second := firstTwo(results)
 	hasReason := lua.LVIsFalse(first) && second != lua.LNil
 	switch {
 	case first == lua.LTrue:
 		// The function may have used pcall, which puts true before the real results.
-		return failureAfterPcall(results[1:])
+		return failureAfterPcall(L, results[1:])
 	case hasReason:
-		return cmp.Or(failureOf(second), errors.New(second.String()))
+		return cmp.Or(failureOf(L, second), errors.New(second.String()))
 	case first == lua.LFalse:
 		return errors.New("the function returned false")
 	}
-	return failureOf(first)
+	return failureOf(L, first)
 }
 
 // failureAfterPcall interprets the results that follow a first result of true. Nil with a reason is a failure, as when
 // http.post cannot connect. A false is not a failure here, because a function that does not use pcall may return true,
 // false to mean something else.
-func failureAfterPcall(results []lua.LValue) error {
+func failureAfterPcall(L *lua.LState, results []lua.LValue) error {
 	result, _ := firstTwo(results)
 	if result == lua.LNil {
-		return failureIn(results)
+		return failureIn(L, results)
 	}
-	return failureOf(result)
+	return failureOf(L, result)
 }
 
 // failureOf returns an error if v is an unsuccessful result of the modules exec and http, and nil for any other value.
-func failureOf(v lua.LValue) error {
+func failureOf(L *lua.LState, v lua.LValue) error {
 	view, ok := v.(*lua.LUserData)
 	if !ok {
 		return nil
 	}
 	switch result := view.Value.(type) {
 	case stdlib.ExecResult:
-		return execFailure(result)
+		return execFailure(L, result)
 	case stdlib.HTTPResult:
 		return httpFailure(result)
 	}
 	return nil
 }
 
-func execFailure(r stdlib.ExecResult) error {
+func execFailure(L *lua.LState, r stdlib.ExecResult) error {
 	if r.OK {
 		return nil
 	}
-	output := notify.Excerpt(cmp.Or(r.Stderr, r.Stdout))
+	stdlib.LogOutput(L, r)
 	if r.Signal != lua.LNil {
-		return fmt.Errorf("the program was killed by %v%s", r.Signal, output)
+		return fmt.Errorf("the program was killed by %v", r.Signal)
 	}
-	return fmt.Errorf("the program exited with code %d%s", r.Code, output)
+	return fmt.Errorf("the program exited with code %d", r.Code)
 }
 
 func httpFailure(r stdlib.HTTPResult) error {

@@ -33,8 +33,7 @@ func TestWhenTheFunctionOfNotifyCallHasFailed(t *testing.T) {
 		{`error "boom"`, "boom"},
 
 		{`return exec.run { "true" }`, ""},
-		{`return exec.shell "echo no; exit 3"`, "the program exited with code 3: no"},
-		{`return exec.shell "echo full >&2; exit 3"`, "the program exited with code 3: full"},
+		{`return exec.shell "exit 3"`, "the program exited with code 3"},
 		{`return exec.shell "kill $$"`, "the program was killed by SIGTERM"},
 
 		{`return http.post(url .. "/ok", { json = m })`, ""},
@@ -64,5 +63,18 @@ func TestWhenTheFunctionOfNotifyCallHasFailed(t *testing.T) {
 				t.Errorf("got the error %q, want %q in it", err, tt.wantError)
 			}
 		})
+	}
+}
+
+func TestOnlyTheLogGetsTheOutputOfANotifiersProgram(t *testing.T) {
+	for _, code := range []string{`return exec.shell "echo hunter2; exit 3"`, `exec.shell "echo hunter2 >&2; exit 3"`} {
+		b := luatest.New(t)
+		n := mustDeclare(t, b, "notify.call { function() "+code+" end }")
+
+		err := n.Test(t.Context())
+
+		if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(b.Logged.String(), "hunter2") {
+			t.Errorf("%s: got the error %v and the log %q, want the output only in the log", code, err, b.Logged.String())
+		}
 	}
 }

@@ -305,7 +305,10 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {
 		return interruption{cause: cause, at: last.WaitsAt}
 	}
-	return err
+	if err != nil {
+		return model.JobFailure{Err: err, Output: item.Output()}
+	}
+	return nil
 }
 
 func (s *Scheduler) register(ctx context.Context, j *Job) (context.Context, *work.Item) {

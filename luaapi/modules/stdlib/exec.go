@@ -30,7 +30,8 @@ type ExecResult struct {
 	Truncated      bool // it wrote more than the output limit
 	Took           float64
 
-	program string // the name, without arguments
+	call programCall
+	log  *programLog
 }
 
 // defaultOutputLimit is how many bytes of each output a run keeps, which is as much as the modules file and http read.
@@ -38,14 +39,14 @@ const defaultOutputLimit = 1 << 20
 
 // execModule starts programs.
 type execModule struct {
-	host      *host.Host
-	slots     *host.ProcessQueue
-	discarded discardLog
+	host  *host.Host
+	slots *host.ProcessQueue
+	log   *programLog
 }
 
 // newExec returns the module exec.
 func newExec(h *host.Host, L *lua.LState) *lua.LTable {
-	m := &execModule{host: h, slots: host.NewProcessQueue(&h.Limits.Processes), discarded: newDiscardLog(h.Log)}
+	m := &execModule{host: h, slots: host.NewProcessQueue(&h.Limits.Processes), log: newProgramLog(h.Log)}
 	return L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
 		"run":   misuse.ActionWithResult(m.luaRun, failureOfResult),
 		"start": misuse.Action(m.luaStart),
@@ -176,8 +177,9 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 	if err != nil {
 		return host.ReturnError(L, localFailure(err))
 	}
-	m.discarded.report(L, command.Command, out)
-	result := object.View(L, "exec result", execResultOf(command.Args[0], out, took))
+	call := programCall{at: host.Here(L), program: command.Args[0]}
+	m.log.reportDiscarded(call, command.Command, out)
+	result := object.View(L, "exec result", m.resultOf(call, out, took))
 	host.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")
 	L.Push(result)
 	return 1
@@ -188,7 +190,7 @@ func localFailure(err error) error {
 	return &host.Failure{Cause: check.Local, Reason: err.Error()}
 }
 
-func execResultOf(program string, out program.Output, took time.Duration) ExecResult {
+func (m *execModule) resultOf(call programCall, out program.Output, took time.Duration) ExecResult {
 	r := ExecResult{
 		Code:      out.ExitCode,
 		Signal:    lua.LNil,
@@ -197,7 +199,8 @@ func execResultOf(program string, out program.Output, took time.Duration) ExecRe
 		OK:        out.ExitCode == 0,
 		Truncated: out.Truncated > 0,
 		Took:      took.Seconds(),
-		program:   program,
+		call:      call,
+		log:       m.log,
 	}
 	if out.Signal != 0 {
 		r.Signal = lua.LString(unix.SignalName(out.Signal))

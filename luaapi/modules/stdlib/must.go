@@ -2,20 +2,19 @@ package stdlib
 
 import (
 	"fmt"
-	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
-	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/host"
+	"luavs/luaapi/lua/vm"
 )
 
 // A fallibleResult is a result of the module http or exec, which has the field ok in Lua.
 type fallibleResult interface {
 	// failure says why ok is false, with the cause that check.http or check.exec would give. It quotes no argument,
-	// path, query, body or standard output, because these may hold a secret.
-	failure() *host.Failure
+	// path, query, body or standard output, because these may hold a secret. Only in a check does it quote standard error.
+	failure(*lua.LState) *host.Failure
 }
 
 // NewMust returns the Lua function must. It is try, except that it also fails for a result of http or exec whose field
@@ -31,7 +30,7 @@ func NewMust(L *lua.LState) lua.LGFunction {
 			// The caller never gets the stream, so a loop that retries with pcall could not close it.
 			stream.close(errStreamClosed)
 		}
-		L.Error(&lua.LUserData{Value: result.failure(), Metatable: lua.LNil}, 0)
+		L.Error(&lua.LUserData{Value: result.failure(L), Metatable: lua.LNil}, 0)
 		return 0
 	}
 }
@@ -56,12 +55,14 @@ func failureOfResult(L *lua.LState, value lua.LValue) *host.Failure {
 	if !hasFailed {
 		return nil
 	}
-	return result.failure()
+	return result.failure(L)
 }
 
-func (r HTTPResult) failure() *host.Failure { return statusFailure(hostOfURL(r.URL), r.Status) }
+func (r HTTPResult) failure(*lua.LState) *host.Failure {
+	return statusFailure(hostOfURL(r.URL), r.Status)
+}
 
-func (s *httpStream) failure() *host.Failure {
+func (s *httpStream) failure(*lua.LState) *host.Failure {
 	return statusFailure(s.request.host(), s.response.StatusCode)
 }
 
@@ -69,29 +70,17 @@ func statusFailure(server string, status int) *host.Failure {
 	return &host.Failure{Cause: check.Status, Reason: fmt.Sprintf("%s: status %d", server, status)}
 }
 
-func (r ExecResult) failure() *host.Failure {
-	f := &host.Failure{Cause: check.Exit, Reason: fmt.Sprintf("%s: exit code %d", r.program, r.Code)}
+func (r ExecResult) failure(L *lua.LState) *host.Failure {
+	f := &host.Failure{Cause: check.Exit, Reason: fmt.Sprintf("%s: exit code %d", r.call.program, r.Code)}
 	if r.Signal != lua.LNil {
-		f = &host.Failure{Cause: check.Signal, Reason: fmt.Sprintf("%s: killed by %v", r.program, r.Signal)}
+		f = &host.Failure{Cause: check.Signal, Reason: fmt.Sprintf("%s: killed by %v", r.call.program, r.Signal)}
 	}
-	if tail := stderrTail(r.Stderr); tail != "" {
+	if _, isOfCheck := host.CheckDeadline(vm.Context(L)); !isOfCheck {
+		LogOutput(L, r)
+		return f
+	}
+	if tail := tailOf(r.Stderr, maxCheckOutput); tail != "" {
 		f.Reason += ": " + tail
 	}
 	return f
-}
-
-// maxStderrTail is in bytes. It leaves room for the program and its exit code in the reason of a check.
-const maxStderrTail = 150
-
-// stderrTail returns the end of a program's standard error as one printable line. The error is usually there, after
-// any banners and warnings.
-func stderrTail(stderr string) string {
-	const ellipsis = "..."
-	tail := strings.TrimSpace(stderr)
-	if excess := len(tail) - maxStderrTail; excess > 0 {
-		tail = ellipsis + tail[excess+len(ellipsis):]
-	}
-	// The cut may have split a character.
-	words := strings.Fields(strings.ToValidUTF8(tail, ""))
-	return textfmt.Printable(strings.Join(words, " "), maxStderrTail)
 }

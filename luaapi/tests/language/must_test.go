@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"path"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -54,16 +56,7 @@ func TestMustSaysWhyACallHasFailed(t *testing.T) {
 		{"secrets in a URL", `http.get("http://u:secret@ADDR/secret/401?k=secret", slow)`, "ADDR: status 401"},
 		{"secrets in a stream's URL", `http.stream("http://u:secret@ADDR/secret/401?k=secret", slow)`, "ADDR: status 401"},
 		{"secrets in arguments and output", `exec.shell("echo secret; exit 2", slow)`, "/bin/sh: exit code 2"},
-		{
-			name: "several lines and an escape sequence",
-			call: `exec.shell([[printf 'one\r\n\033two\n' >&2; exit 3]], slow)`,
-			want: "/bin/sh: exit code 3: one .two",
-		},
-		{
-			name: "a long message that is cut within a character",
-			call: `exec.shell("cat >&2; exit 1", { stdin = ("é"):rep(1000) .. " denied.", timeout = "1m" })`,
-			want: "/bin/sh: exit code 1: ..." + strings.Repeat("é", 69) + " denied.",
-		},
+		{"secrets in a trace", `exec.shell("set -x; false secret", slow)`, "/bin/sh: exit code 1"},
 	}
 	var cases []luatest.Case
 	for _, tt := range tests {
@@ -126,6 +119,40 @@ func TestMustGivesACheckTheCauseOfTheBuiltInOne(t *testing.T) {
 		if got.Outcome != tt.outcome || got.Cause != tt.cause {
 			t.Errorf("%s: got %+v, want %v with the cause %q", tt.call, got, tt.outcome, tt.cause)
 		}
+	}
+}
+
+func TestMustQuotesStandardErrorInACheck(t *testing.T) {
+	for call, want := range map[string]string{
+		`exec.shell "echo secret; exit 2"`:                     "/bin/sh: exit code 2",
+		`exec.shell [[printf 'one\r\n\033two\n' >&2; exit 3]]`: "/bin/sh: exit code 3: one .two",
+		// The cut is within a character.
+		`exec.shell("cat >&2; exit 1", { stdin = ("é"):rep(1000) .. " denied." })`: "/bin/sh: exit code 1: ..." + strings.Repeat("é", 69) + " denied.",
+	} {
+		src := `virtual_server "10.0.0.1:80" { check = check.lua { function() must(` + call + `) end }, real_server "127.0.0.1:80" }`
+		policy := policytest.Load(t, "policy.lua", src, policy.Options{Allow: luatest.Everything})
+		check := policy.Config().Services[0].Servers[0].Checks[0]
+
+		got := policytest.RunCheckWithin(t, check, "127.0.0.1:80", servertest.Patience)
+
+		if got.Reason != want {
+			t.Errorf("%s: got the reason %q, want %q", call, got.Reason, want)
+		}
+	}
+}
+
+func TestMustLogsEachNewOutputOnce(t *testing.T) {
+	b := luatest.New(t)
+	withMust(t, b)
+
+	b.Must(t, `for _, line in ipairs { "echo a; echo b >&2", "echo b >&2", "echo c", ":" } do
+		pcall(must, exec.shell(line .. "; exit 1", slow))
+	end
+	local _ = exec.shell("echo handled >&2; exit 1", slow)`)
+
+	got := regexp.MustCompile(`output=\w+`).FindAllString(b.Logged.String(), -1)
+	if want := []string{"output=b", "output=c"}; !slices.Equal(got, want) {
+		t.Errorf("logged %q, want %q", got, want)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -90,4 +91,17 @@ func TestTheMembersOfAGroupContinueAfterANil(t *testing.T) {
 	const src = `require("keepalived.scripts").group "site" { nil, "db" }`
 
 	policytest.ExpectLoadError(t, src, policy.Options{}, `there is no vrrp "db" above this line`)
+}
+
+func TestOnlyTheLogGetsTheOutputOfAHookWithATimeout(t *testing.T) {
+	const script = `require("keepalived.hooks").immediately("a", true, { "sh", "-xc", "false hunter2", timeout = "1m" }, {})`
+	logged := make(lineWriter, 1)
+	options := policy.Options{Allow: luatest.Everything, Log: slog.New(slog.NewTextHandler(logged, nil))}
+
+	err := policy.Exec(t.Context(), "script.lua", []byte(script), options)
+
+	if err == nil || !strings.HasSuffix(err.Error(), "sh: exit code 1") {
+		t.Fatalf("got the error %v, want one that ends with the exit code", err)
+	}
+	policytest.ExpectContains(t, "log", <-logged, "false hunter2")
 }

@@ -173,7 +173,7 @@ func TestKernelFloatingIPOutlastsAFailingProvider(t *testing.T) {
 	boot(first)
 	eventually(t, "the pager has the failure", func() bool {
 		_, paged, _ := strings.Cut(first.luavs.logged(), "paged: ")
-		return strings.Contains(paged, "the provider is down")
+		return strings.Contains(paged, "exit code 1")
 	})
 	p.program("claim", `ip -n client route replace `+vip+` via "$(ip -o -4 addr show dev eth0 | grep -o '10.0.0.[23]' | head -n 1)"`)
 	expectServed("once the provider works")
