@@ -52,7 +52,7 @@ func TestWhatFollowsADroppedFailure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			problem := `t:expect_no_problem "function-failed"`
 			if c.problem != "" {
-				problem = fmt.Sprintf(`t:expect_problem(%q, "fail: exit code 3; to ignore this failure, use pcall")`, c.problem)
+				problem = fmt.Sprintf(`t:expect_problem(%q, "fail: exit code 3; to ignore this failure, write local _ =")`, c.problem)
 			}
 			next := `t:expect_called("exec.run", { command = "next" }, 0)`
 			if c.continues {
@@ -75,16 +75,47 @@ func TestWhichFailuresStopAJob(t *testing.T) {
 		`web.servers[1]:maintenance { keep = 2 }`:            true,
 		`http.request { method = "put", url = "http://a/" }`: true,
 
-		`http.get "http://a/"`:                          false,
-		`http.head "http://a/"`:                         false,
-		`local _ = fail()`:                              false,
-		`if fail().ok then return end`:                  false,
-		`pcall(exec.run, { "fail" })`:                   false,
-		`assert(pcall(function() fail() end))`:          false,
-		`assert(select(2, pcall(fail)).code)`:           false,
-		`assert(select(2, wait(spawn(fail))).code)`:     false,
-		`assert(coroutine.wrap(fail)().code)`:           false,
-		`assert(select(2, leader.run("a", fail)).code)`: false,
+		`assert(fail())`:           true,
+		`try(exec.run { "fail" })`: true,
+		`assert(try(fail()), "no " .. (web.name or "backup"))`: true,
+		`local check = assert check(fail())`:                   true,
+		`local function f() return try(fail()) end f()`:        true,
+		`wait(spawn(function() fail() end))`:                   true,
+		`wait(spawn(function() must(fail()) end))`:             true,
+		`wait(spawn(fail))`:                                    true,
+		`wait(spawn(exec.run, { "fail" }))`:                    true,
+		`must(wait(spawn(fail)))`:                              true,
+		`wait(spawn(function() return wait(spawn(fail)) end))`: true,
+		`assert(pcall(fail))`:                                  true,
+		`assert(pcall(function() fail() end))`:                 true,
+
+		`assert(fail().code)`:                                            false,
+		`assert(fail() ~= nil)`:                                          false,
+		`assert(true, fail())`:                                           false,
+		`local _ = assert(fail())`:                                       false,
+		`local r = fail() assert(r)`:                                     false,
+		`local check = assert local r = fail() check(r)`:                 false,
+		`local function assert(r) return r.ok end assert(fail())`:        false,
+		`pcall(function() must(fail()) end)`:                             false,
+		`pcall(function() try(store.set("k", print)) end)`:               false,
+		`pcall(function() local _ = fail() end)`:                         false,
+		`local _ = wait(spawn(fail))`:                                    false,
+		`local _ = wait(spawn(function() fail() end))`:                   false,
+		`pcall(wait, spawn(fail))`:                                       false,
+		`wait(spawn(pcall, exec.run, { "fail" }))`:                       false,
+		`wait(spawn(function() local r = fail() return r end))`:          false,
+		`wait(spawn(function() local _, r = leader.run("a", fail) end))`: false,
+		`wait(spawn(sleep, 5), 1)`:                                       false,
+		`local task = spawn(sleep, 5) task:cancel() wait(task)`:          false,
+		`http.get "http://a/"`:                                           false,
+		`http.head "http://a/"`:                                          false,
+		`local _ = fail()`:                                               false,
+		`if fail().ok then return end`:                                   false,
+		`pcall(exec.run, { "fail" })`:                                    false,
+		`assert(select(2, pcall(fail)).code)`:                            false,
+		`assert(select(2, wait(spawn(fail))).code)`:                      false,
+		`assert(coroutine.wrap(fail)().code)`:                            false,
+		`assert(select(2, leader.run("a", fail)).code)`:                  false,
 	} {
 		t.Run(code, func(t *testing.T) {
 			want := `t:expect_no_problem "job-failed" t:expect_called("exec.run", { command = "next" })`
@@ -93,6 +124,36 @@ func TestWhichFailuresStopAJob(t *testing.T) {
 			}
 			runDropped(t, `every("10s", function() `+code+` next_step() end)`, want)
 		})
+	}
+}
+
+func TestAJobReportsADroppedFailureThatItCatches(t *testing.T) {
+	const steps = `function() fail() exec.run { "delete" } end`
+	for code, problem := range map[string]string{
+		`pcall(` + steps + `)`:                              "job-failed",
+		`xpcall(` + steps + `, tostring)`:                   "job-failed",
+		`coroutine.resume(coroutine.create(` + steps + `))`: "job-failed",
+		`wait(spawn(pcall, ` + steps + `))`:                 "function-failed",
+		`after(1, function() pcall(` + steps + `) end)`:     "function-failed",
+		// A job that has excused an expected failure in this way now needs local _ = instead.
+		`pcall(function() fail() end)`: "job-failed",
+	} {
+		t.Run(code, func(t *testing.T) {
+			runDropped(t, `every("10s", function() `+code+` next_step() end)`, fmt.Sprintf(`
+				t:expect_problem(%q, "fail: exit code 3")
+				t:expect_called("exec.run", { command = "delete" }, 0)
+				t:expect_called("exec.run", { command = "next" })
+				t:answer("exec.run", {}, { code = 0 })
+				t:wait "1m"
+				t:expect_no_problem(%[1]q)`, problem))
+		})
+	}
+}
+
+func TestAHandlerContinuesAfterAFailureThatIsPassedOn(t *testing.T) {
+	for _, code := range []string{`assert(fail())`, `assert(leader.run("a", fail))`, `wait(spawn(fail))`, `wait(spawn(function() must(fail()) end))`} {
+		runDropped(t, `on("down", function() `+code+` next_step() end)`,
+			`t:expect_problem("function-failed", "exit code 3") t:expect_called("exec.run", { command = "next" })`)
 	}
 }
 

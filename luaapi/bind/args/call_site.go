@@ -43,22 +43,7 @@ func IsProtectedCall(L *lua.LState) bool {
 // DropsResults reports whether the call of the running Go function is a statement of its own.
 func DropsResults(L *lua.LState) bool {
 	caller, pc := vm.Caller(L)
-	return caller != nil && isStatement(caller.Code[pc])
-}
-
-// LosesResults is like [DropsResults], but follows "return f()" to the code that gets the results. If they end the task,
-// it returns atTaskEnd.
-func LosesResults(L *lua.LState, atTaskEnd bool) bool {
-	receiver, pc, endsTask := vm.Receiver(L)
-	if receiver == nil {
-		return endsTask && atTaskEnd
-	}
-	return isStatement(receiver.Code[pc])
-}
-
-func isStatement(call uint32) bool {
-	// Operand C of a call is the number of results that it keeps, plus one.
-	return bytecode.Operation(call) == lua.OP_CALL && bytecode.C(call) == 1
+	return caller != nil && bytecode.IsStatement(caller.Code[pc])
 }
 
 // CalledName returns the last part of the name by which Lua code calls the running Go function, such as "get" for

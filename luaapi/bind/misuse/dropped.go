@@ -3,6 +3,7 @@ package misuse
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -14,8 +15,8 @@ import (
 
 // This file notices that an action of a policy has failed, and that the policy does not read its result.
 //
-// Whoever calls a function of the policy decides what follows, with [StopAtDropped] or [ReportDropped]. Nothing follows
-// in other functions, such as checks and set-up code.
+// Whoever calls a function of the policy decides what follows, with [FailAtDropped], [StopAtDropped] or [ReportDropped].
+// Nothing follows in other functions, such as checks and set-up code.
 
 // Results says whether anybody reads what a function returns.
 type Results bool
@@ -26,28 +27,66 @@ const (
 	ResultsIgnored Results = false
 )
 
-// ResultsOfCall says whether the policy reads the results of the running Go function.
-func ResultsOfCall(L *lua.LState) Results { return Results(!args.DropsResults(L)) }
+// These functions return their arguments, unless the first is one that they reject. Only must rejects a failed result.
+var (
+	relaysOfTrue         = []string{"assert", "try", "must"}
+	relaysOfFailedResult = []string{"assert", "try"}
+)
 
-const advice = "; to ignore this failure, use pcall or write local _ = before the call"
+// ResultsOfCall says whether the policy reads the results of the running Go function, the first of which is no failure.
+func ResultsOfCall(L *lua.LState) Results { return Results(fateOf(L, relaysOfTrue) != vm.Dropped) }
+
+// fateOf returns what becomes of the results of the running Go function, which some relays would pass on.
+func fateOf(L *lua.LState, relays []string) vm.Fate {
+	fate := vm.FateOfResults(L, vm.Relays{Direct: relays, AfterPcall: relaysOfTrue})
+	if end := endOf(vm.Context(L)); fate == vm.EndsTask && end != nil && end.results == ResultsIgnored {
+		return vm.Dropped
+	}
+	return fate
+}
+
+const advice = "; to ignore this failure, write local _ = before the call"
 
 // A watch observes one call of a function. Only the task of that function writes last.
 type watch struct {
-	report func(error) // nil if the function stops
-	last   error
+	report   func(error) // nil if the function stops
+	isStrict bool        // a pcall around the statement is no excuse
+	last     error
 }
 
+// A taskEnd describes the results of a task.
+type taskEnd struct {
+	results Results
+
+	// unread is nil unless the task has returned the results of an action without reading them.
+	unread outcome
+}
+
+// An outcome returns the failure of an action, or nil. It is called only if nothing else will read the results.
+type outcome func(*lua.LState) *host.Failure
+
 type (
-	watchKey   struct{}
-	resultsKey struct{}
+	watchKey struct{}
+	endKey   struct{}
 )
+
+func endOf(ctx context.Context) *taskEnd {
+	end, _ := ctx.Value(endKey{}).(*taskEnd)
+	return end
+}
 
 func watchOf(ctx context.Context) *watch {
 	w, _ := ctx.Value(watchKey{}).(*watch)
 	return w
 }
 
-// StopAtDropped returns the context for a function in which a dropped failure raises an error.
+// FailAtDropped returns the context for a function in which a dropped failure raises an error, even inside a pcall. A
+// pcall around several steps is there to clean up, so the caller must report [LastDropped] if the function succeeds.
+func FailAtDropped(ctx context.Context, results Results) context.Context {
+	return context.WithValue(NestDropped(ctx, results), watchKey{}, &watch{isStrict: true})
+}
+
+// StopAtDropped returns the context for a function in which a dropped failure raises an error, except inside a pcall.
 func StopAtDropped(ctx context.Context, results Results) context.Context {
 	return context.WithValue(NestDropped(ctx, results), watchKey{}, &watch{})
 }
@@ -61,10 +100,10 @@ func ReportDropped(ctx context.Context, results Results, report func(error)) con
 // NestDropped returns the context for a function that runs in a task of its own while that of ctx waits for it. Its
 // failures count as those of the waiting function.
 func NestDropped(ctx context.Context, results Results) context.Context {
-	return context.WithValue(ctx, resultsKey{}, results)
+	return context.WithValue(ctx, endKey{}, &taskEnd{results: results})
 }
 
-// LastDropped returns the last failure that was reported for the function of a context, or nil. That function must have
+// LastDropped returns the last failure that was raised or reported for the function of a context, or nil. That function must have
 // ended.
 func LastDropped(ctx context.Context) error {
 	if w := watchOf(ctx); w != nil {
@@ -85,19 +124,62 @@ type Examiner func(*lua.LState, lua.LValue) *host.Failure
 func ActionWithResult(act lua.LGFunction, examine Examiner) lua.LGFunction {
 	return func(L *lua.LState) int {
 		count := act(L)
-		w := watchOf(vm.Context(L))
-		if w != nil && losesResults(L) {
-			w.heed(L, failureAt(L, L.GetTop()-count+1, examine))
+		w := watchOfCall(L)
+		if w == nil {
+			return count
+		}
+		first := L.GetTop() - count + 1
+		result, reason, cause := L.Get(first), L.Get(first+1), L.Get(first+2)
+		if lua.LVAsBool(result) {
+			w.follow(L, relaysOfFailedResult, func(L *lua.LState) *host.Failure { return examine(L, result) })
+		} else {
+			w.follow(L, nil, failed(reason.String(), check.Cause(lua.LVAsString(cause))))
 		}
 		return count
 	}
 }
 
-// losesResults reports whether the results of the running action go unnoticed.
-func losesResults(L *lua.LState) bool {
-	ignoresResults := vm.Context(L).Value(resultsKey{}) == ResultsIgnored
-	isDropped := args.CallSiteOf(L).IsOfPolicy() && args.LosesResults(L, ignoresResults)
-	return isDropped && !args.IsProtectedCall(L)
+// Awaited treats the running call of wait as an action, which fails with its task. That task has ended with the given
+// context and error, which may be nil.
+func Awaited(L *lua.LState, task context.Context, err error) {
+	w, end := watchOfCall(L), endOf(task)
+	switch {
+	case w == nil:
+	case err != nil:
+		w.follow(L, nil, failed(strings.TrimSuffix(host.Clip(err.Error()), advice), ""))
+	case end != nil && end.unread != nil:
+		w.follow(L, relaysOfTrue, end.unread)
+	}
+}
+
+func failed(reason string, cause check.Cause) outcome {
+	return func(*lua.LState) *host.Failure { return &host.Failure{Reason: reason, Cause: cause} }
+}
+
+// watchOfCall returns nil if a failure of the running action is excused. That is so if shipped Lua or another Go
+// function calls it, as in pcall(exec.run, ...).
+func watchOfCall(L *lua.LState) *watch {
+	w := watchOf(vm.Context(L))
+	if w == nil {
+		return nil
+	}
+	isOfPolicy := args.CallSiteOf(L).IsOfPolicy() || vm.IsFirstOfTask(L)
+	isExcused := !w.isStrict && args.IsProtectedCall(L)
+	if !isOfPolicy || isExcused {
+		return nil
+	}
+	return w
+}
+
+// follow heeds the outcome of the running action if its results are dropped. If they end the task, it leaves that to
+// [Awaited].
+func (w *watch) follow(L *lua.LState, relays []string, o outcome) {
+	switch fateOf(L, relays) {
+	case vm.Dropped:
+		w.heed(L, o(L))
+	case vm.EndsTask:
+		endOf(vm.Context(L)).unread = o
+	}
 }
 
 // heed stops the function or reports a failure, unless that is nil.
@@ -106,17 +188,12 @@ func (w *watch) heed(L *lua.LState, failure *host.Failure) {
 		return
 	}
 	failure.Reason += advice
+	w.last = failure
+	if at := host.Here(L); at != (host.Position{}) {
+		w.last = fmt.Errorf("%v: %w", at, failure)
+	}
 	if w.report == nil {
 		L.Error(&lua.LUserData{Value: failure, Metatable: lua.LNil}, 0)
 	}
-	w.last = fmt.Errorf("%v: %w", host.Here(L), failure)
 	w.report(w.last)
-}
-
-// failureAt returns the failure in the results that begin at an index of the stack, or nil.
-func failureAt(L *lua.LState, first int, examine Examiner) *host.Failure {
-	if lua.LVAsBool(L.Get(first)) {
-		return examine(L, L.Get(first))
-	}
-	return &host.Failure{Reason: L.Get(first + 1).String(), Cause: check.Cause(lua.LVAsString(L.Get(first + 2)))}
 }

@@ -4,8 +4,6 @@ import (
 	"unsafe"
 
 	lua "github.com/yuin/gopher-lua"
-
-	"luavs/luaapi/lua/bytecode"
 )
 
 // tableInternals has the memory layout of a [lua.LTable]. gopher-lua shows neither the
@@ -103,23 +101,6 @@ func Caller(L *lua.LState) (proto *lua.FunctionProto, pc int) {
 		return nil, 0
 	}
 	return frame.Fn.Proto, frame.Pc - 1
-}
-
-// Receiver is like [Caller], but passes over the functions that only return the results of their call. If no function
-// is left, so that the task ends with these results, endsTask is true.
-func Receiver(L *lua.LState) (proto *lua.FunctionProto, pc int, endsTask bool) {
-	dbg, ok := L.GetStack(1)
-	if !ok {
-		return nil, 0, false
-	}
-	frame := frameOf(dbg)
-	for ; frame != nil && frame.runsLua(); frame = frame.Parent {
-		if bytecode.Operation(frame.Fn.Proto.Code[frame.Pc-1]) != lua.OP_TAILCALL {
-			return frame.Fn.Proto, frame.Pc - 1, false
-		}
-	}
-	th := threadOf(L) // Protected calls and coroutines have threads of their own.
-	return nil, 0, frame == nil && th != nil && th.caller == nil && th.owner == nil
 }
 
 // internalsOf returns t as tableInternals. A test compares the layouts.

@@ -296,6 +296,7 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		err = cause // unlike other cancellations, this is a failure
 	}
 	if j.tracking != nil {
+		err = cmp.Or(err, misuse.LastDropped(ctx))
 		s.env.LogResult(j.title, err) // the job's record keeps the result across a reload
 		s.env.Work.NoteResult(ctx, err)
 	} else {

@@ -53,7 +53,7 @@ func (l *siblingLog) join(name string) *round {
 // watch returns the context for a job, or for a member of the rounds of a name. It says what a dropped failure leads to.
 func (l *siblingLog) watch(ctx context.Context, name string, results misuse.Results) context.Context {
 	if work.JobRunOf(ctx) != nil {
-		return misuse.StopAtDropped(ctx, results)
+		return misuse.FailAtDropped(ctx, results)
 	}
 	if work.IsSetUp(ctx) {
 		return ctx
@@ -78,6 +78,10 @@ func (l *siblingLog) leave(ctx context.Context, r *round, err error, isAwaited b
 	r.hasSuccess = r.hasSuccess || hasSucceeded
 
 	name, jobRun := func() string { return r.name }, work.JobRunOf(ctx)
+	if err == nil && jobRun != nil {
+		// A pcall may have caught a dropped failure, which no wait would then return.
+		err, isAwaited = misuse.LastDropped(ctx), false
+	}
 	if err != nil && !isAwaited {
 		l.env.LogRunResult(ctx, name, err)
 		if !errors.Is(err, vm.ErrCanceled) {

@@ -49,6 +49,7 @@ func (ts *Tasks) Await(ctx context.Context) error {
 type Task struct {
 	name    string
 	item    *work.Item
+	ctx     context.Context
 	cancel  context.CancelFunc
 	waiting atomic.Int64 // how many tasks wait for it
 
@@ -158,7 +159,7 @@ func (ts *Tasks) SpawnAs(L *lua.LState, n int, register func() (context.Context,
 	t := &Task{name: taskName(L), done: make(chan struct{})}
 	ctx, item := register()
 	ctx, cancel := context.WithCancel(ctx)
-	t.item, t.cancel = item, cancel
+	t.item, t.ctx, t.cancel = item, ctx, cancel
 	siblings := ts.log.join(t.name)
 	ts.running.Add(1)
 	err := ts.env.VM.Go(ctx, func(L *lua.LState) (err error) {
@@ -206,6 +207,10 @@ func (ts *Tasks) Wait(L *lua.LState) int {
 	idle(L, func(ctx context.Context) { ended = t.await(ctx, timeout) })
 	if ended {
 		t.item.NoteAwaited()
+	}
+	// A timeout or a cancellation is the policy's own choice, and so no failure.
+	if ended && !errors.Is(t.err, vm.ErrCanceled) {
+		misuse.Awaited(L, t.ctx, t.err)
 	}
 	return t.pushResults(L, ended)
 }

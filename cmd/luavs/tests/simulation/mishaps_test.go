@@ -110,7 +110,7 @@ var mishaps = []mishap{
 	{
 		what: "a task drains a server and fails", problem: problem.ServerLeftOut, needs: alone,
 		lua: `local other = ` + neighbour + `real_server "192.168.2.2:80" }
-			every("5s", function() wait(spawn(function() other.servers[1]:drain() sleep(1) error "no luck" end)) end)`,
+			every("5s", function() local _ = wait(spawn(function() other.servers[1]:drain() sleep(1) error "no luck" end)) end)`,
 	},
 	{what: "followed data is invalid", problem: problem.DataStale, needs: alone, lua: `data.follow "sites" { url = "http://inventory.test/" }`},
 	{
