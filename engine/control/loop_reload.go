@@ -82,7 +82,6 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 	l.config.remedies = c.Remedies
 	l.config.notifiers = c.Notifiers
 	l.config.isUnedited = c.IsUnedited
-	l.jobs.StopAll()
 
 	l.config.hints = c.Hints
 	if next, ok := c.Observer.(successor); ok && !isFirst {
@@ -92,6 +91,8 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 		first.Restore()
 	}
 	l.events.observer = c.Observer
+	// TakeOver may cancel runs, and only the schedules of the old jobs tell whether those need a warning.
+	l.jobs.StopAll()
 }
 
 // declare replaces the declared services of the loop, and removes those that are not declared

@@ -195,12 +195,26 @@ func (s *Set) WithProblems(ofConfig []problem.Problem, activated, now time.Time)
 			all = append(all, problem.New(problem.JobFailed, failureText(j.Tracking.Name, failure, problem.Problem{})).About(j.Tracking.ID))
 		}
 	}
-	for _, warning := range s.env.JobLog.Problems(s.env.Policy, now) {
+	for _, warning := range slices.Concat(s.delayedEdits(now), s.env.JobLog.Problems(s.env.Policy, now)) {
 		at := slices.IndexFunc(all, func(p problem.Problem) bool { return p.Key() == warning.Key() })
 		if at < 0 {
 			all = append(all, warning)
 		} else {
 			all[at].Evidence += "; " + warning.Evidence
+		}
+	}
+	return all
+}
+
+// delayedEdits returns a problem for each job whose old run keeps its edit from taking effect. That run may be the very
+// fault that the edit corrects, or a repair that must finish, so the operator decides.
+func (s *Set) delayedEdits(now time.Time) (all []problem.Problem) {
+	for _, j := range s.listed(now) {
+		if j.record.AwaitsOldRun() {
+			evidence := "job " + j.Tracking.Name + " was edited, but skips its runs until its old run ends or luavs reload --now cancels that"
+			p := problem.New(problem.JobFailed, evidence).About(j.Tracking.ID)
+			p.Advice = "Wait for the old run, or cancel it. luavs jobs shows where it is."
+			all = append(all, p)
 		}
 	}
 	return all

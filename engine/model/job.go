@@ -36,6 +36,12 @@ type Tracking struct {
 	// ID identifies the job across edits of its policy. It is unique within the policy.
 	ID string
 
+	// FormerIDs are those that the job had in earlier versions of the policy. It does not start beside their runs.
+	FormerIDs []string
+
+	// Revision changes when the job's code is edited.
+	Revision string
+
 	// Name is how operators refer to the job. It is unique within the policy.
 	Name string
 

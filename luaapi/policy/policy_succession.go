@@ -48,8 +48,8 @@ func (d *dispatcher) notifier(key string) *alertlib.Notifier {
 const skippedStartFix = `write on({ "start", "reload" }, f), or restart LuaVS`
 
 // TakeOver is called by the engine when this version of the policy replaces the one with the given observer. It carries
-// over the errors of unchanged handlers, the schedules of notifiers and the states of watched files and alerts, and
-// returns a hint for each handler of start that has never run. It runs no Lua code.
+// over the errors of unchanged handlers, the old runs of jobs, the schedules of notifiers and the states of watched files
+// and alerts, and returns a hint for each handler of start that has never run. It runs no Lua code.
 func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	defer d.rt.Errors.KeepSaving(d.savedErrors())
 	previous, isPolicy := observer.(*dispatcher)
@@ -61,6 +61,7 @@ func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 			n.TakeOver(old.Notifier)
 		}
 	}
+	d.rt.jobs.ContinueJobs(previous.rt.jobs)
 	d.rt.jobs.ContinueWatches(previous.rt.jobs)
 	d.rt.alerts.TakeOver(previous.rt.alerts)
 	previous.rt.Errors.StopSaving()

@@ -202,10 +202,11 @@ func TestARunThatIsDueDuringAStopIsCaughtUpOrAWarning(t *testing.T) {
 	}
 }
 
-func TestAFailureOfARemovedJobIsAProblem(t *testing.T) {
-	withEditedPolicy(t, withGrace, `nightly(function() slow() error "disk full" end)`, func(p *editedPolicy) {
+func TestAFailureOfARenamedJobIsAProblem(t *testing.T) {
+	const function = `function() sleep "30s" error "disk full" end`
+	withEditedPolicy(t, withGrace, `nightly(`+function+`)`, func(p *editedPolicy) {
 		p.runNightly()
-		p.code = ""
+		p.code = `cron("0 3 * * *", { name = "backup" }, ` + function + `)`
 		p.edit()
 		pass(time.Minute)
 		p.expectWarning("disk full")

@@ -53,7 +53,7 @@ func TestWhichDrainsHaveAWarning(t *testing.T) {
 		{"a restart", "", backup, restart, true, "job nightly did not finish"},
 		{"an operator cancels", "", backup, (*editedPolicy).cancelNightly, true, "cancelled by"},
 		{"a rename", withGrace, backup, (*editedPolicy).renameFile, true, reloaded},
-		{"a split", withGrace, backup, (*editedPolicy).splitFile, true, "not active"},
+		{"a split", withGrace, backup, (*editedPolicy).splitFile, true, "a reload has removed its job"},
 		{"a lost timer", "", `nightly(` + onTimer + `)`, edit, true, reloaded},
 		{"a remedy's lost timer", "", `on("down", remedy { max = 1, ` + onTimer + ` })`, restart, true, "did not finish"},
 

@@ -35,6 +35,12 @@ type Record struct {
 	// isPostponed is true after [Record.Postpone], until the next run is planned.
 	isPostponed bool
 
+	// revision is that of the job when the last run began.
+	revision string
+
+	// hasDelayedEdit is true if the run in progress has made another revision of its job skip a run.
+	hasDelayedEdit bool
+
 	// savedRun is the start of the last run that was saved as running.
 	savedRun time.Time
 

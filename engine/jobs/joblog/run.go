@@ -18,6 +18,33 @@ const saveInterval = 30 * time.Second
 
 func (r *Record) isRunning() bool { return !r.state.RunningSince.IsZero() }
 
+// runner returns the record with the job's run in progress, or nil. That is another one if an edit has changed the job's ID.
+func (r *Record) runner() *Record {
+	if r.isRunning() {
+		return r
+	}
+	for _, id := range r.job.Tracking.FormerIDs {
+		former := r.log.records[recordKey(r.policy, id)]
+		if former != nil && former.isRunning() && !former.releasedAt.IsZero() {
+			return former
+		}
+	}
+	return nil
+}
+
+func (r *Record) start(now time.Time) {
+	r.state.RunningSince = now
+	r.revision, r.hasDelayedEdit = r.job.Tracking.Revision, false
+}
+
+// AwaitsOldRun reports whether the job was edited, and has had to skip a run because its old code is still running.
+func (r *Record) AwaitsOldRun() bool {
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	old := r.runner()
+	return old != nil && old.hasDelayedEdit && old.revision != r.job.Tracking.Revision
+}
+
 // Begin accounts for the run that is due, and plans the next. If it returns true, the caller must run the
 // job and call [Record.End].
 func (r *Record) Begin(now time.Time) bool {
@@ -28,14 +55,13 @@ func (r *Record) Begin(now time.Time) bool {
 		r.save()
 		return false
 	}
-	due := r.state.Due
-	r.advance(now)
-	if r.isRunning() {
-		r.skip(due, now)
+	isSkipped := r.skipIfRunning(now)
+	if isSkipped {
 		return false
 	}
 
-	r.state.RunningSince = now
+	r.advance(now)
+	r.start(now)
 	catchesUp := r.job.Tracking.CatchUp > 0
 	if catchesUp || now.Sub(r.savedRun) >= saveInterval {
 		r.save()
@@ -51,8 +77,12 @@ func (r *Record) SkipIfRunning(now time.Time) bool {
 }
 
 func (r *Record) skipIfRunning(now time.Time) bool {
-	if !r.isRunning() {
+	runner := r.runner()
+	if runner == nil {
 		return false
+	}
+	if runner.revision != r.job.Tracking.Revision {
+		runner.hasDelayedEdit = true
 	}
 	due := r.state.Due
 	r.advance(now)
@@ -94,11 +124,11 @@ func (r *Record) skipPaused(now time.Time) {
 func (r *Record) BeginManual(by string, now time.Time) error {
 	r.log.mu.Lock()
 	defer r.log.mu.Unlock()
-	if r.isRunning() {
-		elapsed := now.Sub(r.state.RunningSince).Round(time.Second)
+	if runner := r.runner(); runner != nil {
+		elapsed := now.Sub(runner.state.RunningSince).Round(time.Second)
 		return fmt.Errorf("job %s has been running for %v; try again when it has finished", r.name, elapsed)
 	}
-	r.state.RunningSince = now
+	r.start(now)
 	r.save()
 	r.addEvent(history.JobStarted, "", by)
 	return nil

@@ -39,6 +39,18 @@ func CodeHashOf(values ...lua.LValue) identity.CodeHash {
 	return identity.CodeHash{Code: uint16(code.Sum32()), Values: uint16(all.Sum32())}
 }
 
+// GlobalsOf returns the values of the global variables that the text of a function reads, which its code hash omits.
+func GlobalsOf(f *lua.LFunction) (values []lua.LValue) {
+	if f.IsG {
+		return nil
+	}
+	for queue := []*lua.FunctionProto{f.Proto}; len(queue) > 0; queue = queue[1:] {
+		values = append(values, globalsReadBy(queue[0], f.Env)...)
+		queue = append(queue, queue[0].FunctionPrototypes...)
+	}
+	return values
+}
+
 // outline returns what a value itself adds to a code hash, and the values that it refers to.
 func outline(v lua.LValue) (text string, parts []lua.LValue) {
 	switch v := v.(type) {

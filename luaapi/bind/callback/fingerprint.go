@@ -182,15 +182,23 @@ func (h *Hasher) writeCode(w io.Writer, p *lua.FunctionProto, globals *lua.LTabl
 			h.write(w, h.methods.RawGet(constant))
 		}
 	}
-	for _, instruction := range p.Code {
-		// The word after a long OP_SETLIST is a number, which may look like any instruction.
-		if i := bytecode.Bx(instruction); bytecode.Operation(instruction) == lua.OP_GETGLOBAL && i < len(p.Constants) {
-			h.write(w, globals.RawGet(p.Constants[i]))
-		}
+	for _, v := range globalsReadBy(p, globals) {
+		h.write(w, v)
 	}
 	for _, inner := range p.FunctionPrototypes {
 		h.writeCode(w, inner, globals)
 	}
+}
+
+// globalsReadBy returns the values of the global variables that a function reads, without the functions inside it.
+func globalsReadBy(p *lua.FunctionProto, globals *lua.LTable) (values []lua.LValue) {
+	for _, instruction := range p.Code {
+		// The word after a long OP_SETLIST is a number, which may look like any instruction.
+		if i := bytecode.Bx(instruction); bytecode.Operation(instruction) == lua.OP_GETGLOBAL && i < len(p.Constants) {
+			values = append(values, globals.RawGet(p.Constants[i]))
+		}
+	}
+	return values
 }
 
 // writeObject writes the class of an object, and its text if it has one.

@@ -231,6 +231,22 @@ func (r *Registry) CancelOldRuns() {
 	}
 }
 
+// CancelOldJobs cancels the runs that replaced versions have of the jobs with some IDs.
+func (r *Registry) CancelOldJobs(ids []string) {
+	o := r.lock()
+	defer o.unlock()
+	cause := model.Interruption{
+		Why:    "a reload has removed its job",
+		Advice: "a running job survives an edit that keeps its name or its function",
+	}
+	for _, old := range o.finishing() {
+		old.interrupt(cause, func(i *Item) bool {
+			return !i.isInterrupted && i.run != nil && i.run.Origin.IsJob && slices.Contains(ids, i.run.Origin.ID)
+		})
+		old.closeIfFinished()
+	}
+}
+
 // CancelAtReload makes the reload that is about to happen cancel all work for an operator.
 func (r *Registry) CancelAtReload() {
 	defer r.lock().unlock()

@@ -36,8 +36,8 @@ type Scheduler struct {
 	// These number the jobs of every and cron.
 	ids, names, titles numbering
 
-	// unnamed has the jobs of every and cron that the file declares without a name.
-	unnamed []*Job
+	// declared has the jobs of every and cron that the file declares. It does not change after the load.
+	declared []*Job
 
 	watches watchList
 
@@ -87,8 +87,10 @@ type Job struct {
 	numbered  string // the name, made unique among the jobs of one line
 	isNamed   bool
 	isOnce    bool
-	identity  *identity.Declaration // only for those in Scheduler.unnamed
-	timeout   time.Duration         // zero: none
+	identity  *identity.Declaration // only for those in Scheduler.declared that have no name
+	codeHash  identity.CodeHash
+	isDeleted atomic.Bool   // no job of the next version continues it
+	timeout   time.Duration // zero: none
 	freeNames func()
 }
 
@@ -277,6 +279,10 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		defer cancel()
 	}
 	err := s.env.VM.Do(ctx, func(L *lua.LState) error {
+		if j.isDeleted.Load() {
+			// The run was due just before the reload, which could not cancel it yet.
+			return vm.ErrClosed
+		}
 		if j.canceled.Load() {
 			// Another task has cancelled the job while it waited for the VM lock.
 			return nil

@@ -26,35 +26,42 @@ func (s *Scheduler) reserveNames(j *Job) (free func()) {
 	}
 }
 
-// identify lets a job without a name continue one with the same schedule. The ID of any other job is its name.
+// identify notes what later versions recognise a job by. One without a name continues one with the same schedule. The ID
+// of any other job is its name.
 func (s *Scheduler) identify(L *lua.LState, j *Job, f *lua.LFunction) {
-	if j.isNamed {
-		return
-	}
+	j.codeHash = callback.CodeHashOf(f)
+	j.tracking.Revision = fmt.Sprint(j.codeHash, callback.CodeHashOf(callback.GlobalsOf(f)...), j.timeout)
 	if !s.env.Loading.Load() {
-		j.tracking.ID = s.env.Rosters.LateKey(identity.Job, j.tracking.When, j.tracking.ID)
+		if !j.isNamed {
+			j.tracking.ID = s.env.Rosters.LateKey(identity.Job, j.tracking.When, j.tracking.ID)
+		}
 		return
 	}
 
 	log := s.env.VM.Undo()
+	undo.Save(log, &s.declared)
+	s.declared = append(s.declared, j)
+	if j.isNamed {
+		return
+	}
 	j.identity = s.env.Rosters.Declare(log, identity.Job, identity.Declaration{
 		Family:     j.tracking.When,
-		CodeHash:   callback.CodeHashOf(f),
+		CodeHash:   j.codeHash,
 		DefaultKey: j.tracking.ID,
 		NeedsName:  j.tracking.CatchUp > 0,
 		At:         host.Here(L),
 	})
-	undo.Save(log, &s.unnamed)
-	s.unnamed = append(s.unnamed, j)
 }
 
 // ApplyKeys gives the jobs without a name their final IDs. Call it after [identity.Set.Activate], before they start.
 func (s *Scheduler) ApplyKeys() {
-	for _, j := range s.unnamed {
-		j.tracking.ID = j.identity.Key()
-		j.begins.Origin.ID = j.tracking.ID
+	for _, j := range s.declared {
+		if j.identity != nil {
+			j.tracking.ID = j.identity.Key()
+			j.begins.Origin.ID = j.tracking.ID
+			j.identity = nil
+		}
 	}
-	s.unnamed = nil
 }
 
 // numbering makes equal names unique: "a", "a#2". It records which numbers of each name are in use, up to the highest.
