@@ -211,7 +211,7 @@ func (s *Set) WithProblems(ofConfig []problem.Problem, activated, now time.Time)
 func (s *Set) delayedEdits(now time.Time) (all []problem.Problem) {
 	for _, j := range s.listed(now) {
 		if j.record.AwaitsOldRun() {
-			evidence := "job " + j.Tracking.Name + " was edited, but skips its runs until its old run ends or luavs reload --now cancels that"
+			evidence := "job " + j.Tracking.Name + " has new code or data, but skips its runs until its old run ends or luavs reload --now cancels that"
 			p := problem.New(problem.JobFailed, evidence).About(j.Tracking.ID)
 			p.Advice = "Wait for the old run, or cancel it. luavs jobs shows where it is."
 			all = append(all, p)

@@ -329,6 +329,13 @@ func (ld *loader) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	err = ld.rt.VM.Do(ctx, func(*lua.LState) error {
+		ld.rt.jobs.SetRevisions()
+		return nil
+	})
+	if err != nil {
+		return err
+	}
 	return ld.setScriptFingerprints(ctx)
 }
 

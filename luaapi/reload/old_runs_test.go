@@ -21,6 +21,9 @@ func TestWhichJobAnOldRunBelongsTo(t *testing.T) {
 		renamed = `every("2s", { name = "b" }, export) `
 		setUp   = `on({ "start", "reload" }, function() ` + named + `end)`
 
+		// The function of each site differs only in a captured value.
+		ofSite = `local function of(site) return function() export(site) end end `
+
 		waits     = "begin end begin"
 		cancelled = "begin"
 		restarts  = "begin begin end begin"
@@ -29,10 +32,14 @@ func TestWhichJobAnOldRunBelongsTo(t *testing.T) {
 		versions []string
 		want     string
 	}{
-		"the same name":                       {[]string{named, `every("2s", { name = "a" }, edited)`}, waits},
-		"the same schedule":                   {[]string{unnamed, `every("1s", edited)`}, waits},
-		"the same schedule with a name":       {[]string{unnamed, `every("1s", { name = "a" }, edited)`}, waits},
-		"the same function":                   {[]string{unnamed, `every("2s", export)`}, waits},
+		"the same name":                 {[]string{named, `every("2s", { name = "a" }, edited)`}, waits},
+		"the same schedule":             {[]string{unnamed, `every("1s", edited)`}, waits},
+		"the same schedule with a name": {[]string{unnamed, `every("1s", { name = "a" }, edited)`}, waits},
+		"the same function":             {[]string{unnamed, `every("2s", export)`}, waits},
+		"a changed captured value":      {[]string{ofSite + `every("1s", of(1))`, ofSite + `every("2s", of(2))`}, waits},
+		"another site of a loop": {[]string{
+			ofSite + `every("1s", of(1)) cron("0 3 * * *", of(2))`, ofSite + `cron("0 4 * * *", of(3)) cron("0 3 * * *", of(2))`,
+		}, cancelled},
 		"a first name":                        {[]string{unnamed, renamed}, waits},
 		"no name any more":                    {[]string{named, unnamed}, waits},
 		"a chain of edits":                    {[]string{named, renamed, `every("2s", { name = "b" }, edited)`}, waits},
@@ -100,11 +107,12 @@ func TestAnOldRunThatKeepsACorrectionFromStartingIsAProblem(t *testing.T) {
 		job  = `every("2s", { name = "sync" }, function() ` + loop + `end)`
 	)
 	for name, code := range map[string]string{
-		"its text":    strings.Replace(job, "key", `"raedy"`, 1),
-		"a local":     `local key = "raedy" ` + job,
-		"a global":    `key = "raedy" ` + job,
-		"a helper":    `function await() local key = "raedy" ` + loop + `end every("2s", function() await() end)`,
-		"set-up code": `local key = "raedy" on({ "start", "reload" }, function() ` + job + ` end)`,
+		"its text":              strings.Replace(job, "key", `"raedy"`, 1),
+		"a local":               `local key = "raedy" ` + job,
+		"a global":              `key = "raedy" ` + job,
+		"a helper":              `function await() local key = "raedy" ` + loop + `end every("2s", function() await() end)`,
+		"a global further down": `every("2s", function() await() end) function await() ` + loop + `end key = "raedy"`,
+		"set-up code":           `local key = "raedy" on({ "start", "reload" }, function() ` + job + ` end)`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			withEditedPolicy(t, "", code, func(p *editedPolicy) {

@@ -334,7 +334,7 @@ var directorProblemKinds = []Kind{
 	},
 	{
 		Name: JobFailed, Severity: Warning, After: debounce, Joint: true,
-		Meaning: "A job's last run failed, was lost or was interrupted.",
+		Meaning: "A job's last run failed, was lost or was interrupted, or an old run delays its edit.",
 		Effect:  "has a failed job",
 		Advice:  "Retry it with luavs jobs --run, or wait for its next run.",
 	},

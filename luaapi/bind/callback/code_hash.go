@@ -39,11 +39,32 @@ func CodeHashOf(values ...lua.LValue) identity.CodeHash {
 	return identity.CodeHash{Code: uint16(code.Sum32()), Values: uint16(all.Sum32())}
 }
 
-// GlobalsOf returns the values of the global variables that the text of a function reads, which its code hash omits.
-func GlobalsOf(f *lua.LFunction) (values []lua.LValue) {
-	if f.IsG {
-		return nil
+// maxRevisionValues limits a revision, which reaches further than a code hash and also meets the modules of LuaVS.
+const maxRevisionValues = 1000
+
+// RevisionOf returns a hash that changes when a function is edited, or something that it uses. Unlike a code hash, it
+// follows global variables too. The caller holds the VM lock.
+func RevisionOf(f *lua.LFunction) uint32 {
+	sum, isExpanded := crc32.NewIEEE(), map[lua.LValue]bool{}
+	queue := []lua.LValue{f}
+	for i := 0; i < min(len(queue), maxRevisionValues); i++ {
+		v := queue[i]
+		text, parts := outline(v)
+		fmt.Fprintln(sum, text, len(parts))
+		if isExpanded[v] {
+			continue
+		}
+		isExpanded[v] = true
+		queue = append(queue, parts...)
+		if IsPolicyCode(v) {
+			queue = append(queue, globalsOf(v.(*lua.LFunction))...)
+		}
 	}
+	return sum.Sum32()
+}
+
+// globalsOf returns the values of the global variables that the text of a function reads.
+func globalsOf(f *lua.LFunction) (values []lua.LValue) {
 	for queue := []*lua.FunctionProto{f.Proto}; len(queue) > 0; queue = queue[1:] {
 		values = append(values, globalsReadBy(queue[0], f.Env)...)
 		queue = append(queue, queue[0].FunctionPrototypes...)

@@ -65,6 +65,13 @@ func IsOfBuiltInCheck(ctx context.Context) bool {
 	return c.isBuiltIn
 }
 
+// IsCheckFunction reports whether a task is that of a check itself, whose failure is the check's reason. That of a task
+// which it has spawned may become a problem instead.
+func IsCheckFunction(ctx context.Context) bool {
+	c, isOfCheck := ctx.Value(checkTimeKey{}).(checkTime)
+	return isOfCheck && !c.isDetached
+}
+
 // WithScriptDeadline is [WithCheckDeadline] for a function that a user has written, which may want to continue after
 // a call that hangs. It can expect to do so only if the check has more time than a call has elsewhere.
 func WithScriptDeadline(ctx context.Context) context.Context {

@@ -146,10 +146,16 @@ func Awaited(L *lua.LState, task context.Context, err error) {
 	switch {
 	case w == nil:
 	case err != nil:
-		w.follow(L, nil, failed(strings.TrimSuffix(host.Clip(err.Error()), advice), ""))
+		w.follow(L, nil, failedTask(err))
+	case w.isStrict && LastDropped(task) != nil:
+		w.follow(L, relaysOfTrue, failedTask(LastDropped(task)))
 	case end != nil && end.unread != nil:
 		w.follow(L, relaysOfTrue, end.unread)
 	}
+}
+
+func failedTask(err error) outcome {
+	return failed(strings.TrimSuffix(host.Clip(err.Error()), advice), "")
 }
 
 func failed(reason string, cause check.Cause) outcome {

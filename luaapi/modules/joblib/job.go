@@ -88,9 +88,10 @@ type Job struct {
 	isNamed   bool
 	isOnce    bool
 	identity  *identity.Declaration // only for those in Scheduler.declared that have no name
-	codeHash  identity.CodeHash
-	isDeleted atomic.Bool   // no job of the next version continues it
-	timeout   time.Duration // zero: none
+	function  *lua.LFunction
+	codeHash  identity.CodeHash // only for those in Scheduler.declared
+	isDeleted atomic.Bool       // no job of the next version continues it
+	timeout   time.Duration     // zero: none
 	freeNames func()
 }
 

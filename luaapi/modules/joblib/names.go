@@ -29,9 +29,9 @@ func (s *Scheduler) reserveNames(j *Job) (free func()) {
 // identify notes what later versions recognise a job by. One without a name continues one with the same schedule. The ID
 // of any other job is its name.
 func (s *Scheduler) identify(L *lua.LState, j *Job, f *lua.LFunction) {
-	j.codeHash = callback.CodeHashOf(f)
-	j.tracking.Revision = fmt.Sprint(j.codeHash, callback.CodeHashOf(callback.GlobalsOf(f)...), j.timeout)
+	j.function = f
 	if !s.env.Loading.Load() {
+		j.setRevision()
 		if !j.isNamed {
 			j.tracking.ID = s.env.Rosters.LateKey(identity.Job, j.tracking.When, j.tracking.ID)
 		}
@@ -39,6 +39,7 @@ func (s *Scheduler) identify(L *lua.LState, j *Job, f *lua.LFunction) {
 	}
 
 	log := s.env.VM.Undo()
+	j.codeHash = callback.CodeHashOf(f)
 	undo.Save(log, &s.declared)
 	s.declared = append(s.declared, j)
 	if j.isNamed {
@@ -51,6 +52,18 @@ func (s *Scheduler) identify(L *lua.LState, j *Job, f *lua.LFunction) {
 		NeedsName:  j.tracking.CatchUp > 0,
 		At:         host.Here(L),
 	})
+}
+
+// SetRevisions must be called after the whole file has run, because a function may use variables that are assigned
+// further down. The caller holds the VM lock.
+func (s *Scheduler) SetRevisions() {
+	for _, j := range s.declared {
+		j.setRevision()
+	}
+}
+
+func (j *Job) setRevision() {
+	j.tracking.Revision = fmt.Sprint(callback.RevisionOf(j.function), j.timeout)
 }
 
 // ApplyKeys gives the jobs without a name their final IDs. Call it after [identity.Set.Activate], before they start.

@@ -15,24 +15,41 @@ type likeness struct {
 	code identity.CodeHash
 }
 
-// successionRules pair the jobs of two versions, each rule those that are still unpaired.
-var successionRules = []struct{ ofOld, ofNew func(*Job) likeness }{
-	{byID, byID},
-	{byFunction, byFunction},
+// A successionRule pairs the jobs of two versions that are alike, among those that it selects from each.
+type successionRule struct {
+	likeness     func(*Job) likeness
+	ofOld, ofNew func([]*Job) []*Job
+}
+
+// successionRules apply in their order, each to the jobs that are still unpaired.
+var successionRules = []successionRule{
+	{byID, all, all},
+	{byFunction, all, all},
+	// The function captures a value that has changed, such as the time of the load.
+	{byCode, withOwnCode, withOwnCode},
 	// The job has got a name, and its function was edited too.
-	{byScheduleIfUnnamed, bySchedule},
+	{bySchedule, withoutName, all},
 }
 
 // byID stands for the name, or without one for the schedule.
 func byID(j *Job) likeness       { return likeness{text: j.tracking.ID} }
 func byFunction(j *Job) likeness { return likeness{code: j.codeHash} }
+func byCode(j *Job) likeness     { return likeness{code: identity.CodeHash{Code: j.codeHash.Code}} }
 func bySchedule(j *Job) likeness { return likeness{text: j.tracking.When} }
 
-func byScheduleIfUnnamed(j *Job) likeness {
-	if j.isNamed {
-		return likeness{}
+func all(jobs []*Job) []*Job { return jobs }
+
+func withoutName(jobs []*Job) []*Job {
+	return slices.DeleteFunc(slices.Clone(jobs), func(j *Job) bool { return j.isNamed })
+}
+
+// withOwnCode omits the jobs that only their captured values tell apart, such as those of a loop.
+func withOwnCode(jobs []*Job) []*Job {
+	uses := map[likeness]int{}
+	for _, j := range jobs {
+		uses[byCode(j)]++
 	}
-	return bySchedule(j)
+	return slices.DeleteFunc(slices.Clone(jobs), func(j *Job) bool { return uses[byCode(j)] > 1 })
 }
 
 // ContinueJobs makes each job wait for the old runs that belong to it, and cancels those that belong to none. Call it
@@ -68,16 +85,16 @@ func pair(oldJobs, newJobs []*Job) (successors map[*Job]*Job) {
 	isPaired := map[*Job]bool{}
 	for _, rule := range successionRules {
 		candidates := map[likeness][]*Job{}
-		for _, j := range newJobs {
+		for _, j := range rule.ofNew(newJobs) {
 			if !isPaired[j] {
-				candidates[rule.ofNew(j)] = append(candidates[rule.ofNew(j)], j)
+				candidates[rule.likeness(j)] = append(candidates[rule.likeness(j)], j)
 			}
 		}
-		for _, old := range oldJobs {
-			alike := candidates[rule.ofOld(old)]
+		for _, old := range rule.ofOld(oldJobs) {
+			alike := candidates[rule.likeness(old)]
 			if successors[old] == nil && len(alike) > 0 {
 				successors[old], isPaired[alike[0]] = alike[0], true
-				candidates[rule.ofOld(old)] = alike[1:]
+				candidates[rule.likeness(old)] = alike[1:]
 			}
 		}
 	}

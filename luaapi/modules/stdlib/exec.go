@@ -170,14 +170,18 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 		out, err = runCommand(ctx, m.host.Mocks, command.Command)
 		took = time.Since(start)
 	})
+	call := programCall{at: host.Here(L), program: command.Args[0]}
 	if errors.Is(err, program.ErrStopped) {
+		// The policy gets no result, so nothing else could show where the program has hung.
+		if !host.IsCheckFunction(vm.Context(L)) {
+			LogOutput(L, m.resultOf(call, out, took))
+		}
 		reason := fmt.Sprintf("exec %s: killed, it ran longer than %v", command.Args[0], command.wait)
 		return host.ReturnError(L, &host.Failure{Cause: check.Timeout, Reason: reason, Killed: true})
 	}
 	if err != nil {
 		return host.ReturnError(L, localFailure(err))
 	}
-	call := programCall{at: host.Here(L), program: command.Args[0]}
 	m.log.reportDiscarded(call, command.Command, out)
 	result := object.View(L, "exec result", m.resultOf(call, out, took))
 	host.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")

@@ -61,7 +61,7 @@ func TestExecWarnsOfWhatItDiscards(t *testing.T) {
 		want         []string
 	}{
 		{"nothing", `exec.shell("printf abc & wait", { output_limit = 3 })`, nil},
-		{"a timeout, which the caller sees", `exec.shell("yes & wait", { timeout = "50ms", output_limit = 3 })`, nil},
+		{"a timeout, which the caller sees", `exec.shell("sleep 1000 & wait", { timeout = "50ms" })`, nil},
 		{"output", `exec.run { "head", "-c", "1048577", "/dev/zero" }`, []string{truncated + "at=test.lua:1 program=head output_limit=1048576"}},
 		{"processes", `exec.shell "nohup sleep 1000 &"`, []string{killed + "at=test.lua:1 program=/bin/sh"}},
 		{"both, repeatedly and in two lines", `for _ = 1, 2 do exec.shell("echo abc; sleep 1000 &", { output_limit = 1 }) end

@@ -75,7 +75,7 @@ func (r ExecResult) failure(L *lua.LState) *host.Failure {
 	if r.Signal != lua.LNil {
 		f = &host.Failure{Cause: check.Signal, Reason: fmt.Sprintf("%s: killed by %v", r.call.program, r.Signal)}
 	}
-	if _, isOfCheck := host.CheckDeadline(vm.Context(L)); !isOfCheck {
+	if !host.IsCheckFunction(vm.Context(L)) {
 		LogOutput(L, r)
 		return f
 	}

@@ -197,3 +197,31 @@ func TestNoErrorQuotesACommandLine(t *testing.T) {
 	}
 	luatest.Run(t, func(b *luatest.Bench) { withMust(t, b) }, cases)
 }
+
+func TestATaskOfACheckQuotesNoOutput(t *testing.T) {
+	const src = `virtual_server "10.0.0.1:80" { real_server "127.0.0.1:80", check = check.lua { function()
+		return wait(spawn(function() must(exec.shell "set -x; false hunter2") end))
+	end } }`
+	policy := policytest.Load(t, "policy.lua", src, policy.Options{Allow: luatest.Everything})
+	check := policy.Config().Services[0].Servers[0].Checks[0]
+
+	got := policytest.RunCheckWithin(t, check, "127.0.0.1:80", servertest.Patience)
+
+	if !strings.HasSuffix(got.Reason, "exit code 1") {
+		t.Errorf("got the reason %q, want it to end with the exit code", got.Reason)
+	}
+}
+
+func TestTheOutputOfAProgramThatTimesOutIsLogged(t *testing.T) {
+	b := luatest.New(t)
+
+	// A busy machine may need longer to start the shell, so the time grows until the shell has said that it has written.
+	b.Set("written", path.Join(t.TempDir(), "written"))
+	b.Must(t, `local timeout = 0.05
+	repeat
+		exec.run { "sh", "-c", 'echo uploading >&2; : >"$0"; exec sleep 1000', written, timeout = timeout }
+		timeout = timeout * 2
+	until exec.run({ "test", "-e", written, timeout = "1m" }).ok`)
+
+	policytest.ExpectContains(t, "log", b.Logged.String(), "output=uploading")
+}
