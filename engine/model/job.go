@@ -36,6 +36,12 @@ type Tracking struct {
 	// ID identifies the job across edits of its policy. It is unique within the policy.
 	ID string
 
+	// FormerIDs are those that the job had in earlier versions of the policy. It does not start beside their runs.
+	FormerIDs []string
+
+	// Revision changes when the job's code is edited.
+	Revision string
+
 	// Name is how operators refer to the job. It is unique within the policy.
 	Name string
 
@@ -61,6 +67,17 @@ type Tracking struct {
 	// Run is called instead of [Job.Run]. Its error is recorded as the result of the run.
 	Run func(ctx context.Context) error
 }
+
+// A JobFailure is an error of [Tracking.Run], with what the last failed program of the run has written.
+type JobFailure struct {
+	Err error
+
+	// Output may have secrets. It is not part of the message, and only the operator who has started the run gets it.
+	Output string
+}
+
+func (f JobFailure) Error() string { return f.Err.Error() }
+func (f JobFailure) Unwrap() error { return f.Err }
 
 // If a run is stopped before it finishes, the error of [Tracking.Run] wraps one of these.
 var (

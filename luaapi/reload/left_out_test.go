@@ -53,7 +53,7 @@ func TestWhichDrainsHaveAWarning(t *testing.T) {
 		{"a restart", "", backup, restart, true, "job nightly did not finish"},
 		{"an operator cancels", "", backup, (*editedPolicy).cancelNightly, true, "cancelled by"},
 		{"a rename", withGrace, backup, (*editedPolicy).renameFile, true, reloaded},
-		{"a split", withGrace, backup, (*editedPolicy).splitFile, true, "not active"},
+		{"a split", withGrace, backup, (*editedPolicy).splitFile, true, "a reload has removed its job"},
 		{"a lost timer", "", `nightly(` + onTimer + `)`, edit, true, reloaded},
 		{"a remedy's lost timer", "", `on("down", remedy { max = 1, ` + onTimer + ` })`, restart, true, "did not finish"},
 
@@ -63,7 +63,8 @@ func TestWhichDrainsHaveAWarning(t *testing.T) {
 		{"a job ends during a stop", withGrace, `nightly(function() out() slow() end)`, (*editedPolicy).stopGently, true, ""},
 		{"a failure after the resume", "", `nightly(function() out() back() error "oops" end)`, idle, false, ""},
 		{"a repeated drain", "", `nightly(out) on("down", function() out() error "oops" end)`, idle, true, ""},
-		{"a handled error", "", `nightly(function() out() local t = spawn(error) sleep(1) wait(t) end)`, idle, true, ""},
+		{"a handled error", "", `nightly(function() out() local t = spawn(error) sleep(1) local _ = wait(t) end)`, idle, true, ""},
+		{"a dropped error", "", `nightly(function() out() wait(spawn(error, "oops")) end)`, idle, true, "oops"},
 		{"a cancelled task", "", `nightly(function() out() local t = spawn(slow) sleep(1) t:cancel() end)`, idle, true, ""},
 		{"set-up code", "", `on("start", function() out() slow() end)`, edit, true, ""},
 		{"an interrupted remedy", "", `on("down", remedy { max = 1, function() out() slow() end })`, restart, false, ""},
