@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/daemon"
+	"luavs/cmd/luavs/simulate"
 	"luavs/cmd/luavs/terminal"
 	"luavs/engine/config"
 	"luavs/engine/control"
@@ -25,7 +26,6 @@ import (
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/reload"
-	"luavs/luaapi/simulate"
 )
 
 // statusTimeout is how long luavs plan waits for the status of the daemon.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/daemon"
+	"luavs/cmd/luavs/simulate"
 	"luavs/ipvs"
-	"luavs/luaapi/simulate"
 )
 
 // defaultOutage is how much time luavs plan --down simulates.

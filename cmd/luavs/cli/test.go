@@ -14,9 +14,9 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/simulate"
 	"luavs/cmd/luavs/terminal"
 	"luavs/internal/secret"
-	"luavs/luaapi/simulate"
 )
 
 type testOptions struct {

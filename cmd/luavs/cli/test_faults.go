@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"luavs/cmd/luavs/simulate"
 	"luavs/cmd/luavs/terminal"
-	"luavs/luaapi/simulate"
 )
 
 // searchFaults implements luavs test --faults.

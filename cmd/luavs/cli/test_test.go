@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/luaapi/simulate"
+	"luavs/cmd/luavs/simulate"
 )
 
 func TestATestThatRunsOutOfTimeClaimsNoSimulatedTime(t *testing.T) {

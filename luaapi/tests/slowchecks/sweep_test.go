@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"luavs/cmd/luavs/simulate"
 	"luavs/internal/testkit/servertest"
-	"luavs/luaapi/simulate"
 )
 
 var seed = flag.Uint64("seed", 1, "chooses the rows, and the moment at which each story begins")

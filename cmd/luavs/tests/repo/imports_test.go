@@ -31,7 +31,7 @@ func fences() map[string][]string {
 	restyUsers := []string{"luavs/checks", "luavs/engine/pool/discovery", "luavs/engine/alert/notify", "luavs/luaapi"}
 	return map[string][]string{
 		"github.com/urfave/cli":           {"luavs/cmd/luavs/cli"},
-		"github.com/yuin/gopher-lua":      {"luavs/luaapi", "luavs/internal/testkit"},
+		"github.com/yuin/gopher-lua":      {"luavs/luaapi", "luavs/cmd/luavs/simulate", "luavs/internal/testkit"},
 		"layeh.com/gopher-luar":           {"luavs/luaapi"},
 		"github.com/mdlayher/netlink":     {"luavs/ipvs", "luavs/engine/ha/vrrp", "luavs/cmd/luavs/doctor"},
 		"github.com/hashicorp/serf":       {"luavs/engine/pool/discovery"},
@@ -169,9 +169,6 @@ func TestTheTopLevelFoldersKeepTheirOrder(t *testing.T) {
 var apart = map[string][]string{
 	// Policies make values of package model, and only the daemon and its simulations need the loop that runs them.
 	"luavs/luaapi/policy": {"luavs/engine/control"},
-
-	// Whatever waits for a socket, a pipe or a change of a file would stop the virtual clock.
-	"luavs/luaapi/simulate": {"luavs/luaapi/reload"},
 
 	// What decides on problems and failover stands below what words the displays.
 	"luavs/engine/control": {"luavs/engine/status/summary"},

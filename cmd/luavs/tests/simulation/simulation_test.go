@@ -17,8 +17,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/internal/testkit/servertest"
-	"luavs/luaapi/simulate/faults"
 )
 
 var (

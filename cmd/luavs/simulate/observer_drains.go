@@ -9,11 +9,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/simulate/faults"
 )
 
 // noteDrain records the first drain of each line of the policy. It leaves out those of the built-in library, such as a

@@ -13,7 +13,7 @@ import (
 
 // Readers edit examples/pair as its comments say, and must not have to repair its tests afterwards.
 func TestTheTestsOfThePairExampleSurviveItsAdaptation(t *testing.T) {
-	const example = "../../examples/pair/"
+	const example = "../../../examples/pair/"
 	for name, edit := range map[string]struct{ pattern, replacement string }{
 		"without the notifier": {`(?m)^notify\..*$`, ""},
 		"with other addresses": {`\b(10\.0|192\.168)\.0\.`, "$1.7."},

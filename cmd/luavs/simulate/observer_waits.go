@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/engine/model"
-	"luavs/luaapi/simulate/faults"
 )
 
 // lookInterval is how often a story looks where the policy waits. A shorter sleep may go unnoticed.

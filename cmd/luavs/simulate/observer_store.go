@@ -1,8 +1,8 @@
 package simulate
 
 import (
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/luaapi/bind/host"
-	"luavs/luaapi/simulate/faults"
 )
 
 func (o *observer) noteStoreReads(log *host.StoreReads) {

@@ -7,9 +7,9 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/httpcheck"
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
-	"luavs/luaapi/simulate/faults"
 )
 
 // The Lua code of a check runs in a test only as far as the test has described what it gets. Beyond that, the check

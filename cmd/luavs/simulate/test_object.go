@@ -10,12 +10,12 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/vm"
 	"luavs/luaapi/policy"
-	"luavs/luaapi/simulate/faults"
 )
 
 // A test is the argument t of a test function.

@@ -19,7 +19,7 @@ const startProduction = `
 func TestTheProductionRemedyKeepsItsAttemptsWhenItGetsItsName(t *testing.T) {
 	servertest.Slow(t)
 	const name = `name    = "repair",`
-	named := read(t, "../../examples/production/policy.lua")
+	named := read(t, "../../../examples/production/policy.lua")
 	unnamed := strings.Replace(named, name, "--[[name]]", 1)
 
 	runStory(t, unnamed, startProduction+`

@@ -12,7 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
-	"luavs/luaapi/simulate/faults"
+	"luavs/cmd/luavs/simulate/faults"
 )
 
 // A recorder collects the mocks of a test that describe a working world. Any goroutine may use it, and the methods of a

@@ -9,10 +9,10 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/modules/stdlib"
 	"luavs/luaapi/policy"
-	"luavs/luaapi/simulate/faults"
 )
 
 // setFollowed implements t:follow(NAME, VALUE).

@@ -30,19 +30,19 @@ var slowStories = []string{
 	"testdata/stale_primary_test.lua",
 	"testdata/succession_test.lua",
 	"testdata/waiting_drain_test.lua",
-	"../../examples/canary-rollout/policy_test.lua",
-	"../../examples/nightly-restart/policy_test.lua",
-	"../../examples/production/policy_test.lua",
-	"../../examples/production/witness_test.lua",
+	"../../../examples/canary-rollout/policy_test.lua",
+	"../../../examples/nightly-restart/policy_test.lua",
+	"../../../examples/production/policy_test.lua",
+	"../../../examples/production/witness_test.lua",
 }
 
 func TestStoriesPass(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*_test.lua")
-	examples, _ := filepath.Glob("../../examples/*/policy.lua")
+	examples, _ := filepath.Glob("../../../examples/*/policy.lua")
 	for _, policy := range examples {
 		files = append(files, strings.Replace(policy, ".lua", "_test.lua", 1))
 	}
-	files = append(files, "../../examples/production/witness_test.lua")
+	files = append(files, "../../../examples/production/witness_test.lua")
 	for _, file := range append(files, fromDocs(t, "")) {
 		t.Run(filepath.Base(filepath.Dir(file))+"-"+filepath.Base(file), func(t *testing.T) {
 			if slices.Contains(slowStories, file) {

@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/engine/alert/notify"
 	"luavs/engine/model"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/simulate/faults"
 )
 
 // An observer collects what a policy does during one story of a search for faults. Any goroutine may call the methods

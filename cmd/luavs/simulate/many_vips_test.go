@@ -72,7 +72,7 @@ func TestARemedySparesTheOnlyServerWhileFailOpenKeepsIt(t *testing.T) {
 
 // productionWith50VIPs returns the production example with 50 VIPs, two ports and ten machines.
 func productionWith50VIPs(t *testing.T) string {
-	policy := read(t, "../../examples/production/policy.lua")
+	policy := read(t, "../../../examples/production/policy.lua")
 	for before, addition := range map[string]string{
 		"local secrets =": `for i = 5, 10 do servers[i] = { name = "web" .. i, ip = "192.168.0." .. i } end`,
 		`alert "farm"`: `

@@ -11,12 +11,12 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/engine/config"
 	"luavs/engine/ha/vrrp"
 	"luavs/internal/clock/schedule"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/object"
-	"luavs/luaapi/simulate/faults"
 )
 
 // trackRules has what a test has said about tracked checks. The lock of the world guards it.

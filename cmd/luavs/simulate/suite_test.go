@@ -113,7 +113,7 @@ func TestStoriesThatMustFail(t *testing.T) {
 }
 
 func TestStubsAndDocsHaveAllWords(t *testing.T) {
-	stubs, page := read(t, "../stubs/test.d.lua"), doctest.Page(t, "how-to/testing.md")
+	stubs, page := read(t, "../../../luaapi/stubs/test.d.lua"), doctest.Page(t, "how-to/testing.md")
 	methods := slices.AppendSeq(slices.Collect(maps.Keys(testMethods())), maps.Keys(serverClass().Methods))
 	methods = slices.AppendSeq(methods, maps.Keys(trackClass().Methods))
 	methods = slices.AppendSeq(methods, maps.Keys(mockClass().Methods))

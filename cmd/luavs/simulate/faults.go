@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/luaapi/lua/vm"
-	"luavs/luaapi/simulate/faults"
 )
 
 // A FaultSearch runs a policy through failures of its servers and calls, reloads and restarts. It finds the Lua errors

@@ -10,6 +10,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/engine/config"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
@@ -18,7 +19,6 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/lua/vm"
 	"luavs/luaapi/policy"
-	"luavs/luaapi/simulate/faults"
 )
 
 // lookEvery is how often files are read: nothing may wait for the system to tell of a change.

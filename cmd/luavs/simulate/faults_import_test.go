@@ -43,7 +43,7 @@ func TestFaultSearchAcceptsAFormerPrimaryAtWeightZero(t *testing.T) {
 
 func TestExtendedImportedSamplesHaveNoFaults(t *testing.T) {
 	servertest.Extended(t)
-	policies, err := filepath.Glob("../importer/testdata/*.lua")
+	policies, err := filepath.Glob("../../../luaapi/importer/testdata/*.lua")
 	if len(policies) == 0 {
 		t.Fatalf("found no sample: %v", err)
 	}

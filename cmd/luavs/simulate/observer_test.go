@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/internal/testkit/checktest"
-	"luavs/luaapi/simulate/faults"
 )
 
 // observeStart returns what a policy does in its first 10 seconds.

@@ -10,10 +10,10 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/internal/files/regularfile"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/modules/stdlib"
-	"luavs/luaapi/simulate/faults"
 )
 
 // setFile implements t:file(PATH, TEXT or nil).

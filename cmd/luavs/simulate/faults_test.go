@@ -296,20 +296,20 @@ func TestFaultSearchOutlastsAWaitForConnections(t *testing.T) {
 
 func TestExtendedExamplesHaveNoFaults(t *testing.T) {
 	servertest.Extended(t)
-	examples, err := filepath.Glob("../../examples/*/policy.lua")
+	examples, err := filepath.Glob("../../../examples/*/policy.lua")
 	if len(examples) == 0 {
 		t.Fatalf("found no example: %v", err)
 	}
 	for _, policy := range examples {
 		t.Run(filepath.Base(filepath.Dir(policy)), func(t *testing.T) { wantExemplary(t, policy) })
 	}
-	t.Run("witness", func(t *testing.T) { wantExemplary(t, "../../examples/production/witness.lua") })
+	t.Run("witness", func(t *testing.T) { wantExemplary(t, "../../../examples/production/witness.lua") })
 }
 
 func TestExtendedRecipesHaveNoFaults(t *testing.T) {
 	servertest.Extended(t)
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("../policy/testdata/docs")); err != nil {
+	if err := os.CopyFS(dir, os.DirFS("../../../luaapi/policy/testdata/docs")); err != nil {
 		t.Fatal(err)
 	}
 	for _, page := range doctest.Pages() {
