@@ -32,22 +32,25 @@ func Open(dir string, log *slog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{
+	s := newStore(dir, log)
+	s.lock, s.refusal = lock, refusal
+	if err := s.load(filepath.Join(dir, fileName)); err != nil {
+		lock.Close()
+		return nil, withAdvice(err)
+	}
+	return s, nil
+}
+
+func newStore(dir string, log *slog.Logger) *Store {
+	return &Store{
 		dir:          dir,
 		log:          log,
-		lock:         lock,
-		refusal:      refusal,
 		wake:         make(chan struct{}, 1),
 		flushNow:     make(chan struct{}, 1),
 		pending:      map[entry]any{},
 		values:       map[string]*Values{},
 		versionSizes: map[string]int{},
 	}
-	if err := s.load(filepath.Join(dir, fileName)); err != nil {
-		lock.Close()
-		return nil, withAdvice(err)
-	}
-	return s, nil
 }
 
 // load reads the state file and rewrites it. If that fails, the store starts anyway: its

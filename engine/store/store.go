@@ -31,6 +31,9 @@ type Store struct {
 	log  *slog.Logger
 	lock *os.File
 
+	// memory takes the place of the directory in a simulation, and is nil otherwise.
+	memory *MemoryDisk
+
 	// refusal says why nothing may be written to the directory. It is usually nil; see [Store.IsReadOnly].
 	refusal error
 

@@ -59,14 +59,16 @@ func (s *Store) writeAndPause(ctx context.Context) {
 
 // close releases the directory. Calls of Sync that still wait fail.
 func (s *Store) close() {
-	s.disk.close()
+	if s.memory == nil {
+		s.disk.close()
+		defer s.lock.Close()
+	}
 	s.mu.Lock()
 	s.closed = true
 	for _, done := range s.waiting {
 		done <- os.ErrClosed
 	}
 	s.mu.Unlock()
-	s.lock.Close()
 }
 
 // write writes the changes since the last write.
@@ -93,6 +95,10 @@ func (s *Store) write() error {
 
 // save writes the changed entries, or the whole file if it is damaged or missing.
 func (s *Store) save(changed []entry) error {
+	if s.memory != nil {
+		s.memory.update(s.desired, changed)
+		return nil
+	}
 	if !s.needsRewrite && !s.disk.isIntact() {
 		s.requireRewrite(errors.New("it was deleted or truncated"))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/etcd"
+	"luavs/engine/ha/simnet"
 	"luavs/internal/testkit/etcdtest"
 )
 
@@ -23,7 +24,7 @@ type site struct {
 
 	// A cluster uses etcd, and a pair uses network.
 	etcd    *etcdtest.Memory
-	network *etcdtest.Network
+	network *simnet.Network
 
 	// writeDelay is how much later than usual a director may make a write that is not urgent.
 	writeDelay time.Duration
@@ -46,7 +47,7 @@ const healthy = ""
 func onSite(t *testing.T, directors int, policy string, test func(*site)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &site{T: t, etcd: etcdtest.NewMemory(), network: etcdtest.NewNetwork()}
+		s := &site{T: t, etcd: etcdtest.NewMemory(), network: simnet.NewNetwork()}
 		// The last probes of peers must time out before virtual time ends.
 		defer time.Sleep(time.Minute)
 		for range directors {

@@ -21,6 +21,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
@@ -66,7 +67,7 @@ end
 type pagingSite struct {
 	*testing.T
 	directors []*pagingDirector
-	peers     *etcdtest.Network
+	peers     *simnet.Network
 	etcd      *etcdtest.Memory
 	logged    servertest.LogText
 	hasSurge  atomic.Bool
@@ -131,7 +132,7 @@ func (d *pagingDirector) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
 // declarations connect them.
 func withPagingSite(t *testing.T, declarations string, test func(*pagingSite)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &pagingSite{T: t, peers: etcdtest.NewNetwork(), etcd: etcdtest.NewMemory()}
+		s := &pagingSite{T: t, peers: simnet.NewNetwork(), etcd: etcdtest.NewMemory()}
 		defer s.close()
 		first, second := hosttest.NewLAN()
 		s.addDirector("lb1", "10.0.0.2", first, declarations)

@@ -13,6 +13,7 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model/history"
 	"luavs/engine/status"
@@ -57,7 +58,7 @@ func (s pausingSite) run(t *testing.T, test func(lb1, lb2 *pausingDirector)) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				etcd, peers := etcdtest.NewMemory(), etcdtest.NewNetwork()
+				etcd, peers := etcdtest.NewMemory(), simnet.NewNetwork()
 				firstKernel, secondKernel := hosttest.NewLAN()
 				start := func(name, ip, stateDir string, kernel *hosttest.LANKernel) *pausingDirector {
 					dir := t.TempDir()

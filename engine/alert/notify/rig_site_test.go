@@ -14,18 +14,18 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/store"
-	"luavs/internal/testkit/etcdtest"
 )
 
 // A site has directors that share as peers and send to one receiver. The first is the VRRP master.
 type site struct {
 	t       *testing.T
 	lb      []*rig
-	network *etcdtest.Network
+	network *simnet.Network
 
 	// running has the directors that run the notifier.
 	running []*rig
@@ -42,7 +42,7 @@ func withPeers(t *testing.T, count int, fields string, test func(*site)) {
 		connection.Peers = append(connection.Peers, netip.AddrPortFrom(peerIP(i), cluster.DefaultPeerPort))
 	}
 	synctest.Test(t, func(t *testing.T) {
-		s := &site{t: t, network: etcdtest.NewNetwork()}
+		s := &site{t: t, network: simnet.NewNetwork()}
 		var groups sync.WaitGroup
 		t.Cleanup(func() {
 			groups.Wait()

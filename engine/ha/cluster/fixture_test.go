@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/model/history"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/etcdtest"
@@ -58,7 +59,7 @@ type testCluster struct {
 	*testing.T
 	spec    cluster.Spec
 	etcd    *etcdtest.Memory
-	network *etcdtest.Network
+	network *simnet.Network
 
 	// saved has the state of each director, which outlasts a restart.
 	saved map[netip.Addr]*savedState
@@ -76,7 +77,7 @@ func withEtcd(t *testing.T, scenario func(*testCluster)) {
 			T:       t,
 			spec:    cluster.Spec{Connection: cluster.Connection{Lease: lease}, Observers: 2, DownIf: 2},
 			etcd:    etcdtest.NewMemory(),
-			network: etcdtest.NewNetwork(),
+			network: simnet.NewNetwork(),
 			saved:   map[netip.Addr]*savedState{},
 			adjust:  func(*cluster.Options) {},
 		})

@@ -94,7 +94,7 @@ func (p *pair) fail(err error) {
 
 // serve runs a node until ctx ends or the secret changes.
 func (p *pair) serve(ctx context.Context) error {
-	key, err := gossip.ReadKey(p.SecretFile)
+	key, err := p.g.Host.ReadKey(p.SecretFile)
 	if err != nil {
 		return fmt.Errorf("secret_file: %w", err)
 	}
@@ -123,7 +123,7 @@ func (p *pair) serve(ctx context.Context) error {
 // awaitOtherKey returns when the file has another valid secret, or ctx ends.
 func (p *pair) awaitOtherKey(ctx context.Context, used gossip.Key) {
 	for pause(ctx, pairTick) {
-		key, err := gossip.ReadKey(p.SecretFile)
+		key, err := p.g.Host.ReadKey(p.SecretFile)
 		if err == nil && key != used {
 			return
 		}

@@ -17,9 +17,9 @@ import (
 
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/gossip"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/model/history"
 	"luavs/internal/testkit/checktest"
-	"luavs/internal/testkit/etcdtest"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -138,7 +138,7 @@ func startRealTimePair(b *testing.B, bytes *atomic.Int64) (groups []*cluster.Gro
 		netip.AddrPortFrom(addrOf(1), cluster.DefaultPeerPort),
 		netip.AddrPortFrom(addrOf(2), cluster.DefaultPeerPort),
 	}
-	network := etcdtest.NewNetwork()
+	network := simnet.NewNetwork()
 	var running sync.WaitGroup
 	b.Cleanup(running.Wait)
 	for _, peer := range spec.Peers {

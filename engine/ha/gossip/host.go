@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// A Host is the network and the clock of a director. Tests simulate it.
+// A Host is the network, the clock and the secret of a director. Tests simulate it.
 type Host interface {
 	// Has reports whether an address is one of the host's own.
 	Has(netip.Addr) bool
 	Listen(netip.AddrPort) (net.Listener, net.PacketConn, error)
 	Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) (net.Conn, error)
 	Now() time.Time
+	ReadKey(path string) (Key, error)
 }
 
 // Machine is the real [Host].
@@ -52,6 +53,9 @@ func (Machine) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) (ne
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: from.AsSlice()}}
 	return dialer.DialContext(ctx, "tcp", to.String())
 }
+
+// ReadKey calls [ReadKey].
+func (Machine) ReadKey(path string) (Key, error) { return ReadKey(path) }
 
 // Now returns the time.
 func (Machine) Now() time.Time { return time.Now() }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"luavs/engine/ha/gossip"
-	"luavs/internal/testkit/etcdtest"
+	"luavs/engine/ha/simnet"
 )
 
 // A slowDirector needs a while to merge the last state of its peer.
@@ -33,7 +33,7 @@ func TestANodeMergesWhatItHasReceivedBeforeItStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// The last probes have to time out.
 		defer time.Sleep(time.Minute)
-		network := etcdtest.NewNetwork()
+		network := simnet.NewNetwork()
 		all := []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:8849"), netip.MustParseAddrPort("10.0.0.2:8849")}
 		run := func(own netip.AddrPort, d *slowDirector, period time.Duration) {
 			ctx, cancel := context.WithTimeout(t.Context(), period)

@@ -3,6 +3,7 @@ package vrrp
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -48,6 +49,8 @@ func (s simulatedLAN) read() (links, error) {
 		ticks := time.Duration(renewed.UnixNano()) / centisecond
 		only.addrs = append(only.addrs, assigned{prefix: prefix, renewed: uint32(ticks)})
 	}
+	// The first address can be the source of adverts, which must not change from one reading to the next.
+	slices.SortFunc(only.addrs, func(a, b assigned) int { return a.prefix.Compare(b.prefix) })
 	return links{byName: map[string]link{"lan": only}, other: only}, nil
 }
 

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/store"
-	"luavs/internal/testkit/etcdtest"
 )
 
 // hourlyAtHalfMinute has a run half a minute after each full hour, and so soon after a test begins.
@@ -32,7 +32,7 @@ type backup struct {
 	lead    model.Leadership
 	run     DueRun
 	master  *JobClaim
-	network *etcdtest.Network
+	network *simnet.Network
 }
 
 var peers = []netip.AddrPort{netip.MustParseAddrPort("10.0.0.2:7946"), netip.MustParseAddrPort("10.0.0.3:7946")}
@@ -48,7 +48,7 @@ func withBackup(t *testing.T, test func(*testing.T, *backup)) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 
-		b := &backup{lead: model.Leadership{Other: "lb1", Since: time.Now()}, network: etcdtest.NewNetwork()}
+		b := &backup{lead: model.Leadership{Other: "lb1", Since: time.Now()}, network: simnet.NewNetwork()}
 		join := func(name string, addr netip.AddrPort, lead func() model.Leadership) *JobClaim {
 			group := cluster.New(cluster.Options{
 				Name: name, Log: slog.New(slog.DiscardHandler), History: &history.Log{},

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/history"
 	"luavs/engine/store"
-	"luavs/internal/testkit/etcdtest"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
 )
@@ -37,7 +37,7 @@ func startPair(t *testing.T) (groups []*cluster.Group) {
 		// The timers of memberlist have to run out.
 		time.Sleep(time.Hour)
 	})
-	network := etcdtest.NewNetwork()
+	network := simnet.NewNetwork()
 	for i, peer := range connection.Peers {
 		group := cluster.New(cluster.Options{
 			Name: fmt.Sprint("lb", i+1), Log: slog.New(slog.DiscardHandler), History: &history.Log{},

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"luavs/engine/ha/cluster"
-	"luavs/internal/testkit/etcdtest"
+	"luavs/engine/ha/simnet"
 	"luavs/internal/testkit/hosttest"
 )
 
@@ -117,7 +117,7 @@ func (c cell) play(t *testing.T) outcome {
 }
 
 func newPlay(t *testing.T, c cell) *play {
-	peers := etcdtest.NewNetwork()
+	peers := simnet.NewNetwork()
 	newDirector := func(name, ip string, kernel *hosttest.LANKernel, policies []string) *director {
 		network := cluster.Options{Host: peers.Host(netip.MustParseAddr(ip))}
 		d := &director{t: t, name: name, layout: c.layout, kernel: kernel, network: network}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/engine/ha/simnet"
 	"luavs/engine/store"
 	"luavs/internal/testkit/etcdtest"
 	"luavs/internal/testkit/servertest"
@@ -44,7 +45,7 @@ type world struct {
 	site      site
 	dir       string
 	directors []*director
-	peers     *etcdtest.Network
+	peers     *simnet.Network
 	etcd      *etcdtest.Memory
 	log       *slog.Logger
 	logText   servertest.LogText
@@ -96,7 +97,7 @@ func must(err error) {
 
 func newWorld(ctx context.Context, s site, dir string) *world {
 	w := &world{
-		site: s, dir: dir, ctx: ctx, began: time.Now(), peers: etcdtest.NewNetwork(), etcd: etcdtest.NewMemory(),
+		site: s, dir: dir, ctx: ctx, began: time.Now(), peers: simnet.NewNetwork(), etcd: etcdtest.NewMemory(),
 		primary: 1, receiver: receiver{open: map[string]*alert{}}, registry: registry{changed: make(chan struct{})},
 	}
 	w.log = slog.New(slog.NewTextHandler(&w.logText, nil))

@@ -1,4 +1,4 @@
-package etcdtest
+package simnet
 
 import (
 	"context"
@@ -58,6 +58,8 @@ type host struct {
 }
 
 func (h host) Has(ip netip.Addr) bool { return ip == h.ip }
+
+func (host) ReadKey(path string) (gossip.Key, error) { return gossip.ReadKey(path) }
 
 func (h host) Now() time.Time {
 	h.network.mu.Lock()
