@@ -24,7 +24,7 @@ func (fl *follower) run(ctx context.Context) {
 		fl.rt.Log().Warn("followed data is applied only in part", "in", fl.String(), "problem", problem)
 	}
 	// In a policy test, documents come from [Policy.SimulateValue] instead.
-	isTest := fl.rt.Mocks != nil && fl.rt.Mocks.Simulate == nil
+	isTest := fl.rt.Mocks != nil && fl.rt.Mocks.SuppliesDocuments
 	if isTest || fl.rt.following.Receive == nil {
 		return
 	}

@@ -164,7 +164,7 @@ func (s *Set) forgetRemoved() {
 	if s.owesForgetting {
 		return
 	}
-	files, failed := findFiles(s.paths)
+	files, failed := s.listFiles()
 	if len(failed) > 0 {
 		return
 	}

@@ -68,8 +68,17 @@ func loadFile(ctx context.Context, file string, o policy.Options) (*Policy, erro
 func (s *Set) load(ctx context.Context, src source) (*Policy, error) {
 	p := &Policy{src: src}
 	o := src.addTo(s.options)
-	o.Folder.Vet(ownership.CheckOpened)
-	o.Full = func(reason error) { s.overMemory.add(p, reason) }
+	if s.simulated == nil {
+		o.Folder.Vet(ownership.CheckOpened)
+	} else {
+		o.Folder.Override(s.simulated.Override)
+	}
+	o.Full = func(reason error) {
+		if s.options.Full != nil {
+			s.options.Full(reason)
+		}
+		s.overMemory.add(p, reason)
+	}
 	o.Following.Receive = s.inbox.receiver(src.path)
 	if err := p.load(ctx, o); err != nil {
 		return nil, err

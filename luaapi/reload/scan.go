@@ -33,10 +33,10 @@ func (s *Set) readFiles() scan {
 	if s.snapshot != nil {
 		return s.snapshot.clone()
 	}
-	files, failed := findFiles(s.paths)
+	files, failed := s.listFiles()
 	sources := make(map[string]source, len(files))
 	for _, file := range files {
-		src, err := readSource(file, ownership.CheckOpened)
+		src, err := s.readPolicy(file)
 		if err != nil {
 			failed[file] = err
 			continue
@@ -44,6 +44,13 @@ func (s *Set) readFiles() scan {
 		sources[file] = src
 	}
 	return scan{files: files, sources: sources, failed: failed}
+}
+
+func (s *Set) readPolicy(file string) (source, error) {
+	if s.simulated != nil {
+		return sourceOf(file, s.simulated.Policies()[file])
+	}
+	return readSource(file, ownership.CheckOpened)
 }
 
 // has reports whether a file exists.

@@ -27,6 +27,7 @@ type Set struct {
 	// These settings do not change once Run has been called.
 	pollInterval   time.Duration
 	ignoresChanges bool
+	simulated      SimulatedFiles // nil except in luavs test
 
 	// Other goroutines pass work to Run through these fields. done is closed when Run returns.
 	requests   chan func(context.Context)
@@ -41,6 +42,7 @@ type Set struct {
 	certificates certificateReport
 	problems     atomic.Pointer[[]problem.Problem]
 	polledFacts  atomic.Pointer[polledFacts]
+	published    atomic.Pointer[map[string]*Policy]
 	activations  atomic.Uint64
 	rejections   atomic.Uint64
 
@@ -148,6 +150,7 @@ func (s *Set) Run(ctx context.Context) error {
 	s.reloadAutomatically(ctx)
 	for {
 		s.watcher.setPaths(s.watchedPaths())
+		s.publishActive()
 		s.callbacks.reportChange(s.summary())
 		select {
 		case <-ctx.Done():

@@ -44,8 +44,7 @@ type source struct {
 	hasInherited bool
 }
 
-// readSource reads a policy file. If vet is not nil, it may reject the open file first. An empty file is an error,
-// because it is probably being written.
+// readSource reads a policy file. If vet is not nil, it may reject the open file first.
 func readSource(path string, vet func(*os.File) error) (source, error) {
 	file, err := regularfile.Open(os.OpenFile, path)
 	if err != nil {
@@ -63,6 +62,11 @@ func readSource(path string, vet func(*os.File) error) (source, error) {
 	if err != nil {
 		return source{}, fmt.Errorf("policy: %w", err)
 	}
+	return sourceOf(path, text)
+}
+
+// sourceOf returns an error for an empty file, because that is probably being written.
+func sourceOf(path string, text []byte) (source, error) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return source{}, fmt.Errorf("policy %s: the file is empty; to remove its services, delete the file", path)
 	}

@@ -42,7 +42,7 @@ func testCommand() command {
 			listFlag("allow-out", &o.allowedOut, "with --faults, accept that a server stays out of rotation if this `TEXT` is its name, its address or the reason of its drain"),
 			funcFlag("run", "run only the tests whose names match this `REGEXP`", o.setOnly),
 			boolFlag("v", &o.verbose, "print the timeline of every test"),
-			boolFlag("strict", &o.strict, "with --faults, also fail a search that has a NOTE, such as one for a missing mock"),
+			boolFlag("strict", &o.strict, "with --faults, also fail a search that has a HINT, or a NOTE such as one for a missing mock"),
 			durationFlag("timeout", &o.timeout, positiveDuration, "fail a test that takes longer than this `DURATION` of real time"),
 			optionalStringFlag("junit", &o.junit, "also write the results to this `FILE` as JUnit XML"),
 		},
@@ -120,7 +120,7 @@ type testRun struct {
 	results []simulate.Result
 	failed  int
 
-	incomplete int // these count as passed
+	incomplete int // these have neither passed nor failed
 }
 
 // file runs the tests of a file, and reports whether more can run.
@@ -140,6 +140,9 @@ func (t *testRun) file(path string) bool {
 func (t *testRun) add(r simulate.Result) (more bool) {
 	if r.Err == nil && len(r.Gaps) > 0 {
 		r.Err = t.errorForGaps()
+	}
+	if r.Err == nil && r.HasHints && t.strict {
+		r.Err = errors.New("--strict allows no HINT")
 	}
 	verdict := "ok  "
 	t.results = append(t.results, r)
@@ -167,10 +170,11 @@ func (t *testRun) finish() error {
 	if len(t.results) == 0 {
 		return fmt.Errorf("test: no test matches --run %s", t.only)
 	}
+	fmt.Fprintf(t.out, "%d passed, %d failed", len(t.results)-t.failed-t.incomplete, t.failed)
 	if t.incomplete > 0 {
-		fmt.Fprintf(t.out, "%d incomplete, counted as passed\n", t.incomplete)
+		fmt.Fprintf(t.out, ", %d incomplete", t.incomplete)
 	}
-	fmt.Fprintf(t.out, "%d passed, %d failed\n", len(t.results)-t.failed, t.failed)
+	fmt.Fprintln(t.out)
 	if t.junit != "" {
 		if err := os.WriteFile(t.junit, simulate.JUnit(t.results), 0o644); err != nil {
 			return fmt.Errorf("test: %w", err)

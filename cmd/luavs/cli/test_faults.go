@@ -62,11 +62,12 @@ func printAdvice(w io.Writer, policy string, a simulate.Advice) {
 	for _, note := range a.Notes {
 		fmt.Fprintln(w, "    NOTE elsewhere in the search:", terminal.Line(note))
 	}
-	hints := append(strings.Split(a.ScenarioHints, "\n"), a.ReloadHint, a.Hint)
-	for _, hint := range hints {
-		if hint != "" {
-			fmt.Fprintln(w, "    HINT", terminal.Line(hint))
-		}
+	for _, hint := range a.Hints() {
+		fmt.Fprintln(w, "    HINT", terminal.Line(hint))
+	}
+	for _, hint := range a.PairHints {
+		fmt.Fprintln(w, "    HINT", terminal.Line(hint.Text))
+		fmt.Fprintf(w, "\n-- To see this, add the following test to %s.\n%s\n%s\n\n", testFileOf(policy), hint.Test, hint.Cure)
 	}
 	if a.Mocks != "" {
 		fmt.Fprintf(w, "\n-- To search further, add the following test to %s, and put in realistic values.\n%s\n", testFileOf(policy), a.Mocks)

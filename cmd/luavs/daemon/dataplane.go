@@ -77,9 +77,9 @@ func (d Dataplane) AssumedSysctls() hostcheck.Sysctls {
 	return hostcheck.LocalSysctls()
 }
 
-// prepareSimulation lets a simulated table run policies for the proxy too, and gives it the kernel setting that the
+// PrepareSimulation lets a simulated table run policies for the proxy too, and gives it the kernel setting that the
 // package installs. Hints would otherwise advise a sysctl command, which cannot change that table.
-func prepareSimulation(kernel host.Kernel) error {
+func PrepareSimulation(kernel host.Kernel) error {
 	memory, isSimulated := kernel.(*ipvs.Memory)
 	if !isSimulated {
 		return nil

@@ -121,8 +121,7 @@ func (p *process) describeDirector(s *status.Status) {
 	s.Dataplane = string(p.config.Dataplane)
 	s.VIPs = p.vips.Status()
 	s.Share = p.group.Status()
-	// The host name is only displayed, so an error may leave it empty.
-	s.Host, _ = os.Hostname()
+	s.Host = p.hostName()
 
 	latest := p.diagnoser.Diagnosis()
 	s.Findings = latest.Findings
@@ -133,6 +132,15 @@ func (p *process) describeDirector(s *status.Status) {
 	if p.surroundings.editStatus != nil {
 		p.surroundings.editStatus(s)
 	}
+}
+
+// hostName is only displayed, so an error may leave it empty. A policy test must not depend on the machine that runs it.
+func (p *process) hostName() string {
+	if p.surroundings.Test != nil {
+		return p.config.Director
+	}
+	name, _ := os.Hostname()
+	return name
 }
 
 // status returns the status of the engine, with what the data plane knows of each virtual server. Like

@@ -44,7 +44,7 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	defer closeKernel()
-	if err := prepareSimulation(kernel); err != nil {
+	if err := PrepareSimulation(kernel); err != nil {
 		return err
 	}
 	unlock, err := lock(c, log)
@@ -151,7 +151,7 @@ func (p *process) assemble(kernel host.Kernel) {
 	options.VIPs = p.vips
 	options.Group = p.group
 	options.Share = c.Share
-	options.Mocks = p.surroundings.Mocks
+	p.surroundings.applyTo(&options)
 	p.policies = reload.New(c.Policies, p.engine, options)
 	if c.NoWatch {
 		p.policies.IgnoreChanges()

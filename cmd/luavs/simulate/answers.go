@@ -85,6 +85,12 @@ func argPattern(L *lua.LState, what string) call {
 			c.headers[strings.ToLower(name)] = part
 		}
 	}
+	if f.Has("director") {
+		c.director = asDirector(f.Value("director"))
+		if c.director == nil {
+			f.Mistake("director", "want one of the directors that t:pair() returns")
+		}
+	}
 	f.Raise()
 	return c
 }

@@ -17,6 +17,12 @@ type call struct {
 
 	// headers are those of an HTTP request, by lowercase name. String omits them, because they hold credentials.
 	headers map[string]string
+
+	// by has made the call. It is nil in a pattern, and for a call of the test itself.
+	by *process
+
+	// director restricts a pattern to the calls of one director, unless it is nil.
+	director *director
 }
 
 // anyRequest names an HTTP request whose method has no name of its own. As a pattern, it matches every method.
@@ -50,6 +56,9 @@ func (c call) String() string {
 			text += fmt.Sprintf(" %s=%q", field, c.fields[field])
 		}
 	}
+	if c.director != nil {
+		text += " by " + c.director.name
+	}
 	return text
 }
 
@@ -76,6 +85,9 @@ func (c call) peer() string {
 
 // matches reports whether c has the pattern's name, and contains each of its strings in the same field or header.
 func (c call) matches(pattern call) bool {
+	if pattern.director != nil && (c.by == nil || c.by.director != pattern.director) {
+		return false
+	}
 	for field, part := range pattern.fields {
 		if !strings.Contains(c.fields[field], part) {
 			return false

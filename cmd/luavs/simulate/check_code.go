@@ -77,7 +77,7 @@ func (e evaluator) HistoryKey() string { return monitor.HistoryKey(&model.Check{
 
 // noteMissingResponse records the gap of a check whose function has had no response to evaluate.
 func (p *probe) noteMissingResponse(t check.Target, reply check.Reply) {
-	isErrorOfSearch := p.world.observer != nil && !isSuccess(reply)
+	isErrorOfSearch := p.process.observer != nil && !isSuccess(reply)
 	if isErrorOfSearch {
 		// The search has replaced the user's mock with an error for other kinds of check, so no mock would help.
 		return
@@ -88,9 +88,9 @@ func (p *probe) noteMissingResponse(t check.Target, reply check.Reply) {
 	}
 	missing := faults.Mock{Kind: faults.Server, Name: t.Addr.String(), Value: example}
 	if p.real.Tracked {
-		missing.Kind, missing.Name = faults.Track, p.world.trackWith(p.real.ID)
+		missing.Kind, missing.Name = faults.Track, p.process.trackWith(p.real.ID)
 	}
-	p.world.observer.noteMissing(missing)
-	p.world.gap("%v was not evaluated, and counted as passed: it has no response; use t:%s(NAME):answers %s",
+	p.process.observer.noteMissing(missing)
+	p.process.gap("%v was not evaluated, and counted as passed: it has no response; use t:%s(NAME):answers %s",
 		p.real.Evaluator, missing.Kind, example)
 }

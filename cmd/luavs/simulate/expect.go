@@ -26,7 +26,7 @@ import (
 )
 
 // findService returns the virtual server with a name or an address, or else such a service in the kernel.
-func (d *daemon) findService(name string) (s status.ServiceStatus, key ipvs.ServiceKey, err error) {
+func (d *director) findService(name string) (s status.ServiceStatus, key ipvs.ServiceKey, err error) {
 	all := d.services()
 	for _, e := range d.kernel.table() {
 		text := e.ServiceKey.String()
@@ -43,7 +43,7 @@ func (d *daemon) findService(name string) (s status.ServiceStatus, key ipvs.Serv
 		}
 		return s, s.View.Spec.ServiceKey, err
 	}
-	if len(d.texts) == 0 {
+	if len(d.files.Policies()) == 0 {
 		return s, key, errNoPolicy
 	}
 	return s, key, fmt.Errorf("unknown virtual server %q; there are %s", name, strings.Join(names[:min(20, len(names))], ", "))
@@ -70,13 +70,9 @@ func expectServers(L *lua.LState, t *test) int {
 	f.Raise()
 	return t.do(L, what, func() error {
 		for end := time.Now().Add(within); ; pass(min(100*time.Millisecond, time.Until(end))) {
-			s, key, err := t.findService(name)
-			if err != nil {
+			table, equal, err := t.compareServing(name, want)
+			if equal || err != nil {
 				return err
-			}
-			table, equal := t.compare(s, key, want)
-			if equal {
-				return nil
 			}
 			if !time.Now().Before(end) {
 				t.detail = table
@@ -86,8 +82,39 @@ func expectServers(L *lua.LState, t *test) int {
 	})
 }
 
+// compareServing is [director.compare] for each director that gets the clients of a service. Without one, they get no
+// server. The object of a director has its own table compared in any case.
+func (t *test) compareServing(name string, want map[string]int) (table string, equal bool, err error) {
+	asked := t.lb()
+	s, key, err := asked.findService(name)
+	if err != nil {
+		return "", false, err
+	}
+	judged := t.serving(key)
+	if t.only != nil {
+		judged = []*director{t.only}
+	}
+	if len(judged) == 0 {
+		return errNoHolder.Error(), len(want) == 0, nil
+	}
+	for _, d := range judged {
+		own := s
+		if d != asked {
+			own, _, _ = d.findService(name) // A director that lacks the service has no server.
+		}
+		table, equal = d.compare(own, key, want)
+		if !equal && d.name != "" {
+			table = "on " + d.name + ":\n" + table
+		}
+		if !equal {
+			break
+		}
+	}
+	return table, equal, nil
+}
+
 // compare returns a table of the servers of a service: what is wanted, what the kernel has, and why.
-func (d *daemon) compare(s status.ServiceStatus, key ipvs.ServiceKey, want map[string]int) (table string, equal bool) {
+func (d *director) compare(s status.ServiceStatus, key ipvs.ServiceKey, want map[string]int) (table string, equal bool) {
 	want, equal = maps.Clone(want), true
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -134,7 +161,7 @@ func (s standing) String() string {
 	return fmt.Sprintf("%s\t%s\t%s", cmp.Or(s.name, s.addr), place, s.why)
 }
 
-func (d *daemon) standings(s status.ServiceStatus, key ipvs.ServiceKey) (all []standing) {
+func (d *director) standings(s status.ServiceStatus, key ipvs.ServiceKey) (all []standing) {
 	weights := map[netip.AddrPort]int{}
 	for _, dest := range d.kernel.destinations(key) {
 		weights[dest.Addr] = dest.Weight
@@ -164,18 +191,19 @@ func (d *daemon) standings(s status.ServiceStatus, key ipvs.ServiceKey) (all []s
 }
 
 func neverEmpty(L *lua.LState, t *test) int {
-	s, key, err := t.findService(object.ArgText(L, 2, "t:never_empty"))
-	if err == nil && !t.kernel.serves(key) {
+	s, key, err := t.lb().findService(object.ArgText(L, 2, "t:never_empty"))
+	isServed := slices.ContainsFunc(t.serving(key), func(d *director) bool { return d.kernel.serves(key) })
+	if err == nil && !isServed {
 		err = fmt.Errorf("%s has no server in rotation now; after t:load, its checks need a t:wait", s.Name)
 	}
-	t.kernel.forbidEmpty(key, s.Name)
+	t.clients.forbidEmpty(key, s.Name)
 	return raise(L, "t:never_empty", err)
 }
 
 // hasServed implements t:has_served(SERVICE, SERVER).
 func hasServed(L *lua.LState, t *test) int {
 	const what = "t:has_served"
-	s, key, err := t.findService(object.ArgText(L, 2, what))
+	s, key, err := t.lb().findService(object.ArgText(L, 2, what))
 	raise(L, what, err)
 	server := object.ArgText(L, 3, what)
 	if named := s.View.ServersNamed(server); len(named) > 0 {
@@ -185,7 +213,7 @@ func hasServed(L *lua.LState, t *test) int {
 	if err != nil {
 		L.RaiseError("%s: %s has no server %q; want a name, or an address and port", what, s.Name, server)
 	}
-	hasEntered := t.kernel.rotation.hasEntered(place{key, addr})
+	hasEntered := t.clients.rotation.hasEntered(place{key, addr})
 	L.Push(lua.LBool(hasEntered))
 	return 1
 }
@@ -195,14 +223,14 @@ func expectCalled(L *lua.LState, t *test) int {
 	pattern, times := argPattern(L, "t:expect_called"), L.OptInt(4, -1)
 	var calls []call
 	t.locked(func() { calls = slices.Concat(t.checkCalls, t.calls) })
-	calls = slices.DeleteFunc(calls, func(c call) bool { return c.name != pattern.name })
+	calls = slices.DeleteFunc(calls, func(c call) bool { return !c.matches(call{name: pattern.name}) })
 	got := len(slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return !c.matches(pattern) }))
 	meetsAnyCount := times < 0 && got > 0
 	if got == times || meetsAnyCount {
 		return 0
 	}
 	for _, c := range calls[max(0, len(calls)-10):] {
-		t.detail += fmt.Sprintf("got %.400v%s\n", c, c.showHeaders(pattern))
+		t.detail += c.by.label(fmt.Sprintf("got %.400v%s\n", c, c.showHeaders(pattern)))
 	}
 	want := "1 or more"
 	if times >= 0 {
@@ -213,7 +241,7 @@ func expectCalled(L *lua.LState, t *test) int {
 
 func expectLogged(L *lua.LState, t *test) int {
 	text := object.ArgText(L, 2, "t:expect_logged")
-	if !t.hasLogged(text) {
+	if !t.hasLogged(text, t.reached()) {
 		L.RaiseError("t:expect_logged: no line of the log has %q", text)
 	}
 	return 0

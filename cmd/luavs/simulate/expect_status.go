@@ -44,30 +44,33 @@ func (t *test) countProblems(L *lua.LState, what string) (n int) {
 	if name != "" && !slices.Contains(known, name) {
 		L.RaiseError("%s: unknown problem %q%s; docs/reference/problems.md lists them", what, name, args.Hint(name, known))
 	}
-	open, err := t.openProblems()
+	_, err := t.lb().mustRun()
 	raise(L, what, err)
-	for _, p := range open {
-		t.detail += fmt.Sprintf("open: %s: %s\n", p.Name, p.Text())
-		matchesName := name == "" || string(p.Name) == name
-		if matchesName && strings.Contains(p.Text(), text) {
-			n++
+	for _, d := range t.reached() {
+		for _, p := range d.openProblems() {
+			t.detail += d.running().label(fmt.Sprintf("open: %s: %s\n", p.Name, p.Text()))
+			matchesName := name == "" || string(p.Name) == name
+			if matchesName && strings.Contains(p.Text(), text) {
+				n++
+			}
 		}
 	}
 	return n
 }
 
-func (d *daemon) openProblems() ([]problem.Problem, error) {
-	if d.engine == nil {
-		return nil, errNoPolicy
+func (d *director) openProblems() []problem.Problem {
+	daemon := d.running()
+	if daemon == nil {
+		return nil
 	}
-	status, err := d.engine.Status(d.ctx)
+	status, _ := daemon.Engine.Status(daemon.ctx) // it runs
 	open := status.Open
 	for _, p := range status.Policies {
 		for _, s := range p.Services {
 			open = append(open, s.Open...)
 		}
 	}
-	return open, err
+	return open
 }
 
 // expectMetric implements t:expect_metric(NAME, VALUE [, LABELS]). The value is the sum of the series that have the labels.
@@ -75,10 +78,9 @@ func expectMetric(L *lua.LState, t *test) int {
 	const what = "t:expect_metric"
 	name, want, labels := object.ArgText(L, 2, what), float64(L.CheckNumber(3)), map[string]string{}
 	L.OptTable(4, L.NewTable()).ForEach(func(label, value lua.LValue) { labels[label.String()] = value.String() })
-	if t.engine == nil {
-		return raise(L, what, errNoPolicy)
-	}
-	families := t.metrics.Families()
+	p, err := t.lb().mustRun()
+	raise(L, what, err)
+	families := p.Metrics.Families()
 	at := slices.IndexFunc(families, func(f metrics.Family) bool { return f.Name == name })
 	if at < 0 {
 		var names []string

@@ -31,7 +31,7 @@ type FaultSearch struct {
 	Advise func(Advice)
 }
 
-// Advice is what a search knows only at its end. It never makes a policy fail.
+// Advice is what a search knows only at its end. It makes a policy fail only with --strict.
 type Advice struct {
 	// Notes say what a search with faults could not cover. Without a fault, they are the gaps of its result instead.
 	Notes []string
@@ -45,8 +45,17 @@ type Advice struct {
 	// ScenarioHints has a line for each thing that goes wrong in a disturbed drain.
 	ScenarioHints string
 
+	// PairHints say what goes differently on a pair.
+	PairHints []faults.PairHint
+
 	// Mocks is a Lua test with the mocks that would let the search go further, or empty.
 	Mocks string
+}
+
+// Hints returns those that consist of one line.
+func (a Advice) Hints() []string {
+	all := append(strings.Split(a.ScenarioHints, "\n"), a.ReloadHint, a.Hint)
+	return slices.DeleteFunc(all, func(hint string) bool { return hint == "" })
 }
 
 // Run calls report for each fault as soon as it is certain, with a Lua test that reproduces it in the directory of the
@@ -59,12 +68,14 @@ func (s FaultSearch) Run(report func(r Result, test string)) {
 
 	advice := Advice{Hint: found.Hint, ReloadHint: found.ReloadHint, Mocks: found.MissingMocks.Test(filepath.Base(s.Policy))}
 	advice.ScenarioHints = strings.Join(found.ScenarioHints, "\n")
+	advice.PairHints = found.PairHints
 	last := Result{File: s.Policy, Err: err, Gaps: found.Notes, Played: found.Played, Took: time.Since(began)}
 	switch {
 	case err != nil:
 		last.Name = "the search for faults could not be completed"
 		report(last, "")
 	case len(found.Findings) == 0:
+		last.HasHints = len(advice.Hints())+len(advice.PairHints) > 0
 		last.Name, last.IsIncomplete = fmt.Sprintf("no fault in %d scenarios", found.Scenarios), found.IsIncomplete
 		report(last, "")
 	default:
@@ -119,7 +130,7 @@ func (s FaultSearch) collectMocks() (mocks faults.Mocks, gaps []string, err erro
 
 // mocksOfTest runs a test, and returns its mocks.
 func (s FaultSearch) mocksOfTest(suite *Suite, name string) ([]faults.Mock, error) {
-	played := &test{}
+	played := &test{testState: &testState{}}
 	collected := &recorder{}
 	result := suite.run(name, func(t *test) { played, t.recorder = t, collected })
 	if errors.Is(result.Err, ErrTooLong) {

@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -11,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/cmd/luavs/simulate/faults"
+	"luavs/engine/store"
 	"luavs/internal/files/regularfile"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/modules/stdlib"
@@ -32,7 +34,12 @@ func setFile(L *lua.LState, t *test) int {
 		t.recorder.note(faults.File, name, L.Get(3))
 		return raise(L, what, replaceFile(t.root+name, text))
 	}
-	return t.do(L, what, func() error { return t.replaceData(name, text) })
+	return t.do(L, what, func() (err error) {
+		for _, d := range t.directors {
+			err = cmp.Or(err, d.replaceData(name, text))
+		}
+		return err
+	})
 }
 
 func replaceFile(path string, text []byte) error {
@@ -53,18 +60,17 @@ func replaceFile(path string, text []byte) error {
 }
 
 // replaceData overrides a file in the directory of the policies, and reloads those that have read it.
-func (d *daemon) replaceData(name string, text []byte) error {
-	d.data[name] = text
-	if readers := d.readersOf(name); len(readers) > 0 {
-		d.remarkOnBlankList(name, text)
-		return d.load(readers...)
+func (d *director) replaceData(name string, text []byte) error {
+	d.files.saveData(name, text)
+	if len(d.readersOf(name)) > 0 {
+		return d.applyFiles()
 	}
 	return nil
 }
 
 // readersOf returns the paths of the policies that read a file in their directory when they were loaded.
-func (d *daemon) readersOf(name string) (readers []string) {
-	for path, p := range d.policies {
+func (d *director) readersOf(name string) (readers []string) {
+	for path, p := range d.policies() {
 		file := filepath.Join(filepath.Dir(path), name)
 		if slices.ContainsFunc(p.Files(), func(f regularfile.FolderFile) bool { return f.Path() == file }) {
 			readers = append(readers, path)
@@ -76,8 +82,9 @@ func (d *daemon) readersOf(name string) (readers []string) {
 
 // noteUnusedData fails a test that has written a data file that no policy reads, which is usually a typo.
 func (t *test) noteUnusedData() {
-	for name, text := range t.data {
-		if text != nil && len(t.readersOf(name)) == 0 {
+	for name, text := range t.directors[0].files.overrides() {
+		isRead := slices.ContainsFunc(t.directors, func(d *director) bool { return len(d.readersOf(name)) > 0 })
+		if text != nil && !isRead {
 			t.fault("t:file: no policy loads " + name + "; use the name that it passes to data.load, or an absolute path")
 		}
 	}
@@ -85,33 +92,37 @@ func (t *test) noteUnusedData() {
 
 // A storeWrite is a call of t:store.
 type storeWrite struct {
-	name string
-	json []byte // nil deletes the value
+	policy, name string
+	json         []byte // nil deletes the value
 }
 
 // setStored implements t:store(NAME, VALUE or nil).
 func setStored(L *lua.LState, t *test) int {
 	const what = "t:store"
+	if t.only != nil && t.policy == "" {
+		return raise(L, what, errNoPolicy)
+	}
 	write := storeWrite{name: object.ArgText(L, 2, what)}
 	if L.Get(3) != lua.LNil {
 		text, err := stdlib.EncodeJSON(L, L.Get(3))
 		raise(L, what, err)
 		write.json = []byte(text)
 	}
-	t.unstored = append(t.unstored, write)
+	t.unowned = append(t.unowned, write)
 	if t.policy == "" {
 		return 0
 	}
-	return raise(L, what, t.flushStore())
+	return raise(L, what, t.passOnStored())
 }
 
 // readStored implements t:stored(NAME).
 func readStored(L *lua.LState, t *test) int {
 	const what = "t:stored"
-	if t.policy == "" {
+	p := t.lb().process.Load()
+	if p == nil {
 		return raise(L, what, errNoPolicy)
 	}
-	text, found := t.options.Store.Values(t.policy).Get(object.ArgText(L, 2, what))
+	text, found := p.store.Values(t.policy).Get(object.ArgText(L, 2, what))
 	if !found {
 		L.Push(lua.LNil)
 		return 1
@@ -122,11 +133,27 @@ func readStored(L *lua.LState, t *test) int {
 	return 1
 }
 
-// flushStore applies the pending writes to the store of the current policy.
-func (t *test) flushStore() error {
-	values, writes := t.options.Store.Values(t.policy), t.unstored
-	t.unstored = nil
+// passOnStored gives the pending writes to the store of the current policy.
+func (t *test) passOnStored() (err error) {
+	for _, d := range t.reached() {
+		for _, write := range t.unowned {
+			write.policy = t.policy
+			d.unstored = append(d.unstored, write)
+		}
+		if p := d.running(); p != nil {
+			err = cmp.Or(err, d.flushStore(p.store))
+		}
+	}
+	t.unowned = nil
+	return err
+}
+
+// flushStore applies the writes that have waited for a daemon.
+func (d *director) flushStore(to *store.Store) error {
+	writes := d.unstored
+	d.unstored = nil
 	for _, write := range writes {
+		values := to.Values(write.policy)
 		if write.json == nil {
 			values.Delete(write.name)
 		} else if err := values.Set(write.name, write.json, time.Time{}); err != nil {

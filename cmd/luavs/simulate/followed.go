@@ -1,18 +1,16 @@
 package simulate
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/cmd/luavs/simulate/faults"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/modules/stdlib"
-	"luavs/luaapi/policy"
 )
 
 // setFollowed implements t:follow(NAME, VALUE).
@@ -22,47 +20,51 @@ func setFollowed(L *lua.LState, t *test) int {
 	text, err := stdlib.EncodeJSON(L, L.Get(3))
 	raise(L, what, err)
 	t.recorder.note(faults.Followed, name, L.Get(3))
-	return t.do(L, what, func() error {
+	return t.do(L, what, func() (err error) {
 		t.add("test: data.follow %q gets a value", name)
-		return t.simulateValue(t.policy, name, []byte(text))
+		for _, d := range t.directors {
+			d.documents = append(d.documents, document{t.policy, name, []byte(text)})
+			if !d.lacksPower.Load() {
+				err = cmp.Or(err, d.deliverDocuments())
+			}
+		}
+		return err
 	})
 }
 
-// simulateValue passes a value to a policy, and reloads the policy if it has accepted a new one.
-func (d *daemon) simulateValue(path, name string, text []byte) error {
-	p := d.policies[path]
-	if p == nil || !p.SimulateValue(name, text) {
-		return fmt.Errorf("the most recently loaded policy has no data.follow %q", name)
-	}
-	if p.Followed().Current(d.followed[path]) {
-		return nil
-	}
-	return d.load(path)
+// A document is a call of t:follow.
+type document struct {
+	policy, name string
+	json         []byte
 }
 
-// following returns what the next load of a policy follows.
-func (d *daemon) following(path string) policy.Following {
-	return policy.Following{Values: d.followed[path], Receive: func(name string, value json.RawMessage) {
-		d.followed[path] = d.followed[path].With(name, value, time.Now())
-	}}
-}
-
-// awaitingData returns the policies that do not know their virtual servers yet.
-func (d *daemon) awaitingData() (paths []string) {
-	for path, values := range d.followed {
-		if values.Pending() {
-			paths = append(paths, path)
+// deliverDocuments passes the waiting documents to their policies, and reloads those that have accepted a new one.
+func (d *director) deliverDocuments() error {
+	documents := d.documents
+	d.documents = nil
+	for _, doc := range documents {
+		p := d.policies()[doc.policy]
+		if p == nil || !p.SimulateValue(doc.name, doc.json) {
+			return fmt.Errorf("the most recently loaded policy has no data.follow %q", doc.name)
+		}
+		if err := d.applyFiles(); err != nil {
+			return err
 		}
 	}
-	return paths
+	return nil
 }
 
 // noteAwaitedData records the policies whose data.follow never got a value.
-func (d *daemon) noteAwaitedData() {
-	for _, path := range slices.Sorted(slices.Values(d.awaitingData())) {
+func (d *director) noteAwaitedData() {
+	policies := d.policies()
+	for _, path := range slices.Sorted(maps.Keys(policies)) {
+		followed := policies[path].Followed()
+		if !followed.Pending() {
+			continue
+		}
 		d.gap("a data.follow of %s got no value, so its function was not evaluated; use t:follow", path)
-		for _, name := range slices.Sorted(maps.Keys(d.followed[path])) {
-			if d.followed[path][name].JSON == nil {
+		for _, name := range slices.Sorted(maps.Keys(followed)) {
+			if followed[name].JSON == nil {
 				d.observer.noteMissing(faults.Mock{Kind: faults.Followed, Name: name, Value: `{ item = { field = "..." } }`})
 			}
 		}

@@ -3,77 +3,129 @@ package simulate
 import (
 	"errors"
 	"fmt"
-	"net/netip"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"luavs/cmd/luavs/daemon"
 	"luavs/ipvs"
 )
 
-// A kernel is the simulated one, which a story can watch and break.
+// A kernel is the simulated one of a director, which a story can watch and break.
 type kernel struct {
 	*ipvs.Memory
-	timeline *timeline
+	director *director
 	rejects  atomic.Bool
-	rotation rotationHistory
 
-	// mu guards the rest.
-	mu sync.Mutex
-
-	// stats has what the test has set for each server. Port 0 stands for the whole machine.
-	stats map[netip.AddrPort]ipvs.Stats
-
-	// neverEmpty has the names of the services that must keep a server in rotation.
-	neverEmpty map[ipvs.ServiceKey]string
+	// mu guards accepted, which counts the connections of t:connect.
+	mu       sync.Mutex
+	accepted map[place]uint64
 }
 
-func newKernel(events *timeline) *kernel {
-	return &kernel{
-		Memory: ipvs.NewMemory(), timeline: events,
-		stats: map[netip.AddrPort]ipvs.Stats{}, neverEmpty: map[ipvs.ServiceKey]string{},
-	}
+func newKernel(d *director) *kernel {
+	k := &kernel{Memory: ipvs.NewMemory(), director: d, accepted: map[place]uint64{}}
+	daemon.PrepareSimulation(k.Memory) // Memory does not fail.
+	return k
 }
 
-// forbidEmpty makes it a fault of the test if a change takes the last server of a service out of rotation.
-func (k *kernel) forbidEmpty(key ipvs.ServiceKey, name string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.neverEmpty[key] = name
+// reset forgets the table, the connections and the sync daemons, as a reboot does.
+func (k *kernel) reset() {
+	k.Flush()
+	k.StopDaemon(ipvs.Master) // It need not run.
+	k.StopDaemon(ipvs.Backup)
 }
 
-// mustNotBeEmpty returns the name that forbidEmpty has got for a service, if any.
-func (k *kernel) mustNotBeEmpty(key ipvs.ServiceKey) (name string, isWatched bool) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	name, isWatched = k.neverEmpty[key]
-	return name, isWatched
+// Flush also loses the connections.
+func (k *kernel) Flush() error {
+	err := k.Memory.Flush()
+	k.forget(func(place) bool { return true })
+	return err
 }
 
-// Apply looks at the table after each single change.
+// Apply looks at the table after each single change, if clients get that table.
 func (k *kernel) Apply(changes []ipvs.Change) []error {
+	clients := &k.director.clients
 	return ipvs.ApplyEach(changes, func(c ipvs.Change) error {
 		if k.rejects.Load() {
 			return fmt.Errorf("%v: rejection simulated by the test", c)
 		}
-		name, watched := k.mustNotBeEmpty(c.Service.ServiceKey)
-		served := watched && k.serves(c.Service.ServiceKey)
-		err := errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
-		if err == nil {
-			k.rotation.note(c)
+		key := c.Service.ServiceKey
+		if !k.director.getsClients(key) {
+			return k.change(c)
 		}
-		if served && !k.serves(c.Service.ServiceKey) {
-			k.timeline.fault(fmt.Sprintf("t:never_empty: %s had no server in rotation after %v: %v", name, k.timeline.played(), c))
+		name, watched := clients.mustNotBeEmpty(key)
+		served := watched && k.serves(key)
+		err := k.change(c)
+		if err == nil {
+			k.noteRotation(c)
+		}
+		if served && !k.serves(key) {
+			k.noteEmpty(name, c.String())
 		}
 		return err
 	})
 }
 
-func (k *kernel) destinations(key ipvs.ServiceKey) []ipvs.DestinationEntry {
-	if table := k.table(key); len(table) > 0 {
-		return table[0].Destinations
+// change makes one change, whoever asks for it.
+func (k *kernel) change(c ipvs.Change) error {
+	err := errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
+	if err == nil && (c.Op == ipvs.DelService || c.Op == ipvs.DelDestination) {
+		k.forget(func(p place) bool {
+			return p.service == c.Service.ServiceKey && (c.Op == ipvs.DelService || p.addr == c.Destination.Addr)
+		})
 	}
-	return nil
+	return err
+}
+
+// forget drops the connections and the counters of deleted destinations.
+func (k *kernel) forget(isDeleted func(place) bool) {
+	k.mu.Lock()
+	maps.DeleteFunc(k.accepted, func(p place, _ uint64) bool { return isDeleted(p) })
+	k.mu.Unlock()
+	k.director.clients.forget(k.director, isDeleted)
+}
+
+func (k *kernel) noteRotation(c ipvs.Change) {
+	if hasLeft := k.director.clients.rotation.note(c); hasLeft && k.director.pair != nil {
+		k.director.observer.noteDeparture(place{c.Service.ServiceKey, c.Destination.Addr})
+	}
+}
+
+func (k *kernel) noteEmpty(service, cause string) {
+	d := k.director
+	d.fault(fmt.Sprintf("t:never_empty: %s had no server in rotation after %v: %s", service, d.played(), cause))
+}
+
+// noteTakeover looks at the table that clients get from now on.
+func (k *kernel) noteTakeover() {
+	for _, entry := range k.table() {
+		if !k.director.getsClients(entry.ServiceKey) {
+			continue
+		}
+		for _, d := range entry.Destinations {
+			k.director.clients.rotation.note(ipvs.Change{Op: ipvs.SetDestination, Service: entry.Service, Destination: d.Destination})
+		}
+		name, isWatched := k.director.clients.mustNotBeEmpty(entry.ServiceKey)
+		if isWatched && !k.serves(entry.ServiceKey) {
+			k.noteEmpty(name, k.director.name+" has taken over")
+		}
+	}
+}
+
+// addActive changes the number of active connections of a destination, and reports whether the table has that.
+func (k *kernel) addActive(to place, n int) bool {
+	for _, d := range k.destinations(to.service) {
+		if d.Addr == to.addr {
+			return k.SetConnections(to.service, to.addr, uint32(max(0, int(d.Active)+n)), d.Inactive) == nil
+		}
+	}
+	return false
+}
+
+func (k *kernel) destinations(key ipvs.ServiceKey) []ipvs.DestinationEntry {
+	all, _ := k.Destinations(key) // A missing service has none.
+	return all
 }
 
 func (k *kernel) serves(key ipvs.ServiceKey) bool {

@@ -9,7 +9,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A rotationHistory knows when each server has entered and left the rotation of the kernel, in which it is while it has
+// A rotationHistory knows when each server has entered and left the rotation that clients get, in which it is while it has
 // a weight above 0. The zero value is ready to use, from any goroutine.
 type rotationHistory struct {
 	mu sync.Mutex
@@ -31,7 +31,7 @@ type entry struct {
 }
 
 // note records whether a change has put a server in rotation, or has taken it out.
-func (h *rotationHistory) note(c ipvs.Change) {
+func (h *rotationHistory) note(c ipvs.Change) (hasLeft bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	server := place{c.Service.ServiceKey, c.Destination.Addr}
@@ -39,7 +39,7 @@ func (h *rotationHistory) note(c ipvs.Change) {
 	givesClients := c.Op != ipvs.DelDestination && c.Destination.Weight > 0
 	switch {
 	case givesClients == record.isInRotation:
-		return
+		return false
 	case !givesClients:
 		record.lastLeft = time.Now()
 	case !hasEntered:
@@ -50,6 +50,7 @@ func (h *rotationHistory) note(c ipvs.Change) {
 		h.servers = map[place]rotationRecord{}
 	}
 	h.servers[server] = record
+	return !givesClients
 }
 
 // hasEntered reports whether a server was in rotation at some time.

@@ -44,7 +44,11 @@ func (t *test) noteUnknownLabels() {
 	if len(t.labels.inOrder) == 0 {
 		return
 	}
-	t.labels.confirm(t.metrics.Families())
+	for _, d := range t.directors {
+		if p := d.process.Load(); p != nil {
+			t.labels.confirm(p.Metrics.Families())
+		}
+	}
 	for _, l := range t.labels.inOrder {
 		if !t.labels.exists[l] {
 			t.gap("t:expect_metric: no series of %s has had the label %q; correct it, or leave it out", l.metric, l.label)

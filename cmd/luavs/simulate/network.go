@@ -14,7 +14,7 @@ import (
 )
 
 // RoundTrip answers a request of the module http.
-func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
+func (o outside) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if r.Body != nil {
 		body, _ = io.ReadAll(r.Body) // it is in memory
@@ -25,6 +25,7 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 		name:    "http." + strings.ToLower(r.Method),
 		fields:  map[string]string{"url": r.URL.String(), "body": string(body), "addr": to, "method": r.Method},
 		headers: map[string]string{"host": cmp.Or(r.Host, r.URL.Host)},
+		by:      o.caller,
 	}
 	if socket := host.SocketOf(r); socket != "" {
 		// The request does not reach a simulated server that is at the host in its URL.
@@ -36,7 +37,7 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	for name, values := range r.Header {
 		c.headers[strings.ToLower(name)] = strings.Join(values, ", ")
 	}
-	a, err := w.await(r.Context(), c)
+	a, err := o.await(r.Context(), c)
 	host.SetContact(r.Context(), a.Contact())
 	if err == nil && r.URL.Scheme == "https" && !host.IsUnverified(r) {
 		err = a.Expired()
@@ -78,8 +79,8 @@ const maxUnread = 64
 
 // dial implements [host.Mocks.Dial]. Over TCP the server sends its text at once, and over UDP for each
 // datagram. Rules for what the policy sends add more.
-func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	a, err := w.reply(ctx, call{name: network + ".connect", fields: map[string]string{"addr": addr}})
+func (o outside) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	a, err := o.reply(ctx, call{name: network + ".connect", fields: map[string]string{"addr": addr}, by: o.caller})
 	timesOut := a.Reach == check.Dead && network == "tcp"
 	cannotConnect := a.Reach == check.Refuses || timesOut
 	if err == nil && cannotConnect {
@@ -96,13 +97,16 @@ func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error
 	}
 	go speak(ctx, theirs, replies, network == "tcp")
 	return conn{ours, a, func(data string) error {
-		if ctx.Err() != nil {
-			w.gap("the connection to %s was used after it was closed; a connection ends with the function call that opened it", addr)
+		if o.caller.isKilled() {
 			return net.ErrClosed
 		}
-		send := call{name: network + ".send", fields: map[string]string{"addr": addr, "data": data}}
-		w.recordCall(ctx, send)
-		next, ok := w.mockedReply(send)
+		if ctx.Err() != nil {
+			o.gap("the connection to %s was used after it was closed; a connection ends with the function call that opened it", addr)
+			return net.ErrClosed
+		}
+		send := call{name: network + ".send", fields: map[string]string{"addr": addr, "data": data}, by: o.caller}
+		o.recordCall(ctx, send)
+		next, ok := o.mockedReply(send)
 		if !ok && network == "udp" {
 			next = a
 		}

@@ -31,6 +31,7 @@ type observer struct {
 	visits     map[string]int   // the same, since the latest step of the story
 	assumed    map[string]call  // the calls that got an empty response, by destination
 	draining   []*model.Run     // the runs that have drained a server
+	departed   []place          // the servers that have left the rotation since the latest look
 	storeReads *host.StoreReads // of the most recently loaded policy
 
 	// Only the goroutine of the story uses these.
@@ -88,11 +89,15 @@ func (o *observer) noteCall(ctx context.Context, c call) {
 			Name: c.name, Destination: c.target(), Fields: c.patternFor(destination).luaFields(), InCheck: isCheck(ctx),
 			Run: o.drainingRun(ctx), Moment: faults.Moment{At: o.offset(time.Now()), IsRepeat: o.callCount[key] > 1},
 		})
-		select {
-		case o.called <- struct{}{}:
-		default:
-		}
+		o.wake()
 	})
+}
+
+func (o *observer) wake() {
+	select {
+	case o.called <- struct{}{}:
+	default:
+	}
 }
 
 // noteRequest records the HTTP requests and the programs of the policy's own logic.
@@ -203,7 +208,7 @@ func (o *observer) noteLeftOut(t *test, absent []absence) {
 func (o *observer) noteServers(t *test) {
 	var services []faults.Service
 	hasFailure, isMidway := false, len(t.work()) > 0
-	for _, s := range t.services() {
+	for _, s := range t.lb().services() {
 		service := faults.Service{Name: s.Name, Key: s.Service, HasFunction: s.View.Basis.Function}
 		for _, srv := range s.Servers {
 			service.Servers = append(service.Servers, srv.Addr)
@@ -236,7 +241,7 @@ func (t *test) isFoundBroken(srv *model.ServerView) bool {
 
 // destinations returns the real servers of the IPVS table.
 func (t *test) destinations() (all []faults.Destination) {
-	for _, entry := range t.kernel.table() {
+	for _, entry := range t.lb().kernel.table() {
 		for _, d := range entry.Destinations {
 			all = append(all, faults.Destination{Addr: d.Addr.String(), Subject: place{entry.ServiceKey, d.Addr}.String()})
 		}
@@ -246,7 +251,7 @@ func (t *test) destinations() (all []faults.Destination) {
 
 // kernelServices returns the services of the IPVS table, for a policy that creates them with the module ipvs.
 func (t *test) kernelServices() (all []faults.Service) {
-	for _, entry := range t.kernel.table() {
+	for _, entry := range t.lb().kernel.table() {
 		service := faults.Service{Name: entry.ServiceKey.String()}
 		for _, d := range entry.Destinations {
 			service.Servers = append(service.Servers, d.Addr.String())
@@ -276,19 +281,20 @@ func (o *observer) endStory(t *test) {
 // finish records what the policy has declared, and which servers it has put in rotation or taken out.
 func (o *observer) finish(t *test) {
 	o.record(func(out *faults.Outcome) {
-		p := t.policies[t.policy]
+		p := t.lb().policies()[t.policy]
 		out.IsLoaded = p != nil
 		if p == nil {
 			return
 		}
+		o.finishPair(t)
 		out.Outdated = o.outdatedDecisions(t)
 		o.markUnfinishedDrains()
 		out.LeftAt = map[string]time.Duration{}
-		for server, at := range t.kernel.rotation.departures() {
+		for server, at := range t.clients.rotation.departures() {
 			out.LeftAt[server.String()] = o.offset(at)
 		}
 		for _, service := range p.Config().Services {
-			for _, e := range t.kernel.rotation.entriesInto(service.Spec.ServiceKey) {
+			for _, e := range t.clients.rotation.entriesInto(service.Spec.ServiceKey) {
 				out.Effects = append(out.Effects, faults.Effect{At: o.offset(e.at), Service: service.Name, Server: e.addr.String()})
 			}
 		}
@@ -308,7 +314,7 @@ func (o *observer) finish(t *test) {
 
 // work returns the running and pending functions of the most recently loaded policy.
 func (t *test) work() []model.Work {
-	p := t.policies[t.policy]
+	p := t.lb().policies()[t.policy]
 	if p == nil {
 		return nil
 	}
@@ -316,7 +322,9 @@ func (t *test) work() []model.Work {
 }
 
 // registry returns the work of the most recently loaded policy, which must exist.
-func (t *test) registry() *work.Registry { return t.policies[t.policy].Config().Work.(*work.Registry) }
+func (t *test) registry() *work.Registry {
+	return t.lb().policies()[t.policy].Config().Work.(*work.Registry)
+}
 
 func appendNew[T comparable](list []T, item T) []T {
 	if slices.Contains(list, item) {

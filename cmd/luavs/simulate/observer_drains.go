@@ -61,7 +61,7 @@ func wholeRun(ctx context.Context) *model.Run {
 
 // drainedByPolicy returns the addresses of the servers that the policy has drained or put in maintenance.
 func (t *test) drainedByPolicy() (addrs []string) {
-	for _, service := range t.services() {
+	for _, service := range t.lb().services() {
 		for _, srv := range service.View.Servers {
 			if slices.ContainsFunc(srv.Owners(), isOfPolicy) {
 				addrs = append(addrs, srv.Destination.Addr.String())

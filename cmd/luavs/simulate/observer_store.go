@@ -15,7 +15,7 @@ func (o *observer) outdatedDecisions(t *test) map[string]faults.OutdatedDecision
 	if o.storeReads == nil {
 		return all
 	}
-	for _, entry := range t.kernel.table() {
+	for _, entry := range t.lb().kernel.table() {
 		names, calledAt := o.storeReads.Changed(entry.ServiceKey)
 		if len(names) == 0 {
 			continue

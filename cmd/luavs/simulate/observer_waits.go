@@ -17,6 +17,10 @@ const maxWatched = 4 * time.Hour
 
 // watch lets time pass as [pass] does, and records where the policy waits meanwhile.
 func (o *observer) watch(t *test, d time.Duration) {
+	if t.pair != nil {
+		o.watchPair(t, d)
+		return
+	}
 	o.record(func(*faults.Outcome) { clear(o.visits) })
 	clear(o.waitVisits)
 	clear(o.paused)

@@ -42,10 +42,11 @@ func (o Outage) simulate() (string, error) {
 	err := inVirtualTime(outageLimit, func() error {
 		lifetime, end := context.WithCancel(context.Background())
 		defer end()
-		d := newDaemon(lifetime, "")
-		d.redactor = &redactor{daemon: d}
-		d.lenient, d.options.Allow, d.options.Mocks.Env = true, o.Allow, d.redactor.lookupEnv
-		defer d.stop()
+		at := newSite(lifetime, "")
+		at.redactor = &redactor{site: at}
+		at.lenient, at.allow, at.getenv = true, o.Allow, at.redactor.lookupEnv
+		defer at.end()
+		d := at.directors[0]
 		err := o.play(d)
 		if err != nil {
 			return err
@@ -58,15 +59,16 @@ func (o Outage) simulate() (string, error) {
 	return b.String(), err
 }
 
-func (o Outage) play(d *daemon) (err error) {
+func (o Outage) play(d *director) error {
 	d.begin(o.At.Add(-warmUp))
 	for _, path := range o.Policies {
-		d.texts[path], err = readText(path)
+		text, err := readText(path)
 		if err != nil {
 			return err
 		}
+		d.files.savePolicy(path, text)
 	}
-	if err := d.load(o.Policies...); err != nil {
+	if err := d.start(); err != nil {
 		return err
 	}
 	pass(warmUp - time.Millisecond) // what is due at o.At belongs to the story
@@ -84,12 +86,13 @@ func (o Outage) play(d *daemon) (err error) {
 	return nil
 }
 
-func (o Outage) print(to io.Writer, d *daemon) error {
+func (o Outage) print(to io.Writer, d *director) error {
 	fmt.Fprintf(to, "At %s, the simulated outage of %s begins.\n\n", o.At.Format("2006-01-02 15:04 MST"), strings.Join(o.Down, ", "))
 	for _, line := range d.all() {
 		fmt.Fprintln(to, line)
 	}
-	all, err := d.engine.Stream(d.ctx)
+	p := d.process.Load()
+	all, err := p.Engine.Stream(p.ctx)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"mime/quotedprintable"
 	"net"
 	"net/mail"
@@ -65,11 +66,11 @@ func TestMockedMailAgreesWithTheRealOne(t *testing.T) {
 		{luatest.Listener(t, func(c net.Conn) { io.Copy(io.Discard, c) }), check.Hangs, time.Second / 4, "deadline exceeded"},
 		{servertest.Port(t).String(), check.Refuses, time.Minute, "connection refused"},
 	} {
-		d := newDaemon(t.Context(), t.TempDir())
+		d := newSite(t.Context(), t.TempDir())
 		d.rules = []*rule{{pattern: call{name: "notify.mail"}, answer: func(call) check.Reply { return check.Reply{Reach: c.mock} }}}
 		source := fmt.Appendf(nil, `notify.mail { to = { "Ops <a@example.org>", "b@example.org" }, server = %q }`, c.server)
-		for name, world := range map[string]*host.Mocks{"real": nil, "mocked": d.options.Mocks} {
-			policy, err := policy.Load(t.Context(), "p.lua", source, policy.Options{Log: d.options.Log, Mocks: world})
+		for name, world := range map[string]*host.Mocks{"real": nil, "mocked": d.mocks(nil)} {
+			policy, err := policy.Load(t.Context(), "p.lua", source, policy.Options{Log: slog.New(slog.DiscardHandler), Mocks: world})
 			if err != nil {
 				t.Fatal(err)
 			}

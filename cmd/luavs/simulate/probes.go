@@ -24,8 +24,8 @@ import (
 // lookEvery is how often files are read: nothing may wait for the system to tell of a change.
 const lookEvery = time.Second
 
-// simulateClaims lets a job with once make up its runs as it does with share. A test has no other director that could
-// have begun them, so this one counts as having always been in charge.
+// simulateClaims lets a job with once make up its runs as it does with share. A lone director has no peer that could
+// have begun them, so it counts as having always been in charge.
 func simulateClaims(once *model.JobOnce) {
 	actual := once.Leadership
 	once.Leadership = func() model.Leadership {
@@ -36,12 +36,15 @@ func simulateClaims(once *model.JobOnce) {
 }
 
 // simulate makes a config ask the world instead of the network.
-func (d *daemon) simulate(c config.Config) config.Config {
+func (p *process) simulate(c config.Config) config.Config {
+	if p.pair != nil {
+		p.takeAddresses(&c)
+	}
 	for i := range c.Jobs {
 		c.Jobs[i].Files = nil
 		if tracking := c.Jobs[i].Tracking; tracking != nil {
 			tracking.Jitter = 0
-			if tracking.Once != nil && c.Share != nil {
+			if tracking.Once != nil && c.Share != nil && p.pair == nil {
 				simulateClaims(tracking.Once)
 			}
 		}
@@ -50,77 +53,77 @@ func (d *daemon) simulate(c config.Config) config.Config {
 	for i := range c.Services {
 		s := &c.Services[i]
 		for i := range s.Servers {
-			s.Servers[i] = d.simulateServer(s.Servers[i], s)
+			s.Servers[i] = p.simulateServer(s.Servers[i], s)
 		}
 		for i := range s.Sources {
-			d.simulateSource(&s.Sources[i], watchers)
+			p.simulateSource(&s.Sources[i], watchers)
 		}
-		s.Observe = d.simulateObserve(s.Observe)
-		s.PortProbe = d.simulateOptionalCheck(s.PortProbe)
+		s.Observe = p.simulateObserve(s.Observe)
+		s.PortProbe = p.simulateOptionalCheck(s.PortProbe)
 		join := s.Join
 		s.Join = func(m model.DynamicServer) (model.Server, error) {
 			server, err := join(m)
-			return d.simulateServer(server, s), err
+			return p.simulateServer(server, s), err
 		}
 		if s.Decider != nil {
-			s.Decider = watchedDecider{s.Decider, &d.world}
+			s.Decider = watchedDecider{s.Decider, p}
 		}
 	}
-	c.Tracks = d.simulateTracks(c.Tracks)
+	c.Tracks = p.simulateTracks(c.Tracks)
 	return c
 }
 
-func (d *daemon) simulateServer(s model.Server, of *model.Service) model.Server {
-	d.locked(func() { d.serverNames[s.Destination.Addr] = s.Name })
+func (p *process) simulateServer(s model.Server, of *model.Service) model.Server {
+	p.locked(func() { p.serverNames[s.Destination.Addr] = s.Name })
 	addr := s.Destination.Addr
-	d.noteUse(addr, addr, "")
+	p.noteUse(addr, addr, "")
 	s.Checks = slices.Clone(s.Checks)
 	for i := range s.Checks {
 		c := &s.Checks[i]
-		d.noteUse(addr, addr, c.ID)
-		d.noteUse(c.Target(addr), addr, c.ID)
+		p.noteUse(addr, addr, c.ID)
+		p.noteUse(c.Target(addr), addr, c.ID)
 		c.Jitter = 0 // a story has the same end each time
 		switch real := c.Probe.(type) {
 		case checks.TTL:
 			name, limit := real.Awaits()
-			d.reportFor(request.Report{Server: s.Destination.Addr.String(), Service: of.Spec.ServiceKey.String(), Check: name, Outcome: "pass"}, limit/2)
+			p.reportFor(request.Report{Server: s.Destination.Addr.String(), Service: of.Spec.ServiceKey.String(), Check: name, Outcome: "pass"}, limit/2)
 		case checks.File:
-			c.Probe, c.Schedule = fileProbe{real, d.root}, schedule.Every(lookEvery)
+			c.Probe, c.Schedule = fileProbe{real, p.root}, schedule.Every(lookEvery)
 		default:
 			if _, ok := real.(check.Simulator); !ok && !policy.IsScript(real) {
-				d.fault("the check " + c.ID + " has no simulation, so a test cannot tell whether it would pass")
+				p.fault("the check " + c.ID + " has no simulation, so a test cannot tell whether it would pass")
 			}
-			c.Probe = &probe{*c, &d.world}
-			c.Evaluator = d.simulateEvaluator(c.Evaluator)
+			c.Probe = &probe{*c, p}
+			c.Evaluator = p.simulateEvaluator(c.Evaluator)
 		}
 	}
 	return s
 }
 
 // simulateObserve returns the settings with probes that ask the world. They may be nil.
-func (d *daemon) simulateObserve(real *model.Observe) *model.Observe {
+func (p *process) simulateObserve(real *model.Observe) *model.Observe {
 	if real == nil {
 		return nil
 	}
 	o := *real
-	o.Port = d.simulateOptionalCheck(real.Port)
-	o.Handshake = d.simulateOptionalCheck(real.Handshake)
+	o.Port = p.simulateOptionalCheck(real.Port)
+	o.Handshake = p.simulateOptionalCheck(real.Handshake)
 	return &o
 }
 
-func (d *daemon) simulateOptionalCheck(real *model.Check) *model.Check {
+func (p *process) simulateOptionalCheck(real *model.Check) *model.Check {
 	if real == nil {
 		return nil
 	}
 	c := *real
-	c.Probe = &probe{*real, &d.world}
+	c.Probe = &probe{*real, p}
 	return &c
 }
 
 // A probe is a check of a simulated server.
 type probe struct {
-	real  model.Check
-	world *world
+	real    model.Check
+	process *process
 }
 
 func (p *probe) Asks(server netip.AddrPort) netip.AddrPort { return p.real.Target(server) }
@@ -130,7 +133,10 @@ func (p *probe) Check(ctx context.Context, t check.Target) check.Result {
 	if p.real.ViaService {
 		addr = t.Addr
 	}
-	return p.checkWith(ctx, t, p.world.behaviourForCheck(t.Addr, addr))
+	if p.process.cannotReach(addr) {
+		return p.checkWith(ctx, t, behaviour{Reply: check.Reply{Reach: check.Dead}})
+	}
+	return p.checkWith(ctx, t, p.process.behaviourForCheck(t.Addr, addr))
 }
 
 // checkWith returns the result for a server that behaves in a way.
@@ -146,7 +152,7 @@ func (p *probe) checkWith(ctx context.Context, t check.Target, b behaviour) chec
 		defer cancel()
 	}
 	if policy.IsScript(p.real.Probe) {
-		result, isEvaluated := p.world.runCheckCode(ctx, t, policy.OwnScript(p.real.Probe), p.real.Probe.Check)
+		result, isEvaluated := p.process.runCheckCode(ctx, t, policy.OwnScript(p.real.Probe), p.real.Probe.Check)
 		if isEvaluated {
 			return result
 		}
@@ -199,30 +205,30 @@ func (w *world) notAsked(source string) error {
 }
 
 // simulateSource replaces a source. Watchers has the stand-ins so far, so that a shared watcher stays shared.
-func (d *daemon) simulateSource(s *model.Discovery, watchers map[model.Watcher]*simulatedWatcher) {
+func (p *process) simulateSource(s *model.Discovery, watchers map[model.Watcher]*simulatedWatcher) {
 	real, name, isScript := s.Source, s.ID, policy.IsScriptSource(s.Source)
-	d.sources = append(d.sources, name)
+	p.locked(func() { p.sources = appendNew(p.sources, name) })
 	if watcher, ok := real.(model.Watcher); ok {
 		if watchers[watcher] == nil {
-			watchers[watcher] = &simulatedWatcher{daemon: d, name: name, real: watcher, isScript: isScript}
+			watchers[watcher] = &simulatedWatcher{process: p, name: name, real: watcher, isScript: isScript}
 		}
 		s.Source = watchers[watcher]
 		return
 	}
 	file, isFile := real.(discovery.PrivateFile)
 	if isFile {
-		file.Path = d.root + file.Path
+		file.Path = p.root + file.Path
 		real, s.Every = file, lookEvery
 	}
 	s.Source = sourceFunc(func(ctx context.Context) (model.Listing, error) {
-		if l, given := d.listFor(name); given {
+		if l, given := p.listFor(name); given {
 			return model.Listing{Members: l.members}, l.err
 		}
 		if !isFile && !isScript {
-			return model.Listing{}, d.notAsked(name)
+			return model.Listing{}, p.notAsked(name)
 		}
 		found, err := real.List(discovery.WithoutLookups(ctx))
-		d.noteSourceError(ctx, name, err)
+		p.noteSourceError(ctx, name, err)
 		return found, err
 	})
 }
@@ -240,25 +246,25 @@ func (w *world) listFor(source string) (l list, given bool) {
 }
 
 // noteSourceError fails the test if the code of a source has a bug.
-func (w *world) noteSourceError(ctx context.Context, source string, err error) {
+func (p *process) noteSourceError(ctx context.Context, source string, err error) {
 	if _, ofCode := errors.AsType[*vm.Error](err); ofCode && ctx.Err() == nil {
-		w.failure("source " + source + ": " + err.Error())
+		p.failure("source " + source + ": " + err.Error())
 	}
 }
 
 // A watchedDecider is a policy function whose errors fail the test, and whose decisions the world knows.
 type watchedDecider struct {
 	model.Decider
-	world *world
+	process *process
 }
 
 func (d watchedDecider) Decide(ctx context.Context, v *model.ServiceView) (model.Decision, error) {
 	decision, err := d.Decider.Decide(ctx, v)
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
-		d.world.failure("policy function of " + v.Name + ": " + err.Error())
+		d.process.failure("policy function of " + v.Name + ": " + err.Error())
 	}
 	if err == nil {
-		d.world.exclusive.Store(v.Spec.ServiceKey, decision.Exclusive)
+		d.process.exclusive.Store(v.Spec.ServiceKey, decision.Exclusive)
 	}
 	return decision, err
 }

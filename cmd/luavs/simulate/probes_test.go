@@ -2,7 +2,6 @@ package simulate
 
 import (
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"testing"
@@ -33,9 +32,7 @@ func TestEachKindOfCheckIsSimulated(t *testing.T) {
 }
 
 func TestACheckWithoutASimulationFailsTheTest(t *testing.T) {
-	var d daemon
-	d.serverNames = map[netip.AddrPort]string{}
-	d.uses = map[netip.AddrPort]addressUse{}
+	d := &process{director: newSite(t.Context(), "").directors[0], alive: t.Context()}
 	d.simulateServer(model.Server{Checks: []model.Check{{ID: "mqtt port=1883", Probe: check.Func(nil)}}}, nil)
 	if !d.excuse("the check mqtt port=1883 has no simulation") {
 		t.Errorf("the faults are %q", d.faults)

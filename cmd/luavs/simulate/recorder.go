@@ -38,7 +38,7 @@ func (r *recorder) add(m faults.Mock, value lua.LValue) {
 
 // noteAnswer records the response to the calls that match a pattern.
 func (r *recorder) noteAnswer(pattern call, reply check.Reply, written lua.LValue) {
-	if r == nil || reply.Reach != check.Answers || reply.Status >= http.StatusInternalServerError {
+	if r == nil || pattern.director != nil || reply.Reach != check.Answers || reply.Status >= http.StatusInternalServerError {
 		return
 	}
 	r.add(faults.Mock{Kind: faults.Answer, Name: pattern.name, Fields: pattern.luaFields(), IsNegative: !isSuccess(reply)}, written)
@@ -81,15 +81,16 @@ func (r *recorder) noteTrack(s simulatedTrack, reply check.Reply, written lua.LV
 
 // noteData records the data files with which a policy has loaded, if its directory lacks them, as it may lack secrets.
 // The search examines the real ones where they exist.
-func (r *recorder) noteData(d *daemon, policy string) {
+func (r *recorder) noteData(d *director, policy string) {
 	if r == nil {
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(d.data)) {
+	data := d.files.overrides()
+	for _, name := range slices.Sorted(maps.Keys(data)) {
 		_, err := os.Stat(filepath.Join(filepath.Dir(policy), name))
-		isRead := d.data[name] != nil && slices.Contains(d.readersOf(name), policy)
+		isRead := data[name] != nil && slices.Contains(d.readersOf(name), policy)
 		if err != nil && isRead {
-			r.note(faults.File, name, lua.LString(d.data[name]))
+			r.note(faults.File, name, lua.LString(data[name]))
 		}
 	}
 }

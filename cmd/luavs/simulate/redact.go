@@ -23,7 +23,7 @@ var commandWord = regexp.MustCompile(`[^\s=@'";,-][^\s=@'";,]*`)
 
 // A redactor hides what may be secret in the calls of luavs plan --down, which reads real files and variables.
 type redactor struct {
-	daemon *daemon
+	site *site
 
 	// variables has the values that the policies have read from the environment, as keys.
 	variables sync.Map
@@ -76,15 +76,15 @@ func (r *redactor) withoutVariables(text string) string {
 func (r *redactor) redactWord(word string) string {
 	ip, _ := netip.ParseAddr(word)
 	isPublic := ip.IsValid()
-	r.daemon.locked(func() {
-		for addr, name := range r.daemon.serverNames {
+	r.site.locked(func() {
+		for addr, name := range r.site.serverNames {
 			isPublic = isPublic || word == name || word == addr.String()
 		}
 	})
 	if isPublic {
 		return word
 	}
-	for _, policy := range r.daemon.texts {
+	for _, policy := range r.site.directors[0].files.Policies() {
 		if bytes.Contains(policy, []byte(word)) {
 			return secret.Path(word)
 		}

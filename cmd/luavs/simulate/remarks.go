@@ -1,8 +1,6 @@
 package simulate
 
 import (
-	"bytes"
-	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -38,12 +36,4 @@ func (s simulated) usesLocked() (isUsed bool, checks []string) {
 	}
 	slices.Sort(checks)
 	return isUsed, slices.Compact(checks)
-}
-
-// remarkOnBlankList notes a reload that the daemon would take for a failed export.
-func (d *daemon) remarkOnBlankList(name string, text []byte) {
-	isBlankList := strings.EqualFold(filepath.Ext(name), ".txt") && text != nil && len(bytes.TrimSpace(text)) == 0
-	if isBlankList {
-		d.remark("t:file: the daemon refuses a blank %s that removes the last server of a virtual server; write a # comment into it", name)
-	}
 }

@@ -54,8 +54,8 @@ func expectRestored(L *lua.LState, t *test) int {
 	within, excepted := f.Duration("within", 0, 0), f.Strings("except")
 	f.Raise()
 	return t.do(L, what, func() error {
-		if t.engine == nil {
-			return errNoPolicy
+		if _, err := t.lb().mustRun(); err != nil {
+			return err
 		}
 		t.observer.endStory(t)
 		absent := slices.DeleteFunc(t.absences(), func(a absence) bool { return a.isCalled(excepted) })
@@ -91,7 +91,7 @@ func (t *test) awaitReturn(absent []absence, limit time.Duration) []absence {
 // absences returns the servers that the policy keeps out now.
 func (t *test) absences() (all []absence) {
 	isDeclared := map[ipvs.ServiceKey]bool{}
-	for _, service := range t.services() {
+	for _, service := range t.lb().services() {
 		view := service.View
 		isDeclared[view.Spec.ServiceKey] = true
 		for _, srv := range view.Servers {
@@ -107,7 +107,7 @@ func (t *test) absences() (all []absence) {
 	}
 
 	// A policy can also manage a service with the module ipvs.
-	for _, entry := range t.kernel.table() {
+	for _, entry := range t.lb().kernel.table() {
 		for _, d := range entry.Destinations {
 			at := place{entry.ServiceKey, d.Addr}
 			if !isDeclared[entry.ServiceKey] && d.Weight == 0 && t.served[at] {
@@ -158,11 +158,11 @@ func (t *test) whyAbsent(view *model.ServiceView, srv *model.ServerView) (condit
 // because one that stands in for it is expected to leave again.
 func (t *test) noteServed() {
 	hasServerOut := map[ipvs.ServiceKey]bool{}
-	for _, service := range t.services() {
+	for _, service := range t.lb().services() {
 		isOut := func(srv *model.ServerView) bool { return srv.State != model.StateUp }
 		hasServerOut[service.View.Spec.ServiceKey] = slices.ContainsFunc(service.View.Servers, isOut)
 	}
-	for _, entry := range t.kernel.table() {
+	for _, entry := range t.lb().kernel.table() {
 		if hasServerOut[entry.ServiceKey] {
 			continue
 		}

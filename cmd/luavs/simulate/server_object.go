@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -15,6 +16,7 @@ import (
 	"luavs/engine/control/request"
 	"luavs/engine/pool/discovery"
 	"luavs/engine/status"
+	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/bind/object"
@@ -54,7 +56,7 @@ func (w *world) resolve(name string) (found []netip.AddrPort, err error) {
 
 // addressesOf is like [world.resolve], which knows one name of each address, but also finds the names that it has in
 // other virtual servers.
-func (d *daemon) addressesOf(name string) ([]netip.AddrPort, error) {
+func (d *director) addressesOf(name string) ([]netip.AddrPort, error) {
 	found, err := d.resolve(name)
 	for _, srv := range d.serversNamed(name) {
 		found = appendNew(found, netip.MustParseAddrPort(srv.Addr))
@@ -66,7 +68,7 @@ func (d *daemon) addressesOf(name string) ([]netip.AddrPort, error) {
 }
 
 // servers returns the present servers of all virtual servers and monitors.
-func (d *daemon) servers() (all []status.ServerStatus) {
+func (d *director) servers() (all []status.ServerStatus) {
 	for _, service := range d.services() {
 		all = append(all, service.Servers...)
 	}
@@ -74,13 +76,13 @@ func (d *daemon) servers() (all []status.ServerStatus) {
 }
 
 // serversNamed returns the present servers that have been given a name.
-func (d *daemon) serversNamed(name string) []status.ServerStatus {
+func (d *director) serversNamed(name string) []status.ServerStatus {
 	return slices.DeleteFunc(d.servers(), func(srv status.ServerStatus) bool { return srv.Name != name || srv.Name == srv.Addr })
 }
 
 func findServer(L *lua.LState, t *test) int {
 	name := object.ArgText(L, 2, "t:server")
-	addrs, err := t.addressesOf(name)
+	addrs, err := t.lb().addressesOf(name)
 	raise(L, "t:server", err)
 	L.Push(t.objects.Object(L, simulated{t, name, addrs}))
 	return 1
@@ -91,16 +93,16 @@ func serverClass() object.Class[simulated] {
 		"answers": func(L *lua.LState, s simulated) int {
 			reply := s.argReply(L, 2, "answers")
 			s.recorder.noteServer(s, reply, L.Get(2))
-			return s.become("answers", behaviour{Reply: reply, hasReply: true})
+			return s.become(L, "answers", behaviour{Reply: reply, hasReply: true})
 		},
 		"fails": func(L *lua.LState, s simulated) int {
-			return s.become("fails", argFailure(L))
+			return s.become(L, "fails", argFailure(L))
 		},
 		"connections": setConnections, "stats": setStats, "reports": sendReport, "fails_clients": failClients, "remove": removeServer,
 	}
 	for name, reach := range map[string]check.Reach{"recovers": check.Answers, "hangs": check.Hangs, "refuses": check.Refuses, "dies": check.Dead} {
-		methods[name] = func(_ *lua.LState, s simulated) int {
-			return s.become(name, behaviour{Reply: check.Reply{Reach: reach}, isHostDead: reach == check.Dead})
+		methods[name] = func(L *lua.LState, s simulated) int {
+			return s.become(L, name, behaviour{Reply: check.Reply{Reach: reach}, isHostDead: reach == check.Dead})
 		}
 	}
 	for _, do := range []string{request.DoDrain, request.DoMaintenance, request.DoResume} {
@@ -136,11 +138,17 @@ func readOrder(L *lua.LState, order request.Command) request.Command {
 	})
 }
 
-func (s simulated) become(what string, b behaviour) int {
+func (s simulated) become(L *lua.LState, what string, b behaviour) int {
+	if s.only != nil {
+		L.RaiseError("%s: a server behaves alike for both directors; use t:server, or %s:loses_servers()", what, s.only.name)
+	}
 	s.add("test: %s %s", s.name, what)
 	s.serverSteps = appendRecent(s.serverSteps, serverStep{s, b.failingChecks})
 	for _, addr := range s.addrs {
 		s.setBehaviour(addr, b)
+	}
+	if b.isHostDead {
+		s.clients.cutServer(s.is)
 	}
 	return 0
 }
@@ -150,19 +158,20 @@ func (s simulated) is(addr netip.AddrPort) bool {
 }
 
 // command does what an operator would with luavs.
-func (t *test) command(L *lua.LState, what string, send func() error) int {
+func (t *test) command(L *lua.LState, what string, send func(*process) error) int {
 	return t.do(L, what, func() error {
-		if t.engine == nil {
-			return errNoPolicy
+		p, err := t.lb().mustRun()
+		if err != nil {
+			return err
 		}
 		defer pass(0)
-		return send()
+		return send(p)
 	})
 }
 
-// order sends an operator command to the engine.
+// order sends an operator command to a daemon.
 func (t *test) order(L *lua.LState, what string, o request.Command) int {
-	return t.command(L, what, func() error { _, err := t.engine.Command(t.ctx, o); return err })
+	return t.command(L, what, func(p *process) error { return p.command(o) })
 }
 
 // addServer implements t:add(SERVICE, ADDR [, options]), which is luavs add.
@@ -214,16 +223,22 @@ func sendReport(L *lua.LState, s simulated) int {
 	r.Text, r.Weight, r.Check = f.String("text", ""), f.String("weight", ""), f.String("check", "")
 	f.Raise()
 	s.add("test: %s reports %s", s.name, r.Outcome)
-	return s.command(L, "reports", func() error {
+	return s.command(L, "reports", func(*process) (err error) {
 		s.endOwnReports()
-		_, err := s.engine.Report(s.ctx, r)
+		// Reports are not replicated, so a server sends them to each director.
+		for _, d := range s.reached() {
+			if p := d.running(); p != nil {
+				_, failure := p.Engine.Report(p.ctx, r)
+				err = cmp.Or(err, failure)
+			}
+		}
 		return err
 	})
 }
 
 // endOwnReports stops the automatic reports of each selected server, and leaves the rest of its behaviour as it is.
 func (s simulated) endOwnReports() {
-	for _, srv := range s.servers() {
+	for _, srv := range s.lb().servers() {
 		addr, _ := netip.ParseAddrPort(srv.Addr)
 		if s.is(addr) {
 			b := s.behaviourAt(addr)
@@ -235,10 +250,14 @@ func (s simulated) endOwnReports() {
 
 func setConnections(L *lua.LState, s simulated) int {
 	active, inactive, found := uint32(max(0, L.CheckInt(2))), uint32(max(0, L.OptInt(3, 0))), false
-	for _, e := range s.kernel.table() {
-		for _, d := range e.Destinations {
-			if s.is(d.Addr) {
-				found = s.kernel.SetConnections(e.ServiceKey, d.Addr, active, inactive) == nil
+	for _, lb := range s.reached() {
+		for _, e := range lb.kernel.table() {
+			// Connections that have ended must not linger on a former master.
+			knowsThem := s.only != nil || lb.getsClients(e.ServiceKey) || lb.syncsAs(ipvs.Backup) || active+inactive == 0
+			for _, d := range e.Destinations {
+				if knowsThem && s.is(d.Addr) {
+					found = lb.kernel.SetConnections(e.ServiceKey, d.Addr, active, inactive) == nil
+				}
 			}
 		}
 	}
@@ -252,7 +271,7 @@ func setConnections(L *lua.LState, s simulated) int {
 // stateOf returns the state of the server in the first virtual server or monitor that has it.
 // It prefers a server with the given name to one that only has the same address.
 func stateOf(_ *lua.LState, s simulated) lua.LValue {
-	for _, srv := range slices.Concat(s.serversNamed(s.name), s.servers()) {
+	for _, srv := range slices.Concat(s.lb().serversNamed(s.name), s.lb().servers()) {
 		if addr, _ := netip.ParseAddrPort(srv.Addr); s.is(addr) {
 			return lua.LString(srv.State.String())
 		}

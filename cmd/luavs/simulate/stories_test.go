@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/internal/testkit/doctest"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -23,6 +24,7 @@ var slowStories = []string{
 	"testdata/joining_test.lua",
 	"testdata/left_closed_test.lua",
 	"testdata/notify_test.lua",
+	"testdata/pair_test.lua",
 	"testdata/remedy_subjects_test.lua",
 	"testdata/reopening_test.lua",
 	"testdata/restarts_test.lua",
@@ -36,6 +38,12 @@ var slowStories = []string{
 	"../../../examples/production/witness_test.lua",
 }
 
+// pairFromDocs is fromDocs for the page's test of a failover.
+func pairFromDocs(t *testing.T) string {
+	policy := doctest.Snippet(t, testingPage, "policy") + doctest.Snippet(t, testingPage, "pair-policy")
+	return strings.TrimSuffix(policyWithTests(t, "web", policy, doctest.Snippet(t, testingPage, "pair-tests")), ".lua") + "_test.lua"
+}
+
 func TestStoriesPass(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*_test.lua")
 	examples, _ := filepath.Glob("../../../examples/*/policy.lua")
@@ -43,7 +51,7 @@ func TestStoriesPass(t *testing.T) {
 		files = append(files, strings.Replace(policy, ".lua", "_test.lua", 1))
 	}
 	files = append(files, "../../../examples/production/witness_test.lua")
-	for _, file := range append(files, fromDocs(t, "")) {
+	for _, file := range append(files, fromDocs(t, ""), pairFromDocs(t)) {
 		t.Run(filepath.Base(filepath.Dir(file))+"-"+filepath.Base(file), func(t *testing.T) {
 			if slices.Contains(slowStories, file) {
 				servertest.Slow(t)

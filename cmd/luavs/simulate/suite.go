@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,6 +39,9 @@ type Result struct {
 
 	// IsIncomplete is true if a search has found no fault, but has not reached all logic of the policy.
 	IsIncomplete bool
+
+	// HasHints is true if a search has found no fault, but has hints in its [Advice].
+	HasHints bool
 }
 
 // Open reads a file of tests. Each may take so much real time.
@@ -47,7 +51,7 @@ func Open(path string, limit time.Duration) (*Suite, error) {
 		return nil, err
 	}
 	s := &Suite{Path: path, text: text, limit: limit}
-	err = s.exec(func(L *lua.LState, _ *daemon, name string, _ *lua.LFunction) {
+	err = s.exec(func(L *lua.LState, _ *site, name string, _ *lua.LFunction) {
 		if slices.Contains(s.Names, name) {
 			L.RaiseError("test: two tests have the name %q", name)
 		}
@@ -60,7 +64,7 @@ func Open(path string, limit time.Duration) (*Suite, error) {
 }
 
 // exec runs the file in a new world, and calls found for each of its tests.
-func (s *Suite) exec(found func(L *lua.LState, d *daemon, name string, f *lua.LFunction)) error {
+func (s *Suite) exec(found func(L *lua.LState, at *site, name string, f *lua.LFunction)) error {
 	root, err := os.MkdirTemp("", "luavs-test")
 	if err != nil {
 		return err
@@ -69,10 +73,13 @@ func (s *Suite) exec(found func(L *lua.LState, d *daemon, name string, f *lua.LF
 	return inVirtualTime(s.limit, func() error {
 		lifetime, end := context.WithCancel(context.Background())
 		defer end()
-		d := newDaemon(lifetime, root)
-		o := d.options
+		at := newSite(lifetime, root)
+		first := at.directors[0]
+		o := policy.Options{
+			Kernel: first.kernel, Log: slog.New(logHandler{director: first}), VM: vm.Options{Seed: 1}, Allow: at.allow, Mocks: at.mocks(nil),
+		}
 		o.Globals = map[string]lua.LGFunction{"test": func(L *lua.LState) int {
-			found(L, d, object.ArgText(L, 1, "test"), L.CheckFunction(2))
+			found(L, at, object.ArgText(L, 1, "test"), L.CheckFunction(2))
 			return 0
 		}}
 		return policy.Exec(context.Background(), s.Path, s.text, o)
@@ -86,16 +93,16 @@ func (s *Suite) Run(name string) Result { return s.run(name, func(*test) {}) }
 func (s *Suite) run(name string, prepare func(*test)) Result {
 	began, ended := time.Now(), make(chan Result, 1)
 	running := false
-	err := s.exec(func(L *lua.LState, d *daemon, found string, f *lua.LFunction) {
+	err := s.exec(func(L *lua.LState, at *site, found string, f *lua.LFunction) {
 		if running {
 			L.RaiseError("test: tests cannot be nested")
 		}
 		running = found == name && len(ended) == 0
 		if running {
-			t := &test{
-				daemon: d, dir: filepath.Dir(s.Path), story: vm.Context(L), served: map[place]bool{},
-				objects: serverClass(), trackObjects: trackClass(), mockObjects: mockClass(),
-			}
+			t := &test{testState: &testState{
+				site: at, dir: filepath.Dir(s.Path), story: vm.Context(L), served: map[place]bool{},
+				objects: serverClass(), trackObjects: trackClass(), mockObjects: mockClass(), connectionObjects: connectionClass(),
+			}}
 			prepare(t)
 			ended <- t.play(L, f)
 			running = false
@@ -114,16 +121,16 @@ func (s *Suite) run(name string, prepare func(*test)) Result {
 
 func (t *test) play(L *lua.LState, f *lua.LFunction) (r Result) {
 	class := object.Class[*test]{Name: "test", Methods: testMethods(), Print: func(*test) string { return "test" }}
-	defer t.stop() // if the test function is over its limits, it cannot wait for this
+	defer t.end() // if the test function is over its limits, it cannot wait for this
 	hasAsserted := watchAssert(L)
 	_, r.Err = vm.Call(L, f, class.Object(L, t))
 	if r.Err != nil && t.detail != "" {
 		r.Err = fmt.Errorf("%w\n  %s", r.Err, strings.ReplaceAll(strings.TrimRight(t.detail, "\n"), "\n", "\n  "))
 	}
 	t.observer.finish(t)
+	t.lb().noteAwaitedData()
 	r.Timeline, r.Played = t.all(), t.played()
-	vm.Wait(L, func(context.Context) { t.stop() })
-	t.noteAwaitedData()
+	vm.Wait(L, func(context.Context) { t.end() })
 	t.noteUnknownLabels()
 	if r.Err == nil && t.policy == "" && !*hasAsserted {
 		t.gap("the test is empty: it loads no policy and asserts nothing")

@@ -117,6 +117,8 @@ func TestStubsAndDocsHaveAllWords(t *testing.T) {
 	methods := slices.AppendSeq(slices.Collect(maps.Keys(testMethods())), maps.Keys(serverClass().Methods))
 	methods = slices.AppendSeq(methods, maps.Keys(trackClass().Methods))
 	methods = slices.AppendSeq(methods, maps.Keys(mockClass().Methods))
+	methods = slices.AppendSeq(methods, maps.Keys(connectionClass().Methods))
+	methods = slices.AppendSeq(methods, maps.Keys(directorMethods()))
 	for _, name := range methods {
 		if !strings.Contains(stubs, ":"+name+"(") || !strings.Contains(page, ":"+name+"(") {
 			t.Errorf("the stubs or the page lack %s", name)

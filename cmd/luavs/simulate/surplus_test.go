@@ -67,7 +67,8 @@ const (
 		`local service = ipvs.service { addr = "10.0.0.2:80" } ` +
 		`local result, stream = try(http.get "http://a/"), try(http.stream "http://a/") ` +
 		`local connection, socket = try(tcp.connect "192.168.0.1:80"), try(udp.connect "192.168.0.1:80") `
-	objectsOfATest = `local Test, TestServer, TestTrack, TestMock = t, t:server "192.168.0.1:80", t:track "a", t:answer("http.get", {}) `
+	objectsOfATest = `local Test, TestServer, TestTrack, TestMock = t, t:server "192.168.0.1:80", t:track "a", t:answer("http.get", {}) ` +
+		`local TestConnection = t:connect "10.0.0.1:80" `
 )
 
 func TestEachFunctionUsesOrReportsAnArgumentTooMany(t *testing.T) {
@@ -96,7 +97,7 @@ t:load "p.lua" t:wait "10s"`
 		methods := stubs["test.d.lua"]
 		policy := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
 vrrp "web" { interface = "eth0", id = 1, addresses = { "10.0.0.1/32" }, track = { { check.interface "eth0", name = "a" } } }`
-		expectReports(t, runStory(t, policy, `t:load "p.lua" `+objectsOfATest+callsOf(methods)), "p_test.lua", 3, methods)
+		expectReports(t, runStory(t, policy, `local _, TestDirector = t:pair() t:load "p.lua" `+objectsOfATest+callsOf(methods)), "p_test.lua", 3, methods)
 	})
 }
 

@@ -15,20 +15,20 @@ func failClients(L *lua.LState, s simulated) int {
 }
 
 // raiseSuspicion does so in each virtual server that has the server in the table.
-func (s simulated) raiseSuspicion() error {
+func (s simulated) raiseSuspicion(p *process) error {
 	pass(time.Millisecond) // a check that passed in the same instant would clear the server
 	found := false
-	for _, service := range s.services() {
+	for _, service := range p.services() {
 		if service.Monitor || service.Leaving {
 			continue
 		}
 		key := service.View.Spec.ServiceKey
-		for _, d := range s.kernel.destinations(key) {
+		for _, d := range p.kernel.destinations(key) {
 			if !s.is(d.Addr) {
 				continue
 			}
 			found = true
-			if err := s.engine.Suspect(s.ctx, key, d.Addr); err != nil {
+			if err := p.Engine.Suspect(p.ctx, key, d.Addr); err != nil {
 				return err
 			}
 		}
@@ -41,7 +41,7 @@ func (s simulated) raiseSuspicion() error {
 
 // isSuspect implements s.suspect.
 func isSuspect(_ *lua.LState, s simulated) lua.LValue {
-	for _, srv := range s.servers() {
+	for _, srv := range s.lb().servers() {
 		if addr, _ := netip.ParseAddrPort(srv.Addr); s.is(addr) && srv.Suspect != nil {
 			return lua.LTrue
 		}

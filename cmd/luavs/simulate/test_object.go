@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,21 +19,31 @@ import (
 	"luavs/luaapi/policy"
 )
 
-// A test is the argument t of a test function.
+// A test is the argument t of a test function, or one of its directors.
 type test struct {
-	*daemon
+	*testState
+
+	// only is the director that the methods reach, or nil for t itself.
+	only *director
+}
+
+// testState is what t and its directors share.
+type testState struct {
+	*site
 	dir     string // of the test file
 	policy  string // path of the one that was loaded last
 	detail  string // of the error that ends the test
 	story   context.Context
 	objects object.Class[simulated]
 
-	trackObjects object.Class[simulatedTrack]
-	mockObjects  object.Class[mock]
+	trackObjects      object.Class[simulatedTrack]
+	mockObjects       object.Class[mock]
+	connectionObjects object.Class[clientConnection]
+	directorObjects   []lua.LValue
 
-	unstored []storeWrite // made before the first t:load, which decides whose store they are for
-	labels   expectedLabels
-	served   map[place]bool // the servers that were in rotation at the end of a t:wait
+	unowned []storeWrite // made before the first t:load, which decides whose store they are for
+	labels  expectedLabels
+	served  map[place]bool // the servers that were in rotation at the end of a t:wait
 
 	serverSteps []serverStep
 
@@ -43,13 +54,37 @@ type test struct {
 func testMethods() map[string]func(*lua.LState, *test) int {
 	return map[string]func(*lua.LState, *test) int{
 		"clock": setClock, "load": loadPolicy, "reload": reloadPolicy, "edit": editPolicy, "restart": restart, "reboot": reboot, "wait": wait,
-		"close": closeService, "reopen": reopenService,
+		"pair": makePair, "master": findMaster, "connect": connect, "close": closeService, "reopen": reopenService,
 		"add": addServer, "server": findServer, "track": findTrack, "answer": addRule, "source": setList, "file": setFile, "env": setVariable, "store": setStored,
 		"follow": setFollowed, "ipvsadm": runIpvsadm, "kernel_rejects": setRejects, "stored": readStored, "run": runJob,
 		"expect_problem": expectProblem, "expect_no_problem": expectNoProblem, "expect_metric": expectMetric,
 		"expect": expectServers, "never_empty": neverEmpty, "expect_called": expectCalled, "expect_logged": expectLogged, "expect_error": expectError,
 		"assume_success": assumeSuccess, "allow_raised_errors": allowRaisedErrors, "expect_restored": expectRestored, "has_served": hasServed,
 	}
+}
+
+// lb returns the director that gets the commands of the test, and answers its questions.
+func (t *test) lb() *director {
+	if t.only != nil {
+		return t.only
+	}
+	return t.inCharge()
+}
+
+// reached returns the directors that get the files and the stored values of the test.
+func (t *test) reached() []*director {
+	if t.only != nil {
+		return []*director{t.only}
+	}
+	return t.directors
+}
+
+// where returns the end of a line of the timeline about a step that reaches only one director.
+func (t *test) where() string {
+	if t.only == nil {
+		return ""
+	}
+	return " on " + t.only.name
 }
 
 // start sets the clock to a Monday at midnight, unless the test has set it.
@@ -120,70 +155,84 @@ func (t *test) argPath(L *lua.LState, what string) string {
 }
 
 func loadPolicy(L *lua.LState, t *test) int {
-	t.policy = t.argPath(L, "t:load")
+	const what = "t:load"
+	t.policy = t.argPath(L, what)
 	text, err := readText(t.policy)
-	raise(L, "t:load", err)
-	raise(L, "t:store", t.flushStore())
-	t.apply(L, "t:load", text)
-	t.recorder.noteData(t.daemon, t.policy)
+	raise(L, what, err)
+	raise(L, "t:store", t.passOnStored())
+	t.save(L, what, func([]byte) []byte { return text })
+	t.recorder.noteData(t.lb(), t.policy)
 	return 0
 }
 
 func reloadPolicy(L *lua.LState, t *test) int {
-	text := t.texts[t.policy]
-	if L.Get(2) != lua.LNil {
-		var err error
-		text, err = readText(t.argPath(L, "t:reload"))
-		raise(L, "t:reload", err)
+	const what = "t:reload"
+	if L.Get(2) == lua.LNil {
+		return t.save(L, what, func(text []byte) []byte { return text })
 	}
-	return t.apply(L, "t:reload", text)
+	next, err := readText(t.argPath(L, what))
+	raise(L, what, err)
+	return t.save(L, what, func([]byte) []byte { return next })
 }
 
 func editPolicy(L *lua.LState, t *test) int {
-	old, next := []byte(object.ArgText(L, 2, "t:edit")), []byte(object.ArgText(L, 3, "t:edit"))
-	if n := bytes.Count(t.texts[t.policy], old); n != 1 && t.policy != "" {
-		L.RaiseError("t:edit: the policy has %q %d times, want once", old, n)
+	const what = "t:edit"
+	old, next := []byte(object.ArgText(L, 2, what)), []byte(object.ArgText(L, 3, what))
+	for _, d := range t.reached() {
+		if n := bytes.Count(d.files.Policies()[t.policy], old); n != 1 && t.policy != "" {
+			L.RaiseError("%s: the policy has %q %d times, want once", what, old, n)
+		}
 	}
-	return t.apply(L, "t:edit", bytes.Replace(t.texts[t.policy], old, next, 1))
+	return t.save(L, what, func(text []byte) []byte { return bytes.Replace(text, old, next, 1) })
 }
 
 var errNoPolicy = errors.New(`load a policy first: t:load "web.lua"`)
 
-func (t *test) apply(L *lua.LState, what string, text []byte) int {
-	return t.do(L, what, func() error {
+// save changes the text of the policy, and applies it.
+func (t *test) save(L *lua.LState, what string, edit func(text []byte) []byte) int {
+	return t.do(L, what, func() (err error) {
 		if t.policy == "" {
 			return errNoPolicy
 		}
-		t.texts[t.policy] = text
-		return t.load(t.policy)
+		for _, d := range t.reached() {
+			d.files.savePolicy(t.policy, edit(d.files.Policies()[t.policy]))
+		}
+		if t.pair != nil && t.directors[1].process.Load() == nil {
+			return t.startPair()
+		}
+		for _, d := range t.reached() {
+			err = cmp.Or(err, d.applyFiles())
+		}
+		return err
 	})
 }
 
 func restart(L *lua.LState, t *test) int {
-	return t.startAgain(L, "t:restart", func() {
-		t.add("test: LuaVS restarts")
-		t.shutDown()
-	})
+	return t.startAgain(L, "t:restart", "LuaVS restarts", (*director).shutDown)
 }
 
 func reboot(L *lua.LState, t *test) int {
-	return t.startAgain(L, "t:reboot", func() {
-		t.add("test: LuaVS restarts with an empty table")
-		t.shutDown()
-		t.kernel.Flush() // Memory does not fail.
+	return t.startAgain(L, "t:reboot", "LuaVS restarts with an empty table", func(d *director) {
+		d.shutDown()
+		d.powerOff()
 	})
 }
 
-// startAgain stops the daemon in the given way, and starts it after the pause that the call may have as its argument.
-func (t *test) startAgain(L *lua.LState, what string, stop func()) int {
+// startAgain stops a daemon in the given way, and starts it after the pause that the call may have as its argument.
+func (t *test) startAgain(L *lua.LState, what, title string, stop func(*director)) int {
 	var pause time.Duration
 	if L.Get(2) != lua.LNil {
 		pause = argDuration(L, what)
 	}
 	return t.do(L, what, func() error {
-		stop()
+		if t.policy == "" {
+			return errNoPolicy
+		}
+		d := t.lb()
+		t.add("test: %s", d.process.Load().label(title))
+		stop(d)
 		pass(pause)
-		return t.load(t.paths()...)
+		return d.start()
 	})
 }
 
@@ -211,10 +260,12 @@ func runIpvsadm(L *lua.LState, t *test) int {
 	change, err := ipvs.ParseChange(object.ArgText(L, 2, "t:ipvsadm"))
 	raise(L, "t:ipvsadm", err)
 	t.add("test: %v", change)
-	return raise(L, "t:ipvsadm", errors.Join(t.kernel.Memory.Apply([]ipvs.Change{change})...))
+	return raise(L, "t:ipvsadm", t.lb().kernel.change(change))
 }
 
 func setRejects(L *lua.LState, t *test) int {
-	t.kernel.rejects.Store(L.OptBool(2, true))
+	for _, d := range t.reached() {
+		d.kernel.rejects.Store(L.OptBool(2, true))
+	}
 	return 0
 }

@@ -1,16 +1,13 @@
 package simulate
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"luavs/internal/textfmt"
-	"luavs/luaapi/bind/misuse"
 )
 
 // maxRecorded bounds the lines and the calls that a story keeps: the newest ones.
@@ -24,7 +21,7 @@ func appendRecent[T any](items []T, item T) []T {
 	return append(items, item)
 }
 
-// A timeline has what happened in a story. It is the log of the daemon, too. Any goroutine may use it.
+// A timeline has what happened in a story. It has the logs of the daemons, too. Any goroutine may use it.
 type timeline struct {
 	mu      sync.Mutex
 	began   time.Time
@@ -41,8 +38,8 @@ type timelineLine struct {
 	at   time.Duration
 	text string
 
-	// isLogged is true for a line of the daemon's log, and false for a step of the test or a simulated call.
-	isLogged bool
+	// loggedBy is nil for a step of the test or a simulated call.
+	loggedBy *director
 }
 
 // maxLineBytes limits the text of a line.
@@ -61,12 +58,12 @@ func (t *timeline) addLine(line timelineLine) {
 	t.lines = appendRecent(t.lines, line)
 }
 
-// hasLogged reports whether a line of the daemon's log contains text.
-func (t *timeline) hasLogged(text string) bool {
+// hasLogged reports whether one of the directors has logged a line that contains text.
+func (t *timeline) hasLogged(text string, by []*director) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.ContainsFunc(t.lines, func(line timelineLine) bool {
-		return line.isLogged && strings.Contains(line.text, text)
+		return slices.Contains(by, line.loggedBy) && strings.Contains(line.text, text)
 	})
 }
 
@@ -137,20 +134,4 @@ func (t *timeline) restart() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.began, t.lines = time.Now(), nil
-}
-
-func (t *timeline) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelInfo }
-func (t *timeline) WithAttrs([]slog.Attr) slog.Handler           { return t } // only the name of the policy
-func (t *timeline) WithGroup(string) slog.Handler                { return t }
-
-func (t *timeline) Handle(_ context.Context, r slog.Record) error {
-	text := r.Message
-	for a := range r.Attrs {
-		text += fmt.Sprintf(" %s=%q", a.Key, a.Value)
-	}
-	t.addLine(timelineLine{text: text, isLogged: true})
-	if r.Message == misuse.Ignored || r.Message == misuse.Refused {
-		t.gap("%s", text)
-	}
-	return nil
 }

@@ -17,7 +17,7 @@ func allowRaisedErrors(L *lua.LState, t *test) int {
 	t.timeline.mu.Lock()
 	defer t.timeline.mu.Unlock()
 	t.allowsRaised = true
-	t.options.Mocks.Witness = &host.SimulationHooks{
+	t.witness = &host.SimulationHooks{
 		Bug: func(err error) {
 			// The error of a task is not logged if another task waits for it.
 			t.add("test: unintended error: %v", err)

@@ -31,30 +31,33 @@ type trackRules struct {
 type trackRule struct {
 	name string
 	behaviour
+
+	// only is nil if the rule is for all directors.
+	only *director
 }
 
 // simulateTracks returns tracks whose checks ask the world.
-func (d *daemon) simulateTracks(tracks []config.Track) []config.Track {
+func (p *process) simulateTracks(tracks []config.Track) []config.Track {
 	tracks = slices.Clone(tracks)
 	for i := range tracks {
 		s := &tracks[i].Server
 		s.Checks = slices.Clone(s.Checks)
 		for i := range s.Checks {
 			c := &s.Checks[i]
-			d.locked(func() { d.tracks.checks[s.Name] = append(d.tracks.checks[s.Name], c.ID) })
+			p.locked(func() { p.tracks.checks[s.Name] = append(p.tracks.checks[s.Name], c.ID) })
 			if c.Evaluator != nil {
-				d.locked(func() { d.tracks.evaluated = appendNew(d.tracks.evaluated, s.Name) })
+				p.locked(func() { p.tracks.evaluated = appendNew(p.tracks.evaluated, s.Name) })
 			}
 			c.Jitter = 0
-			p := &trackProbe{probe: probe{*c, &d.world}}
+			tracked := &trackProbe{probe: probe{*c, p}}
 			switch real := c.Probe.(type) {
 			case checks.File:
-				p.file, c.Schedule = &fileProbe{real, d.root}, schedule.Every(lookEvery)
+				tracked.file, c.Schedule = &fileProbe{real, p.root}, schedule.Every(lookEvery)
 			case checks.TTL: // it is polled, as if reports came at this interval
 				c.Schedule = schedule.Every(lookEvery)
 			}
-			c.Probe = p
-			c.Evaluator = d.simulateEvaluator(c.Evaluator)
+			c.Probe = tracked
+			c.Evaluator = p.simulateEvaluator(c.Evaluator)
 		}
 	}
 	return tracks
@@ -67,7 +70,7 @@ type trackProbe struct {
 }
 
 func (p *trackProbe) Check(ctx context.Context, t check.Target) check.Result {
-	b, said := p.world.ofTracked(p.real.ID)
+	b, said := p.process.ofTracked(p.real.ID)
 	switch {
 	case p.file != nil && b.isHealthy():
 		return p.file.Check(ctx, t)
@@ -78,11 +81,12 @@ func (p *trackProbe) Check(ctx context.Context, t check.Target) check.Result {
 }
 
 // ofTracked returns the last that the test has said about a track with a check.
-func (w *world) ofTracked(id string) (b behaviour, said bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, r := range slices.Backward(w.tracks.said) {
-		if slices.Contains(w.tracks.checks[r.name], id) {
+func (d *director) ofTracked(id string) (b behaviour, said bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, r := range slices.Backward(d.tracks.said) {
+		isMeant := r.only == nil || r.only == d
+		if isMeant && slices.Contains(d.tracks.checks[r.name], id) {
 			return r.behaviour, true
 		}
 	}
@@ -174,15 +178,16 @@ func trackClass() object.Class[simulatedTrack] {
 }
 
 func (s simulatedTrack) become(what string, b behaviour) int {
-	s.add("test: track %s %s", s.name, what)
-	s.locked(func() { s.tracks.said = append(s.tracks.said, trackRule{s.name, b}) })
+	s.add("test: track %s %s%s", s.name, what, s.where())
+	s.locked(func() { s.tracks.said = append(s.tracks.said, trackRule{s.name, b, s.only}) })
 	return 0
 }
 
 // current returns the track as the first vrrp or announce that has it sees it.
 func (s simulatedTrack) current() vrrp.Tracked {
-	for _, path := range slices.Sorted(maps.Keys(s.policies)) {
-		for _, t := range s.policies[path].Config().Tracks {
+	policies := s.lb().policies()
+	for _, path := range slices.Sorted(maps.Keys(policies)) {
+		for _, t := range policies[path].Config().Tracks {
 			if t.Server.Name == s.name {
 				return t.State.Get()
 			}

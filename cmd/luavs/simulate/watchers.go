@@ -12,7 +12,7 @@ import (
 // A simulatedWatcher publishes each list of t:source immediately. Until there is one, a watch function of the policy
 // runs against the world.
 type simulatedWatcher struct {
-	daemon   *daemon
+	process  *process
 	name     string
 	real     model.Watcher
 	isScript bool
@@ -23,15 +23,15 @@ func (w *simulatedWatcher) List(ctx context.Context) (model.Listing, error) {
 }
 
 func (w *simulatedWatcher) Watch(ctx context.Context, publish func(model.Listing, error)) error {
-	if _, given := w.daemon.listFor(w.name); !given {
+	if _, given := w.process.listFor(w.name); !given {
 		if replaced, err := w.watchUntilGiven(ctx, publish); !replaced {
 			return err
 		}
 	}
 	for seen := feed.Version(0); ctx.Err() == nil; {
-		l, _ := w.daemon.listFor(w.name)
+		l, _ := w.process.listFor(w.name)
 		publish(model.Listing{Members: l.members}, l.err)
-		_, seen, _ = w.daemon.listsChanged.Next(ctx, seen)
+		_, seen, _ = w.process.listsChanged.Next(ctx, seen)
 	}
 	return nil
 }
@@ -43,16 +43,16 @@ func (w *simulatedWatcher) watchUntilGiven(ctx context.Context, publish func(mod
 	waiter.Go(func() {
 		defer cancel()
 		for seen := feed.Version(0); ctx.Err() == nil && !replaced; {
-			_, seen, _ = w.daemon.listsChanged.Next(ctx, seen)
-			_, replaced = w.daemon.listFor(w.name)
+			_, seen, _ = w.process.listsChanged.Next(ctx, seen)
+			_, replaced = w.process.listFor(w.name)
 		}
 	})
 	if w.isScript {
 		err = w.real.Watch(discovery.WithoutLookups(ctx), publish)
-		w.daemon.noteSourceError(ctx, w.name, err)
+		w.process.noteSourceError(ctx, w.name, err)
 		cancel()
 	} else {
-		publish(model.Listing{}, w.daemon.notAsked(w.name))
+		publish(model.Listing{}, w.process.notAsked(w.name))
 	}
 	waiter.Wait()
 	return replaced, err

@@ -53,6 +53,9 @@ type world struct {
 	// they cannot displace the others in a long story.
 	calls, checkCalls []call
 
+	// sources has the names of all sources that the policies have had so far.
+	sources []string
+
 	// These record t:answer, t:source, t:track, t:env and t:assume_success. Later entries override earlier ones.
 	rules          []*rule
 	lists          []list
@@ -180,13 +183,21 @@ func (w *world) lookupEnv(name string) (value string, isSet bool) {
 	return value, isSet
 }
 
+// An outside is the world as one daemon reaches it.
+type outside struct {
+	*world
+
+	// caller is nil for the calls of the test itself.
+	caller *process
+}
+
 // call implements [host.Mocks.Call].
-func (w *world) call(ctx context.Context, name string, fields map[string]string) (check.Reply, error) {
+func (o outside) call(ctx context.Context, name string, fields map[string]string) (check.Reply, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(w.lifetime, cancel)
+	stop := context.AfterFunc(o.lifetime, cancel)
 	defer stop()
-	return w.await(ctx, call{name: name, fields: fields})
+	return o.await(ctx, call{name: name, fields: fields, by: o.caller})
 }
 
 // await returns the response to a call once its response time has passed.
@@ -196,11 +207,17 @@ func (w *world) await(ctx context.Context, c call) (check.Reply, error) {
 		return check.Reply{}, err
 	}
 	reply.After = max(reply.After, w.minResponseTime(ctx))
-	return reply, reply.Await(ctx)
+	noteEnd := w.observer.noteAction(ctx, c, reply)
+	err = reply.Await(ctx)
+	noteEnd(err)
+	return reply, err
 }
 
 // reply records a call to an address, and returns its response. A mock takes precedence over the server there.
 func (w *world) reply(ctx context.Context, c call) (check.Reply, error) {
+	if c.by.isKilled() {
+		return check.Reply{Reach: check.Hangs}, nil
+	}
 	w.recordCall(ctx, c)
 	if reply, ok := w.mockedReply(c); ok {
 		return reply, nil
@@ -210,6 +227,8 @@ func (w *world) reply(ctx context.Context, c call) (check.Reply, error) {
 	w.noteUse(addr, checked, "")
 	server := w.behaviourAt(addr)
 	switch {
+	case c.by != nil && c.by.cannotReach(addr):
+		return check.Reply{Reach: check.Dead}, nil
 	case c.name == "icmp.ping" && server.Reach != check.Dead:
 		return check.Reply{}, nil
 	case server.hasReply || server.Reach != check.Answers:
@@ -224,7 +243,7 @@ func (w *world) recordCall(ctx context.Context, c call) {
 		w.locked(func() { w.checkCalls = appendRecent(w.checkCalls, c) })
 	} else {
 		w.locked(func() { w.calls = appendRecent(w.calls, c) })
-		w.add("call %s", w.describe(ctx, c))
+		w.add("%s", c.by.label("call "+w.describe(ctx, c)))
 	}
 	w.observer.noteCall(ctx, c)
 	w.observer.noteRequest(ctx, c)

@@ -53,6 +53,9 @@ type FolderFile struct {
 type disk struct {
 	folder string
 	vet    func(*os.File) error // returns why a file must not be read; nil: all may
+
+	// override is nil except in a simulation; see [Folder.Override].
+	override func(name string) (text []byte, isOverridden bool)
 }
 
 // A Sum is the SHA-256 of a file's content, or zero if the file cannot be read.
@@ -77,6 +80,11 @@ func SavedFolder(policy string, contents map[string][]byte) *Folder {
 // Vet makes the Folder read only files that vet accepts after they were opened. Call it before the
 // first Read.
 func (f *Folder) Vet(vet func(*os.File) error) { f.on.vet = vet }
+
+// Override lets a simulation replace files on the disk, or delete them with a nil text. Call it before the first Read.
+func (f *Folder) Override(lookUp func(name string) (text []byte, isOverridden bool)) {
+	f.on.override = lookUp
+}
 
 // Contents returns what was read so far, by name; nil stands for a missing file. It returns nil if
 // that was over 16 MiB.
@@ -130,11 +138,16 @@ func (f *Folder) ReadPath(path string) ([]byte, error) {
 
 func (f *Folder) load(name string) ([]byte, error) {
 	text, ok := f.saved[name]
-	switch {
-	case !ok:
+	if !ok {
 		return f.on.read(name)
-	case text == nil:
-		return nil, missing(filepath.Join(f.on.folder, name))
+	}
+	return f.on.substitute(name, text)
+}
+
+// substitute returns the result of reading a file that has a text, or is missing if that is nil.
+func (d *disk) substitute(name string, text []byte) ([]byte, error) {
+	if text == nil {
+		return nil, missing(filepath.Join(d.folder, name))
 	}
 	return text, nil
 }
@@ -168,6 +181,11 @@ func (f FolderFile) Missing() bool { return f.sum == Sum{} }
 
 // read returns the content of a regular file in the directory or below.
 func (d *disk) read(name string) ([]byte, error) {
+	if d.override != nil {
+		if text, isOverridden := d.override(name); isOverridden {
+			return d.substitute(name, text)
+		}
+	}
 	file, err := OpenIn(d.folder, name)
 	if err != nil {
 		return nil, err

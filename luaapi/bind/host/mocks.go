@@ -22,9 +22,11 @@ type Mocks struct {
 	// Call stands for any other function, such as "exec.run", with its arguments by name.
 	Call func(ctx context.Context, name string, fields map[string]string) (check.Reply, error)
 
-	// Simulate is set if the policy runs in a whole simulated daemon, and not in a policy test. It makes the checks and
-	// sources of a loaded policy ask the world. Its data.follow then does so too.
+	// Simulate makes the checks and sources of a loaded policy ask the world. It may be nil.
 	Simulate func(config.Config) config.Config
+
+	// SuppliesDocuments is true if data.follow must fetch nothing, because a policy test gives it its documents.
+	SuppliesDocuments bool
 
 	Env  func(name string) (value string, set bool)
 	Root string // the directory that stands for /

@@ -19,7 +19,10 @@ type signatureKey struct {
 }
 
 // classesInMessages has the classes that the definitions call by another word than messages do.
-var classesInMessages = map[string]string{"result": "http result", "stream": "http stream", "TestServer": "server", "TestTrack": "track", "TestMock": "mock"}
+var classesInMessages = map[string]string{
+	"result": "http result", "stream": "http stream",
+	"TestServer": "server", "TestTrack": "track", "TestMock": "mock", "TestDirector": "director", "TestConnection": "connection",
+}
 
 // methodKey ignores case and spaces in the class, which is "RealServer" in the definitions and "real server" in messages.
 func methodKey(class, name string) signatureKey {

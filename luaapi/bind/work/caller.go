@@ -27,6 +27,16 @@ func CallerOf(ctx context.Context) Caller {
 	return c
 }
 
+// Of returns the listed work to which a context belongs, as it is now.
+func Of(ctx context.Context) (w model.Work, isListed bool) {
+	item, isListed := ctx.Value(itemKey{}).(*Item)
+	if !isListed {
+		return model.Work{}, false
+	}
+	defer item.registry.lock().unlock()
+	return item.work, true
+}
+
 // IsSetUp reports whether a context belongs to a handler of start or reload, or to one of its tasks and timers. Such
 // code is repeated at each reload, so its actions may fail on purpose.
 func IsSetUp(ctx context.Context) bool {

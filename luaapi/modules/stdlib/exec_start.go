@@ -39,7 +39,7 @@ func (m *execModule) luaStart(L *lua.LState) int {
 		work.NoteProgram(ctx, command.Args[0])
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
 		var ended <-chan error
-		ended, err = m.start(command.Command)
+		ended, err = m.start(ctx, command.Command)
 		if err == nil {
 			err = m.await(ctx, ended, command.wait, noteEnd)
 		}
@@ -52,8 +52,8 @@ func (m *execModule) luaStart(L *lua.LState) int {
 }
 
 // start starts a program that has a slot. At its end, the slot is freed, and the channel gets why it failed, or nil.
-func (m *execModule) start(command program.Command) (<-chan error, error) {
-	wait, err := startCommand(m.host.Mocks, command)
+func (m *execModule) start(ctx context.Context, command program.Command) (<-chan error, error) {
+	wait, err := startCommand(ctx, m.host.Mocks, command)
 	if err != nil {
 		m.slots.Free()
 		return nil, localFailure(err)

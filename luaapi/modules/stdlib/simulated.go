@@ -42,11 +42,11 @@ func runCommand(ctx context.Context, w *host.Mocks, c program.Command) (program.
 	return out, err
 }
 
-func startCommand(w *host.Mocks, c program.Command) (wait func() (program.Output, error), err error) {
+func startCommand(ctx context.Context, w *host.Mocks, c program.Command) (wait func() (program.Output, error), err error) {
 	if w == nil {
 		return c.Start()
 	}
-	return func() (program.Output, error) { return runCommand(context.Background(), w, c) }, nil
+	return func() (program.Output, error) { return runCommand(context.WithoutCancel(ctx), w, c) }, nil
 }
 
 func sendPings(ctx context.Context, w *host.Mocks, c checks.ICMP, to netip.Addr) (checks.Pong, check.Result) {

@@ -19,6 +19,8 @@
 //	long_faults.go     long failures and reboots
 //	reload_grace.go   runs that a reload can cut off
 //	lost_variables.go   reloads that take healthy servers out
+//	pair.go        what a disturbance of a pair changes, compared with a quiet story
+//	pair_stories.go, pair_actions.go, pair_cures.go   its stories, the calls that count, and its advice
 //	evaluate.go    whether a fault is the policy's, or only the simulation's
 //	finding.go     the shortest test for a fault
 //	scenario.go    a scenario and its Lua text

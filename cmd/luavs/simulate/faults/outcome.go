@@ -17,6 +17,7 @@ type Outcome struct {
 	Pauses   []Pause
 	Effects  []Effect
 	Requests []Request
+	Actions  Actions
 	Touches  map[Touch]bool // in whole seconds
 
 	// LeftAt says when each server last left the rotation. Its keys have the form of [Fault.Subject].
@@ -60,6 +61,16 @@ type Outcome struct {
 	Jobs     []Job
 	Windows  []Window
 	Tracks   []string
+
+	// SuitsPair is true if the policy has a vrrp or share that two simulated directors can run.
+	SuitsPair, HasVRRP bool
+
+	// Only a scenario on a pair has these. At its end, Master is the director in charge, Absent has the healthy servers that
+	// the policy keeps out, and Problems the names of the open problems.
+	Departures []Departure
+	Master     string
+	Absent     []string
+	Problems   []string
 
 	// Destinations has the servers that were in the IPVS table after the first wait of the scenario.
 	Destinations []Destination

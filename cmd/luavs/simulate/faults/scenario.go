@@ -43,6 +43,9 @@ type scenario struct {
 
 	// refusesUnmocked is true if calls without a mock fail, instead of getting an empty response.
 	refusesUnmocked bool
+
+	// isOnPair is true if the scenario has the directors lb1 and lb2. Its times count from the end of their start.
+	isOnPair bool
 }
 
 // A stepKind says what a step disturbs. A step without one changes the world: a server or a source fails, an operator
@@ -127,7 +130,10 @@ type line struct {
 func (s scenario) luaTest(policy string, allowedOut []string) string {
 	var statements []string
 	if !s.clock.Equal(defaultClock) {
-		statements = append(statements, "t:clock "+quote(s.clock.Format(time.DateTime)))
+		statements = append(statements, "t:clock "+quote(s.start().Format(time.DateTime)))
+	}
+	if s.isOnPair {
+		statements = append(statements, "local lb1, lb2 = t:pair()")
 	}
 	statements = append(statements, "t:allow_raised_errors()")
 	if !s.refusesUnmocked {
@@ -156,6 +162,14 @@ func (s scenario) luaTest(policy string, allowedOut []string) string {
 		statements = append(statements, "-- If a later job or window should return the server, raise within to reach it.", s.expectation(allowedOut))
 	}
 	return testSource(s.title(), statements)
+}
+
+// start returns when the test must begin, so that the policy has loaded at the clock of the scenario.
+func (s scenario) start() time.Time {
+	if s.isOnPair {
+		return s.clock.Add(-PairStart)
+	}
+	return s.clock
 }
 
 func testSource(title string, statements []string) string {

@@ -33,6 +33,7 @@ type Search struct {
 	exposed      []Exposure      // see [Outcome.Exposed]
 	drains       []drainTrial    // see examineDrains
 	reboots      []scenario      // see examineLongFaults
+	hasActions   bool            // whether any scenario has had an [Action]
 	reported     []Fault
 	doubted      []Fault // faults that may be due to a response that the simulation has made up
 	report       Report
@@ -60,6 +61,9 @@ type Report struct {
 	// ScenarioHints describe what goes wrong in disturbed drains. They are no faults, because the search only guesses
 	// which call is the work of a run.
 	ScenarioHints []string
+
+	// PairHints say what a second director changes. They are no faults, because a call may be fine to lose or repeat.
+	PairHints []PairHint
 
 	Scenarios int
 	Played    time.Duration
@@ -107,6 +111,7 @@ func (s *Search) Run() (Report, error) {
 	s.examineLongFaults()
 	if s.err == nil {
 		s.searchForHints()
+		s.examinePair()
 	}
 	return s.report, s.err
 }
@@ -219,6 +224,7 @@ func (s *Search) play(sc scenario) Outcome {
 	var out Outcome
 	out, s.err = s.Play(sc.title(), sc.luaTest(s.Policy, s.AllowedOut))
 	s.report.Played += out.Played
+	s.hasActions = s.hasActions || len(out.Actions) > 0
 	s.Progress(s.report.Scenarios)
 	return out
 }

@@ -1,0 +1,237 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/internal/textfmt"
+)
+
+// LuaVS cannot know what a script may lose or repeat, but it can show what a failover does to it. Each story is played on
+// a pair, once quietly and once for each disturbance. The difference is the number of successful calls of each line.
+//
+// Calls may come late. So what one play has done soon after the disturbance is compared with what the other has done much
+// later, and periodic jobs and remedies need no rule.
+
+const (
+	// soonAfter is how long after a disturbance the calls are counted, and allowedDelay how much later they may come.
+	soonAfter    = time.Minute
+	allowedDelay = 10 * time.Minute
+)
+
+// A PairHint is something that goes differently on a pair than its author may expect.
+type PairHint struct {
+	// Text is one sentence, and Test the source of a Lua test that fails because of it.
+	Text, Test string
+
+	// Cure is Lua that removes the difference, or only a comment if there is no short one.
+	Cure string
+}
+
+// A Departure is a moment at which a healthy server has left the rotation, in a policy that does not set drain for it.
+type Departure struct {
+	At              time.Duration
+	Service, Server string
+}
+
+// examinePair plays the stories of a policy with a vrrp or share.
+func (s *Search) examinePair() {
+	if !s.declared.SuitsPair {
+		return
+	}
+	for _, st := range s.stories() {
+		if len(s.report.PairHints) >= maxFindings || s.err != nil {
+			return
+		}
+		quiet, hasEnded := s.playOnPair(st.scenario)
+		s.noteGaps(quiet)
+		if !hasEnded {
+			s.note("on a pair, this scenario could not be played: %s: %v", st.title(), withoutLine(quiet.Err))
+			s.report.IsIncomplete = true
+			continue
+		}
+		s.findCutConnections(st, quiet)
+		s.disturb(st, s.newDisturbances(st, quiet))
+	}
+}
+
+// playOnPair plays a scenario, and reports its Lua errors as faults. Some handlers never run on one director.
+func (s *Search) playOnPair(sc scenario) (out Outcome, hasEnded bool) {
+	s.report.Scenarios++
+	out = s.play(sc)
+	for _, f := range out.Faults {
+		if f.Kind == Bug {
+			s.evaluate(sc, out, f)
+		}
+	}
+	return out, out.Played >= PairStart+sc.stopsAt
+}
+
+// withoutLine leaves out the position in a test that the user does not have.
+func withoutLine(err error) string {
+	text := fmt.Sprint(err)
+	if _, rest, hasPosition := strings.Cut(text, ": "); hasPosition {
+		return rest
+	}
+	return text
+}
+
+// newDisturbances returns the steps for the calls that a quiet story is the first to have.
+func (s *Search) newDisturbances(st story, quiet Outcome) (all []step) {
+	if st.readsAt > 0 {
+		return s.disturbances(st, quiet.Master, "a second before a job reads the counters", st.readsAt-time.Second)
+	}
+	for _, a := range quiet.Actions {
+		if a.At >= st.eventAt && !a.HasFailed && s.isNew("call on a pair", a.Line+" "+a.Event, false) {
+			all = append(all, s.disturbancesOf(st, a)...)
+		}
+	}
+	return all
+}
+
+// disturb compares a story with each of its disturbed versions.
+func (s *Search) disturb(st story, steps []step) {
+	if len(steps) == 0 {
+		return
+	}
+	last := slices.MaxFunc(steps, func(a, b step) int { return int(a.at - b.at) })
+	quiet, _ := s.playOnPair(st.lastingUntil(last.at + soonAfter + allowedDelay))
+	for _, disturbance := range steps {
+		c := comparison{Search: s, quiet: quiet, disturbance: disturbance, soon: disturbance.at + soonAfter}
+		c.scenario = st.with(disturbance)
+		c.run()
+	}
+}
+
+// A comparison is that of a quiet story with one disturbed scenario.
+type comparison struct {
+	*Search
+	quiet       Outcome
+	scenario    scenario
+	disturbance step
+
+	// soon is when the calls are counted.
+	soon time.Duration
+}
+
+// run plays the allowed delay only if something is still missing soon after the disturbance.
+func (c comparison) run() {
+	short := c.scenario.lastingUntil(c.soon)
+	out, hasEnded := c.playOnPair(short)
+	if !hasEnded {
+		return
+	}
+	c.findRepeatedCalls(short, out)
+	if len(c.lostCalls(out)) == 0 && len(c.newlyAbsent(out)) == 0 {
+		return
+	}
+
+	long := c.scenario.lastingUntil(c.soon + allowedDelay)
+	late, hasEnded := c.playOnPair(long)
+	if !hasEnded {
+		return
+	}
+	problems := c.newProblems(out, late)
+	for _, line := range c.lostCalls(late) {
+		c.addLostCalls(long, late, line, problems)
+	}
+	if len(c.newlyAbsent(late)) > 0 {
+		c.findLeftOut(long)
+	}
+}
+
+// lostCalls returns the quiet calls of each line that has made fewer in an outcome, and has no such hint yet.
+func (c comparison) lostCalls(out Outcome) (lines []Actions) {
+	wanted := c.quiet.Actions.until(c.soon)
+	for _, a := range wanted.firstOfEachLine() {
+		line := wanted.of(a.Line)
+		if out.Actions.made(line) < wanted.made(line) && !c.seen[sight{kind: "fewer calls", name: a.Line}] {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+func (c comparison) addLostCalls(sc scenario, out Outcome, line Actions, problems []string) {
+	last := line[len(line)-1]
+	c.isNew("fewer calls", last.Line, false)
+	made, wanted := out.Actions.made(line), c.quiet.Actions.until(c.soon).made(line)
+	sc.assertion = out.Actions.expectation(line, wanted-made)
+	c.addPairHint(sc, difference(line, made, wanted), cureForFewer(last, c.disturbance, problems))
+}
+
+func (c comparison) findRepeatedCalls(sc scenario, out Outcome) {
+	allowed := c.quiet.Actions.until(c.soon + allowedDelay)
+	for _, a := range out.Actions.firstOfEachLine() {
+		done, wanted := out.Actions.done(a.Line), allowed.done(a.Line)
+		if done > wanted && c.isNew("more calls", a.Line, false) {
+			line := out.Actions.of(a.Line)
+			sc.assertion = out.Actions.expectation(line, wanted-done)
+			c.addPairHint(sc, difference(line, done, wanted), cureForMore(line[len(line)-1]))
+		}
+	}
+}
+
+func difference(line Actions, got, wanted int) string {
+	call := strings.TrimSpace(line[0].Name + " " + line.commonDestination())
+	return fmt.Sprintf("%s makes %s (%s) instead of %d", line[0].Line, textfmt.Count(got, "successful call"), call, wanted)
+}
+
+// newProblems returns the problems that only the disturbed scenario has.
+func (c comparison) newProblems(outcomes ...Outcome) (names []string) {
+	for _, out := range outcomes {
+		names = append(names, out.Problems...)
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return slices.Contains(c.quiet.Problems, name) })
+}
+
+// newlyAbsent returns the servers that the policy keeps out only after the disturbance, and that nothing has reported.
+func (c comparison) newlyAbsent(out Outcome) []string {
+	return slices.DeleteFunc(slices.Clone(out.Absent), func(server string) bool {
+		isReported := slices.ContainsFunc(c.reported, Fault{Kind: LeftOut, Subject: server}.Is)
+		return isReported || slices.Contains(c.quiet.Absent, server) || c.seen[sight{kind: "left out", name: server}]
+	})
+}
+
+// findLeftOut adds a hint for a server whose drain has outlived the run that would have ended it.
+func (c comparison) findLeftOut(sc scenario) {
+	sc.patience = 0
+	sc.assertion = sc.expectation(c.AllowedOut)
+	out := c.play(sc)
+	for _, server := range c.newlyAbsent(out) {
+		c.isNew("left out", server, false)
+		if f := (Fault{Kind: LeftOut, Subject: server}); out.has(f) {
+			c.addPairHint(sc, out.fault(f).Text, cureForLeftOut)
+		}
+	}
+}
+
+// findCutConnections connects a client to each healthy server just before that leaves the rotation in a quiet story.
+func (s *Search) findCutConnections(st story, quiet Outcome) {
+	const failure = "the connection was cut"
+	for _, d := range quiet.Departures {
+		if d.At < st.eventAt || !s.isNew("departure", d.Service+" "+d.Server, false) {
+			continue
+		}
+		sc := st.with(step{
+			title: "a client is connected to " + d.Server, at: d.At.Truncate(tick) - tick,
+			do: fmt.Sprintf("local client = t:connect(%s, { server = %s })", quote(d.Service), quote(d.Server)),
+		}).lastingUntil(d.At.Truncate(time.Second) + allowedDelay)
+		sc.assertion = fmt.Sprintf("assert(not client.cut, %s)", quote(failure))
+
+		out, _ := s.playOnPair(sc)
+		if strings.Contains(fmt.Sprint(out.Err), failure) {
+			s.addPairHint(sc, fmt.Sprintf("%s in %s is healthy, but its connections are cut", d.Server, d.Service), cureForCuts)
+		}
+	}
+}
+
+func (s *Search) addPairHint(sc scenario, effect, cure string) {
+	if len(s.report.PairHints) < maxFindings {
+		text := fmt.Sprintf("on a pair, %s if %s", effect, sc.title())
+		s.report.PairHints = append(s.report.PairHints, PairHint{Text: text, Test: sc.luaTest(s.Policy, s.AllowedOut), Cure: cure})
+	}
+}

@@ -1,0 +1,73 @@
+package faults
+
+import "strings"
+
+const (
+	cureByRetry = `-- LuaVS does not repeat a failed call in a handler. Retry it, if it is safe to run twice:
+for _ = 1, 5 do
+  local result = CALL { ... }
+  if result and result.ok then return end
+  sleep "5s"
+end
+error "CALL has failed five times"`
+
+	cureByState = `-- An event is lost while no director is in charge. Make the call safe to repeat, and let a job apply the present state too:
+local function apply(rs) ... end -- what the handler does, according to rs.state
+on({ "up", "down" }, function(ev) if ev.service.in_charge then apply(ev.server) end end)
+every("1m", { once = true }, function()
+  for _, rs in ipairs(vs.servers) do apply(rs) end
+end)`
+
+	cureByRecord = `-- No director repeats a run that has begun. Run the job more often, and record its success in the store, which needs share:
+cron("*/5 3 * * *", { once = true }, function()
+  local today = os.date "%F"
+  if store.get "done" == today then return end
+  ... -- the work
+  store.set("done", today)
+end)`
+
+	cureByMemory = `-- Each director has its own events, and a restart can repeat them. Act only in charge, and note in the store what is done:
+if not ev.service.in_charge or store.get(ev.server.name) == ev.server.state then return end
+... -- the call
+store.set(ev.server.name, ev.server.state)`
+
+	cureByPatience = `-- A new master has none of the old one's variables, and its counters begin at zero. Keep values in the store, and wait:
+local master_since = os.time()
+vrrp "NAME" { ..., on = { master = function() master_since = os.time() end } }
+every("10s", { once = true }, function()
+  if os.time() - master_since < 120 then return end
+  ...
+end)`
+
+	cureForLeftOut = `-- The director that would resume the server can die. Let the drain expire:
+rs:drain { why = "...", duration = "1h" }`
+
+	cureForCuts = `-- Say in the virtual_server how long connections may continue, or write drain = 0 if you intend the cut:
+drain = "1h",`
+)
+
+// cureForFewer returns the cure for a call that a disturbance has prevented. Problems are those that the disturbance opens.
+func cureForFewer(a Action, disturbance step, problems []string) string {
+	switch {
+	case disturbance.kind == callFails:
+		return strings.ReplaceAll(cureByRetry, "CALL", a.Name)
+	case a.Origin == InHandler:
+		return cureByState
+	case a.Origin == InJob:
+		return cureByRecord
+	case len(problems) > 0:
+		return "-- There is no short cure. The operator sees the problem " + strings.Join(problems, " and ") + ", and must finish the work."
+	}
+	return "-- There is no short cure, and no problem tells the operator. Let a job look whether the work is done."
+}
+
+// cureForMore returns the cure for a call that a disturbance has caused or repeated.
+func cureForMore(a Action) string {
+	switch a.Origin {
+	case InHandler:
+		return cureByMemory
+	case InRemedy:
+		return "-- Only with share does a director know of the other's attempts:\nshare { peers = { ... }, secret_file = \"/etc/luavs/pair.secret\" }"
+	}
+	return cureByPatience
+}
