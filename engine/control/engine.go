@@ -38,6 +38,7 @@ type Engine struct {
 	pages   *sorrypage.Server
 	log     *slog.Logger
 	owners  serviceOwners
+	health  recentHealth
 
 	// firstLoad says whether every policy has been loaded since the start.
 	firstLoad firstLoad

@@ -28,6 +28,9 @@ type shared struct {
 	// another policy.
 	isHolding atomic.Bool
 
+	// activity counts what the loops have handled. While it stands still, their services do not change.
+	activity atomic.Uint64
+
 	// saver is nil if no state is saved.
 	saver     model.Saver
 	events    history.Log

@@ -184,15 +184,17 @@ func (l *loop) run() {
 			l.resync(now)
 		}
 		// On a busy director, check results would often win the select and delay the messages.
-		l.handleWaiting()
+		handled := 1 + l.handleWaiting()
 
 		now := time.Now()
 		if now.Sub(lastFired) >= batchInterval {
 			fired := l.queue.FireDue(now)
 			if fired {
 				lastFired = now
+				handled++
 			}
 		}
+		l.shared.activity.Add(handled)
 		l.runCycle()
 
 		// Checks are started after the cycle, so that no change of the table waits for a backlog of them.

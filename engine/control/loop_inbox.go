@@ -30,15 +30,16 @@ type inbox struct {
 }
 
 // handleWaiting handles the messages that are already waiting, so that one cycle serves all of them.
-func (b *inbox) handleWaiting() {
-	for range maxBatch {
+func (b *inbox) handleWaiting() (count uint64) {
+	for ; count < maxBatch; count++ {
 		select {
 		case handle := <-b.messages:
 			handle()
 		default:
-			return
+			return count
 		}
 	}
+	return count
 }
 
 // slowCycle is the duration from which a cycle should serve many messages. A cycle takes that long if it has to go

@@ -15,6 +15,10 @@ import (
 // Health tells VRRP what this director can serve behind the VIPs of a policy. All that the policy declares counts, and so
 // does any other virtual server that uses those VIPs. If that is nothing, all virtual servers count.
 func (e *Engine) Health(ctx context.Context, policy string) (vrrp.Health, error) {
+	situation := healthSituation{activity: e.shared.activity.Load(), isCutOff: e.group.Load().IsCutOff()}
+	if h, isCurrent := e.health.recall(policy, situation); isCurrent {
+		return h, nil
+	}
 	loops, err := e.runningLoops(ctx)
 	if err != nil {
 		return vrrp.Health{}, err
@@ -23,7 +27,7 @@ func (e *Engine) Health(ctx context.Context, policy string) (vrrp.Health, error)
 	counts := foreignScope(own, loops)
 
 	var t healthTally
-	t.Isolated = e.group.Load().IsCutOff()
+	t.Isolated = situation.isCutOff
 	t.standing.isVIP = addressesOf(own.vips)
 	if e.findObstacles != nil {
 		t.standing.obstacles = e.findObstacles()
@@ -42,9 +46,12 @@ func (e *Engine) Health(ctx context.Context, policy string) (vrrp.Health, error)
 			}
 		})
 		err = cmp.Or(err, readErr)
+		situation.activity++ // This read has changed nothing.
 	}
 	if t.standing.isEmpty() {
 		t.addFirstLoad(&e.firstLoad, e.kernel)
+	} else if err == nil {
+		e.health.remember(policy, situation, t.result())
 	}
 	return t.result(), err
 }
