@@ -44,3 +44,13 @@ test("while all servers are stopped, HTTP clients get the sorry page", function(
   t:server(first):recovers()
   expect_in_rotation(t, { first })
 end)
+
+test("if the master dies, the backup serves, and keeps a drained server out", function(t)
+  local _, lb2 = t:pair()
+  start(t)
+  t:server(first):drain()
+  t:wait "1s"
+  t:master():dies()
+  expect_in_rotation(t, others)
+  assert(t:master() == lb2)
+end)

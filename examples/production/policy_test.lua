@@ -234,3 +234,13 @@ test("a closed site pages nobody and is not repaired, even if its machines are s
   t:expect_called("exec.run", {}, 0)
   t:expect_called("http.post", page, 0)
 end)
+
+test("if the master stops forwarding, the backup takes over, and nobody is paged", function(t)
+  local lb1, lb2 = t:pair()
+  start(t)
+  lb1:track("forwarding"):fails()
+  t:wait "1m"
+  assert(t:master() == lb2)
+  expect_in_rotation(t, servers)
+  t:expect_called("http.post", page, 0)
+end)

@@ -73,3 +73,14 @@ test("a failed mail is repeated", function(t)
   t:wait "6m"
   assert(t:stored "mailed 2026-06-07")
 end)
+
+test("a failover loses no traffic, and the day is mailed once", function(t)
+  t:pair()
+  start(t)
+  count(t, 100)
+  t:wait "1m"
+  t:master():dies()
+  t:wait "5s"
+  count(t, 20)
+  expect_report(t, 120)
+end)

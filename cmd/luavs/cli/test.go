@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/simulate"
 	"luavs/cmd/luavs/terminal"
 	"luavs/internal/secret"
@@ -53,6 +55,12 @@ func testCommand() command {
 func (o *testOptions) run(paths []string, env Env) error {
 	run := testRun{testOptions: o, out: env.Out}
 	secret.Use(secret.Key{}) // when a check runs follows from its name, and so from the key
+
+	// A simulation has little live memory and much garbage, so the daemon's minimum heap saves a third of its time.
+	ctx, stopTuning := context.WithCancel(context.Background())
+	defer stopTuning()
+	go new(daemon.GCTuner).Run(ctx)
+
 	if o.faults {
 		return o.searchFaults(paths, &run, env.Err)
 	}

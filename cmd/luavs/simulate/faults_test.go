@@ -50,8 +50,8 @@ func wantNoFault(t *testing.T, policy string, allowedOut ...string) []string {
 func wantExemplary(t *testing.T, policy string) []string {
 	t.Helper()
 	report := passingSearch(t, policy)
-	if hints := report.advice.Hint + report.advice.ReloadHint + report.advice.ScenarioHints; hints != "" {
-		t.Error(hints)
+	if report.HasHints {
+		t.Error(report.advice.Hints(), textsOf(report.advice.PairHints))
 	}
 	return report.Gaps
 }

@@ -11,6 +11,8 @@ import (
 	"luavs/engine/alert/notify"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
+	"luavs/engine/pool/override"
+	"luavs/engine/status"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 	"luavs/ipvs/sorrypage"
@@ -43,7 +45,7 @@ func (o *observer) noteAction(ctx context.Context, c call, reply check.Reply) (n
 	handler := work.CallerOf(ctx)
 	action := faults.Action{
 		At: o.pairTime(), Line: w.WaitsAt, Name: c.name, Field: callFields[c.name][0], Destination: c.stableDestination(),
-		Content: c.String(), Origin: originOf(ctx, w), Event: string(handler.Event), Master: c.by.inCharge().name,
+		Content: c.String(), Origin: c.by.originOf(ctx, w), Event: string(handler.Event), Master: c.by.inCharge().name,
 		MayRepeat: handler.VIP != "" || slices.Contains(repeatableEvents, handler.Event),
 		HasFailed: !isSuccess(reply),
 	}
@@ -57,23 +59,29 @@ func (o *observer) noteAction(ctx context.Context, c call, reply check.Reply) (n
 	}
 }
 
-func originOf(ctx context.Context, w model.Work) faults.Origin {
+func (d *director) originOf(ctx context.Context, w model.Work) faults.Origin {
 	for run := model.RunOf(ctx); run != nil; run = run.Parent {
-		switch run.Kind {
-		case model.RunRoll:
-			return faults.InRoll
-		case model.RunRepair:
+		if run.Kind == model.RunRepair {
 			return faults.InRemedy
 		}
 	}
 	handler := work.CallerOf(ctx)
+	isOfJob := w.Kind == model.WorkJob || handler.Event == ""
 	switch {
-	case w.Kind == model.WorkJob || handler.Event == "":
+	case isOfJob && d.pair != nil && d.isRolling():
+		return faults.InRoll
+	case isOfJob:
 		return faults.InJob
 	case handler.VIP != "":
 		return faults.InVIPHandler
 	}
 	return faults.InHandler
+}
+
+// isRolling reports whether a roll has taken a server out.
+func (d *director) isRolling() bool {
+	isRolled := func(srv *model.ServerView) bool { return slices.ContainsFunc(srv.Owners(), override.IsRollJob) }
+	return slices.ContainsFunc(d.services(), func(s status.ServiceStatus) bool { return slices.ContainsFunc(s.View.Servers, isRolled) })
 }
 
 // noteDeparture wakes the story, which can ask the daemon why a server has left the rotation.

@@ -87,15 +87,15 @@ func (all Actions) done(line string) int {
 	return len(all.of(line).where(func(a Action) bool { return a.IsComplete && !a.HasFailed && !a.MayRepeat }))
 }
 
-// commonDestination returns the text with which all destinations begin.
+// commonDestination returns the words or the path with which all destinations begin.
 func (all Actions) commonDestination() string {
 	common := all[0].Destination
 	for _, a := range all {
 		for !strings.HasPrefix(a.Destination, common) {
-			common = common[:len(common)-1]
+			common = common[:max(0, strings.LastIndexAny(common, " /"))]
 		}
 	}
-	return strings.ToValidUTF8(common, "")
+	return common
 }
 
 // expectation returns a statement that wants as many calls like those of a line as there are, plus a difference.
