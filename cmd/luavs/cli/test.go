@@ -44,7 +44,7 @@ func testCommand() command {
 			listFlag("allow-out", &o.allowedOut, "with --faults, accept that a server stays out of rotation if this `TEXT` is its name, its address or the reason of its drain"),
 			funcFlag("run", "run only the tests whose names match this `REGEXP`", o.setOnly),
 			boolFlag("v", &o.verbose, "print the timeline of every test"),
-			boolFlag("strict", &o.strict, "with --faults, also fail a search that has a HINT, or a NOTE such as one for a missing mock"),
+			boolFlag("strict", &o.strict, "with --faults, also fail a search that has a HINT about a pair, or a NOTE such as one for a missing mock"),
 			durationFlag("timeout", &o.timeout, positiveDuration, "fail a test that takes longer than this `DURATION` of real time"),
 			optionalStringFlag("junit", &o.junit, "also write the results to this `FILE` as JUnit XML"),
 		},
@@ -149,8 +149,8 @@ func (t *testRun) add(r simulate.Result) (more bool) {
 	if r.Err == nil && len(r.Gaps) > 0 {
 		r.Err = t.errorForGaps()
 	}
-	if r.Err == nil && r.HasHints && t.strict {
-		r.Err = errors.New("--strict allows no HINT")
+	if r.Err == nil && r.HasPairHints && t.strict {
+		r.Err = errors.New("--strict allows no HINT about a pair")
 	}
 	verdict := "ok  "
 	t.results = append(t.results, r)

@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"net/netip"
+	"slices"
 	"sync/atomic"
 
 	"luavs/engine/ha/simnet"
@@ -54,17 +55,24 @@ func (d *director) running() *process {
 	return p
 }
 
-// applyFiles makes the present files active, and starts the daemon if it does not run. A director without power reads
-// them when it returns.
-func (d *director) applyFiles() error {
-	defer pass(0)
-	if p := d.running(); p != nil {
-		return d.noteLoad(p.Policies.ReloadChanged(p.ctx))
-	}
-	if d.lacksPower.Load() {
+// applyFiles makes the present files active, and starts the daemon if it does not run. It fails only if that has not
+// replaced the given policies, because the test has already had the errors of others. A director without power reads the
+// files when it returns.
+func (d *director) applyFiles(policies ...string) error {
+	p := d.running()
+	if p == nil && d.lacksPower.Load() {
 		return nil
 	}
-	return d.start()
+	if p == nil {
+		return d.start()
+	}
+	before := d.policies()
+	err := p.Policies.ReloadChanged(p.ctx)
+	pass(0)
+	if slices.ContainsFunc(policies, func(path string) bool { return d.policies()[path] == before[path] }) {
+		return d.noteLoad(err)
+	}
+	return nil
 }
 
 func (d *director) noteLoad(err error) error {
@@ -148,7 +156,7 @@ func (d *director) updateNetwork() {
 
 // cannotReach reports whether an address is that of a real server from which the director is cut off.
 func (d *director) cannotReach(addr netip.AddrPort) (isCut bool) {
-	if !d.lacksServers.Load() && !d.lacksLink.Load() || addr.Addr().IsLoopback() {
+	if !d.lacksServers.Load() || addr.Addr().IsLoopback() {
 		return false
 	}
 	d.locked(func() {

@@ -28,6 +28,9 @@ import (
 // findService returns the virtual server with a name or an address, or else such a service in the kernel.
 func (d *director) findService(name string) (s status.ServiceStatus, key ipvs.ServiceKey, err error) {
 	all := d.services()
+	if d.running() == nil {
+		all = d.declaredServices()
+	}
 	for _, e := range d.kernel.table() {
 		text := e.ServiceKey.String()
 		all = append(all, status.ServiceStatus{Service: text, Name: text, View: &model.ServiceView{Spec: e.Service}})
@@ -47,6 +50,16 @@ func (d *director) findService(name string) (s status.ServiceStatus, key ipvs.Se
 		return s, key, errNoPolicy
 	}
 	return s, key, fmt.Errorf("unknown virtual server %q; there are %s", name, strings.Join(names[:min(20, len(names))], ", "))
+}
+
+// declaredServices stands in for the status of a daemon that has stopped.
+func (d *director) declaredServices() (all []status.ServiceStatus) {
+	for _, p := range d.policies() {
+		for _, s := range p.Config().Services {
+			all = append(all, status.ServiceStatus{Service: s.Spec.ServiceKey.String(), Name: s.Name, View: &model.ServiceView{Spec: s.Spec}})
+		}
+	}
+	return all
 }
 
 // anyWeight stands for all weights above 0.

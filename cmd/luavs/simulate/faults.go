@@ -31,7 +31,7 @@ type FaultSearch struct {
 	Advise func(Advice)
 }
 
-// Advice is what a search knows only at its end. It makes a policy fail only with --strict.
+// Advice is what a search knows only at its end. Only its PairHints can make a policy fail, with --strict.
 type Advice struct {
 	// Notes say what a search with faults could not cover. Without a fault, they are the gaps of its result instead.
 	Notes []string
@@ -69,13 +69,13 @@ func (s FaultSearch) Run(report func(r Result, test string)) {
 	advice := Advice{Hint: found.Hint, ReloadHint: found.ReloadHint, Mocks: found.MissingMocks.Test(filepath.Base(s.Policy))}
 	advice.ScenarioHints = strings.Join(found.ScenarioHints, "\n")
 	advice.PairHints = found.PairHints
-	last := Result{File: s.Policy, Err: err, Gaps: found.Notes, Played: found.Played, Took: time.Since(began)}
+	last := Result{File: s.Policy, Err: err, Gaps: found.Notes, Remarks: found.Remarks, Played: found.Played, Took: time.Since(began)}
 	switch {
 	case err != nil:
 		last.Name = "the search for faults could not be completed"
 		report(last, "")
 	case len(found.Findings) == 0:
-		last.HasHints = len(advice.Hints())+len(advice.PairHints) > 0
+		last.HasPairHints = len(advice.PairHints) > 0
 		last.Name, last.IsIncomplete = fmt.Sprintf("no fault in %d scenarios", found.Scenarios), found.IsIncomplete
 		report(last, "")
 	default:

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/simulate/faults"
+	"luavs/internal/testkit/servertest"
 )
 
 const pairSite = faultySite + `local vip = vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1" } } ` +
@@ -19,7 +20,7 @@ func wantPairHints(t *testing.T, source string, patterns ...string) {
 	t.Helper()
 	report := passingSearch(t, policyWithTests(t, "web", source, ""))
 	hints := report.advice.PairHints
-	if len(hints) != len(patterns) || report.IsIncomplete || len(hints) > 0 && !report.HasHints {
+	if len(hints) != len(patterns) || report.IsIncomplete || len(hints) > 0 && !report.HasPairHints {
 		t.Fatalf("got the notes %q and the hints\n%s\nwant %q", report.Gaps, textsOf(hints), patterns)
 	}
 	for i, hint := range hints {
@@ -43,28 +44,31 @@ func textsOf(hints []faults.PairHint) string {
 
 func TestPairSearchNoticesAChangeThatIsMissedDuringATakeover(t *testing.T) {
 	wantPairHints(t, pairSite+`on("down", function(ev) if web.in_charge then exec.run { "dns", ev.server.name } end end)`,
-		`web.lua:3 makes 0 successful calls \(exec.run dns web1\) instead of 1 if .* lb1 loses power a second before.*every\("1m"`,
+		`web.lua:3 makes 0 successful calls \(exec.run dns web1\) instead of 1 if .* lb. loses power a second before.*every\("1m"`,
 		`web.lua:3 makes 2 successful calls .*store.set`)
 }
 
-func TestPairSearchAcceptsAJobThatAppliesThePresentState(t *testing.T) {
+func TestExtendedPairSearchAcceptsAJobThatAppliesThePresentState(t *testing.T) {
+	servertest.Extended(t)
 	wantPairHints(t, pairSite+`local function apply(rs) exec.run { "dns", rs.name, rs.state } end
 		on({ "up", "down" }, function(ev) if ev.service.in_charge then apply(ev.server) end end)
 		every("1m", { once = true }, function() for _, rs in ipairs(web.servers) do apply(rs) end end)`)
 }
 
 func TestPairSearchNoticesAnAbandonedRoll(t *testing.T) {
-	wantPairHints(t, pairSite+`cron("0 3 * * *", roll { service = web, function(rs) exec.run { "ssh", rs.ip, "restart" } end })`,
-		`makes 0 successful calls \(exec.run ssh\) instead of 2 .*no short cure. The operator sees the problem .*job-failed`)
+	wantPairHints(t, pairSite+`cron("0 3 * * *", roll { service = web, function(rs) exec.run { "ssh", rs.ip, "restart", timeout = "1m" } end })`,
+		`makes 0 successful calls \(exec.run ssh\) instead of 2 .*no short cure. These problems tell .*job-failed`)
 }
 
-func TestPairSearchNoticesALostJob(t *testing.T) {
+func TestExtendedPairSearchNoticesALostJob(t *testing.T) {
+	servertest.Extended(t)
 	wantPairHints(t, pairSite+`cron("0 3 * * *", { name = "backup", once = true, catch_up = "1h" }, function()
 			web.servers[1]:drain { duration = "1h" } sleep "5s" exec.run { "backup" } web.servers[1]:resume()
 		end)`, `makes 0 successful calls \(exec.run backup\) instead of 1 .*store.set\("done"`)
 }
 
-func TestPairSearchAcceptsAJobThatRecordsItsSuccess(t *testing.T) {
+func TestExtendedPairSearchAcceptsAJobThatRecordsItsSuccess(t *testing.T) {
+	servertest.Extended(t)
 	wantPairHints(t, pairSite+`cron("*/5 3 * * *", { name = "backup", once = true }, function()
 			local today = os.date "%F"
 			if store.get "done" == today then return end
@@ -73,10 +77,12 @@ func TestPairSearchAcceptsAJobThatRecordsItsSuccess(t *testing.T) {
 		end)`)
 }
 
-func TestPairSearchMakesACallOfAHandlerFail(t *testing.T) {
-	wantPairHints(t, pairSite+`on("master", function() exec.run { "claim" } end)`, `the call at web.lua:3 fails once.*for _ = 1, 5 do`)
+func TestExtendedPairSearchMakesACallOfAHandlerFail(t *testing.T) {
+	servertest.Extended(t)
+	wantPairHints(t, pairSite+`on("master", function() exec.run { "claim" } end)`, `the call at web.lua:3 fails once.*if ev.vip.state ~= "master" then return end`)
 	wantPairHints(t, pairSite+`on("master", function()
 			for _ = 1, 5 do
+				if vip.state ~= "master" then return end
 				local result = exec.run { "claim" }
 				if result and result.ok then return end
 				sleep "5s"
@@ -90,10 +96,24 @@ func TestPairSearchNoticesThatTheReturnOfAPoolCutsConnections(t *testing.T) {
 	wantPairHints(t, strings.Replace(pools, `name = "web",`, `name = "web", drain = "5m",`, 1))
 }
 
-func TestPairSearchNoticesAJobThatTrustsTheCountersOfANewMaster(t *testing.T) {
+func TestExtendedPairSearchNoticesAJobThatTrustsTheCountersOfANewMaster(t *testing.T) {
+	servertest.Extended(t)
 	wantPairHints(t, pairSite+`every("1m", { once = true }, function()
 			if web.stats.connection_rate < 500 then exec.run { "shrink" } end
 		end)`, `\(exec.run shrink\) instead of 0 if the servers are busy.*master_since`)
+}
+
+func TestExtendedPairSearchAcceptsWhatEachDirectorDoesForItself(t *testing.T) {
+	servertest.Extended(t)
+	wantPairHints(t, pairSite+`cron("0 3 * * *", { once = false }, function() exec.run { "logrotate" } end)`)
+}
+
+func TestPairSearchSaysThatItLeavesOutThreeDirectors(t *testing.T) {
+	const source = `vrrp "web" { interface = "eth0", id = 51, peers = { "10.0.0.2", "10.0.0.3", "10.0.0.4" } }`
+	r := passingSearch(t, policyWithTests(t, "web", source, ""))
+	if len(r.Gaps) > 0 || !strings.Contains(fmt.Sprint(r.Remarks), "failovers were not searched") {
+		t.Errorf("got the notes %q and the remarks %q", r.Gaps, r.Remarks)
+	}
 }
 
 func TestPairSearchFindsABugInAHandlerThatOnlyAPairRuns(t *testing.T) {

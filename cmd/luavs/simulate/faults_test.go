@@ -50,7 +50,7 @@ func wantNoFault(t *testing.T, policy string, allowedOut ...string) []string {
 func wantExemplary(t *testing.T, policy string) []string {
 	t.Helper()
 	report := passingSearch(t, policy)
-	if report.HasHints {
+	if len(report.advice.Hints()) > 0 || report.HasPairHints {
 		t.Error(report.advice.Hints(), textsOf(report.advice.PairHints))
 	}
 	return report.Gaps

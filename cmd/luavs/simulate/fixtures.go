@@ -62,8 +62,8 @@ func replaceFile(path string, text []byte) error {
 // replaceData overrides a file in the directory of the policies, and reloads those that have read it.
 func (d *director) replaceData(name string, text []byte) error {
 	d.files.saveData(name, text)
-	if len(d.readersOf(name)) > 0 {
-		return d.applyFiles()
+	if readers := d.readersOf(name); len(readers) > 0 {
+		return d.applyFiles(readers...)
 	}
 	return nil
 }

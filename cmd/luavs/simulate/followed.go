@@ -47,7 +47,7 @@ func (d *director) deliverDocuments() error {
 		if p == nil || !p.SimulateValue(doc.name, doc.json) {
 			return fmt.Errorf("the most recently loaded policy has no data.follow %q", doc.name)
 		}
-		if err := d.applyFiles(); err != nil {
+		if err := d.applyFiles(doc.policy); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func (o *observer) noteAction(ctx context.Context, c call, reply check.Reply) (n
 	handler := work.CallerOf(ctx)
 	action := faults.Action{
 		At: o.pairTime(), Line: w.WaitsAt, Name: c.name, Field: callFields[c.name][0], Destination: c.stableDestination(),
-		Content: c.String(), Origin: c.by.originOf(ctx, w), Event: string(handler.Event), Master: c.by.inCharge().name,
+		Content: c.String(), Origin: c.by.originOf(ctx, w), Event: string(handler.Event), By: c.by.name, Master: c.by.inCharge().name,
 		MayRepeat: handler.VIP != "" || slices.Contains(repeatableEvents, handler.Event),
 		HasFailed: !isSuccess(reply),
 	}
@@ -155,7 +155,7 @@ func (t *test) declared(key ipvs.ServiceKey) (_ model.Service, isDeclared bool) 
 // finishPair records whether the policy is one for a pair, and how a scenario on a pair has ended. The caller holds the lock.
 func (o *observer) finishPair(t *test) {
 	c := t.lb().policies()[t.policy].Config()
-	o.outcome.SuitsPair = c.HasOtherDirectors() && obstacleToPair(c) == ""
+	o.outcome.HasOtherDirectors, o.outcome.ObstacleToPair = c.HasOtherDirectors(), obstacleToPair(c)
 	o.outcome.HasVRRP = slices.ContainsFunc(c.VIPs, func(vip vrrp.Spec) bool { return vip.ID != 0 })
 	if t.pair == nil {
 		return

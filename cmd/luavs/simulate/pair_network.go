@@ -19,7 +19,7 @@ func obstacleToPair(c config.Config) string {
 	hasOtherPeers := func(vip vrrp.Spec) bool { return len(vip.Peers) > 0 && len(vip.Peers) != directorsInPair }
 	switch {
 	case c.Share != nil && len(c.Share.Peers) == 0:
-		return "etcd is not simulated; test this policy on one director"
+		return "etcd is not simulated"
 	case c.Share != nil && len(c.Share.Peers) != directorsInPair, slices.ContainsFunc(c.VIPs, hasOtherPeers):
 		return "peers must list exactly the two directors"
 	}

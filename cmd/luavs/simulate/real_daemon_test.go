@@ -2,8 +2,11 @@ package simulate
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"luavs/internal/testkit/checktest"
 )
 
 const oneServer = `virtual_server "10.0.0.1:80" { name = "web", check = check.tcp {}, real_server "192.168.0.1:80" { name = "a" } }` + "\n"
@@ -16,6 +19,16 @@ func TestARestartDoesNotRepeatAProblem(t *testing.T) {
 func TestARestartFallsBackOnTheLastGoodVersion(t *testing.T) {
 	runStory(t, oneServer, `t:load "p.lua" assert(not pcall(t.edit, t, "check.tcp", "check.tpc"))
 		t:reboot() t:expect("web", { "a" }, { within = "10s" }) t:expect_problem "policy-rejected"`)
+}
+
+func TestARejectedPolicyDoesNotFailTheLoadOfAnother(t *testing.T) {
+	policy := policyWithTests(t, "p", oneServer, `test("a", function(t)
+		t:load "p.lua" assert(not pcall(t.load, t, "bad.lua")) t:load "p.lua" t:reload()
+	end)`)
+	checktest.Write(t, filepath.Join(filepath.Dir(policy), "bad.lua"), []byte(`error "bad"`))
+	if r := runFile(t, FaultSearch{Policy: policy}.testPath())[0]; r.Err != nil {
+		t.Error(r.Report(false))
+	}
 }
 
 func TestABlankListIsRefusedAsByTheDaemon(t *testing.T) {
@@ -51,7 +64,7 @@ func TestAPairElectsAMasterWithEachKindOfVRRP(t *testing.T) {
 
 func TestTheTimelineShowsWhoHoldsTheVIP(t *testing.T) {
 	r := runStory(t, oneServer+`vrrp "web" { interface = "eth0", id = 1, addresses = { "10.0.0.1" } }`,
-		`local lb1, lb2 = t:pair() t:load "p.lua" lb2:loses_peer() t:wait "5s" lb2:dies() lb1:dies()`)
+		`local lb1, lb2 = t:pair() t:load "p.lua" lb2:loses_peer() t:wait "5s" lb2:dies() lb1:dies() t:expect("web", {})`)
 	var holders []string
 	for _, line := range r.Timeline {
 		if _, who, isAboutVIP := strings.Cut(line, "vrrp web is held by "); isAboutVIP {

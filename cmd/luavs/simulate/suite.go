@@ -34,14 +34,14 @@ type Result struct {
 	Timeline     []string
 	Took, Played time.Duration // in real and in virtual time
 
-	// Remarks name steps of the test that are probably wrong. Unlike Gaps, they do not make luavs test fail.
+	// Remarks name steps of the test that are probably wrong, or limits of a search. Unlike Gaps, they do not make luavs test fail.
 	Remarks []string
 
 	// IsIncomplete is true if a search has found no fault, but has not reached all logic of the policy.
 	IsIncomplete bool
 
-	// HasHints is true if a search has found no fault, but has hints in its [Advice].
-	HasHints bool
+	// HasPairHints is true if a search has found no fault, but has [Advice.PairHints].
+	HasPairHints bool
 }
 
 // Open reads a file of tests. Each may take so much real time.

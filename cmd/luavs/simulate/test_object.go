@@ -201,7 +201,7 @@ func (t *test) save(L *lua.LState, what string, edit func(text []byte) []byte) i
 			return t.startPair()
 		}
 		for _, d := range t.reached() {
-			err = cmp.Or(err, d.applyFiles())
+			err = cmp.Or(err, d.applyFiles(t.policy))
 		}
 		return err
 	})

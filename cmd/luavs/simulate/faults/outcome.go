@@ -62,8 +62,9 @@ type Outcome struct {
 	Windows  []Window
 	Tracks   []string
 
-	// SuitsPair is true if the policy has a vrrp or share that two simulated directors can run.
-	SuitsPair, HasVRRP bool
+	// HasOtherDirectors is true if the policy has a vrrp or share. ObstacleToPair says why no simulated pair can run it.
+	HasOtherDirectors, HasVRRP bool
+	ObstacleToPair             string
 
 	// Only a scenario on a pair has these. At its end, Master is the director in charge, Absent has the healthy servers that
 	// the policy keeps out, and Problems the names of the open problems.

@@ -38,7 +38,11 @@ type Departure struct {
 
 // examinePair plays the stories of a policy with a vrrp or share.
 func (s *Search) examinePair() {
-	if !s.declared.SuitsPair {
+	if !s.declared.HasOtherDirectors {
+		return
+	}
+	if obstacle := s.declared.ObstacleToPair; obstacle != "" {
+		s.report.Remarks = append(s.report.Remarks, "failovers were not searched, because "+obstacle)
 		return
 	}
 	for _, st := range s.stories() {
@@ -53,7 +57,7 @@ func (s *Search) examinePair() {
 			continue
 		}
 		s.findCutConnections(st, quiet)
-		s.disturb(st, s.newDisturbances(st, quiet))
+		s.disturbStory(st, quiet)
 	}
 }
 
@@ -66,7 +70,7 @@ func (s *Search) playOnPair(sc scenario) (out Outcome, hasEnded bool) {
 			s.evaluate(sc, out, f)
 		}
 	}
-	return out, out.Played >= PairStart+sc.stopsAt
+	return out, out.Played >= PairStart+sc.stopsAt.Truncate(time.Second)
 }
 
 // withoutLine leaves out the position in a test that the user does not have.
@@ -78,17 +82,42 @@ func withoutLine(err error) string {
 	return text
 }
 
-// newDisturbances returns the steps for the calls that a quiet story is the first to have.
-func (s *Search) newDisturbances(st story, quiet Outcome) (all []step) {
+// disturbStory disturbs the calls that a quiet story is the first to have.
+func (s *Search) disturbStory(st story, quiet Outcome) {
 	if st.readsAt > 0 {
-		return s.disturbances(st, quiet.Master, "a second before a job reads the counters", st.readsAt-time.Second)
+		s.disturb(st, s.disturbances(st, quiet.Master, "a second before a job reads the counters", st.readsAt-time.Second))
+		return
 	}
-	for _, a := range quiet.Actions {
-		if a.At >= st.eventAt && !a.HasFailed && s.isNew("call on a pair", a.Line+" "+a.Event, false) {
-			all = append(all, s.disturbancesOf(st, a)...)
+	var steps []step
+	hasNewHandler := false
+	for _, a := range st.callsIn(quiet) {
+		if s.isNew("call on a pair", a.Line+" "+a.Event, false) {
+			steps = append(steps, s.disturbancesOf(st, a)...)
+			hasNewHandler = hasNewHandler || a.Origin == InHandler
 		}
 	}
-	return all
+	if hasNewHandler && s.declared.HasVRRP && !st.isFailover {
+		s.disturbSwapped(st.swapped())
+	}
+	s.disturb(st, steps)
+}
+
+// callsIn returns the successful calls from the event of the story on.
+func (st story) callsIn(quiet Outcome) Actions {
+	return quiet.Actions.where(func(a Action) bool { return a.At >= st.eventAt && !a.HasFailed })
+}
+
+// disturbSwapped covers the other order in which the directors can notice an event, which depends on the phases of their
+// checks. A takeover loses the event if the backup is first, and repeats it if the master is.
+func (s *Search) disturbSwapped(st story) {
+	quiet, _ := s.playOnPair(st.scenario)
+	var steps []step
+	for _, a := range st.callsIn(quiet).firstOfEachLine() {
+		if a.Origin == InHandler {
+			steps = append(steps, s.disturbancesBefore(st, a)[0], s.disturbancesDuring(st, a)[1])
+		}
+	}
+	s.disturb(st, steps)
 }
 
 // disturb compares a story with each of its disturbed versions.
@@ -142,12 +171,18 @@ func (c comparison) run() {
 	}
 }
 
+// counted leaves out what a director does for itself if the disturbance stops it. It cannot do that while it is away,
+// and may have to do it again when it returns.
+func (c comparison) counted(out Outcome) Actions {
+	return out.Actions.where(func(a Action) bool { return a.By != c.disturbance.stops || !c.quiet.Actions.isOnEachDirector(a.Line) })
+}
+
 // lostCalls returns the quiet calls of each line that has made fewer in an outcome, and has no such hint yet.
 func (c comparison) lostCalls(out Outcome) (lines []Actions) {
-	wanted := c.quiet.Actions.until(c.soon)
+	wanted := c.counted(c.quiet).until(c.soon)
 	for _, a := range wanted.firstOfEachLine() {
 		line := wanted.of(a.Line)
-		if out.Actions.made(line) < wanted.made(line) && !c.seen[sight{kind: "fewer calls", name: a.Line}] {
+		if c.counted(out).made(line) < wanted.made(line) && !c.seen[sight{kind: "fewer calls", name: a.Line}] {
 			lines = append(lines, line)
 		}
 	}
@@ -157,15 +192,15 @@ func (c comparison) lostCalls(out Outcome) (lines []Actions) {
 func (c comparison) addLostCalls(sc scenario, out Outcome, line Actions, problems []string) {
 	last := line[len(line)-1]
 	c.isNew("fewer calls", last.Line, false)
-	made, wanted := out.Actions.made(line), c.quiet.Actions.until(c.soon).made(line)
+	made, wanted := c.counted(out).made(line), c.counted(c.quiet).until(c.soon).made(line)
 	sc.assertion = out.Actions.expectation(line, wanted-made)
 	c.addPairHint(sc, difference(line, made, wanted), cureForFewer(last, c.disturbance, problems))
 }
 
 func (c comparison) findRepeatedCalls(sc scenario, out Outcome) {
-	allowed := c.quiet.Actions.until(c.soon + allowedDelay)
+	allowed := c.counted(c.quiet).until(c.soon + allowedDelay)
 	for _, a := range out.Actions.firstOfEachLine() {
-		done, wanted := out.Actions.done(a.Line), allowed.done(a.Line)
+		done, wanted := c.counted(out).done(a.Line), allowed.done(a.Line)
 		if done > wanted && c.isNew("more calls", a.Line, false) {
 			line := out.Actions.of(a.Line)
 			sc.assertion = out.Actions.expectation(line, wanted-done)

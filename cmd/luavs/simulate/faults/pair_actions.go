@@ -37,8 +37,8 @@ type Action struct {
 	// IsComplete is false if the call was interrupted, so that it may or may not have taken effect.
 	HasFailed, IsComplete bool
 
-	// Master names the director that was in charge at the time.
-	Master string
+	// By names the director that has made the call, and Master the one that was in charge at the time.
+	By, Master string
 }
 
 // fields returns the Lua table that matches calls of this kind whose destination contains a text.
@@ -62,6 +62,12 @@ func (all Actions) until(end time.Duration) Actions {
 
 func (all Actions) of(line string) Actions {
 	return all.where(func(a Action) bool { return a.Line == line })
+}
+
+// isOnEachDirector reports whether a line also runs on a backup, and so does something for each director. The handlers of
+// a VIP do that by their nature.
+func (all Actions) isOnEachDirector(line string) bool {
+	return slices.ContainsFunc(all, func(a Action) bool { return a.Line == line && a.By != a.Master && a.Origin != InVIPHandler })
 }
 
 // firstOfEachLine returns one action for each line.

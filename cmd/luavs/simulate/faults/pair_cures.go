@@ -3,8 +3,9 @@ package faults
 import "strings"
 
 const (
-	cureByRetry = `-- LuaVS does not repeat a failed call in a handler. Retry it, if it is safe to run twice:
+	cureByRetry = `-- LuaVS does not repeat a failed call in a handler. Retry it, if it is safe to run twice. Repeat any test of in_charge in the loop:
 for _ = 1, 5 do
+  if OUTDATED then return end -- a late retry must not undo what has happened since
   local result = CALL { ... }
   if result and result.ok then return end
   sleep "5s"
@@ -26,7 +27,7 @@ cron("*/5 3 * * *", { once = true }, function()
   store.set("done", today)
 end)`
 
-	cureByMemory = `-- Each director has its own events, and a restart can repeat them. Act only in charge, and note in the store what is done:
+	cureByMemory = `-- Each director has its own events, so a failover can repeat one. Act only in charge, and note in the store what is done:
 if not ev.service.in_charge or store.get(ev.server.name) == ev.server.state then return end
 ... -- the call
 store.set(ev.server.name, ev.server.state)`
@@ -39,6 +40,9 @@ every("10s", { once = true }, function()
   ...
 end)`
 
+	cureForRemedy = `-- Only with share does a director know of the other's attempts. Also keep one that hears no master from acting:
+remedy { once = true, ... }`
+
 	cureForLeftOut = `-- The director that would resume the server can die. Let the drain expire:
 rs:drain { why = "...", duration = "1h" }`
 
@@ -50,15 +54,26 @@ drain = "1h",`
 func cureForFewer(a Action, disturbance step, problems []string) string {
 	switch {
 	case disturbance.kind == callFails:
-		return strings.ReplaceAll(cureByRetry, "CALL", a.Name)
+		return strings.NewReplacer("CALL", a.Name, "OUTDATED", outdatedTest(a)).Replace(cureByRetry)
 	case a.Origin == InHandler:
 		return cureByState
 	case a.Origin == InJob:
 		return cureByRecord
 	case len(problems) > 0:
-		return "-- There is no short cure. The operator sees the problem " + strings.Join(problems, " and ") + ", and must finish the work."
+		return "-- There is no short cure. These problems tell the operator, who must finish the work: " + strings.Join(problems, ", ")
 	}
 	return "-- There is no short cure, and no problem tells the operator. Let a job look whether the work is done."
+}
+
+// outdatedTest returns a Lua condition that is true once the event of a handler no longer holds.
+func outdatedTest(a Action) string {
+	switch a.Event {
+	case "master", "backup":
+		return "ev.vip.state ~= " + quote(a.Event)
+	case "up", "down":
+		return "ev.server.state ~= ev.new"
+	}
+	return "... --[[ the event no longer holds ]]"
 }
 
 // cureForMore returns the cure for a call that a disturbance has caused or repeated.
@@ -67,7 +82,7 @@ func cureForMore(a Action) string {
 	case InHandler:
 		return cureByMemory
 	case InRemedy:
-		return "-- Only with share does a director know of the other's attempts:\nshare { peers = { ... }, secret_file = \"/etc/luavs/pair.secret\" }"
+		return cureForRemedy
 	}
 	return cureByPatience
 }

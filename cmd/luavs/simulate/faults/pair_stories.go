@@ -55,7 +55,7 @@ func (s *Search) stories() (all []story) {
 	if s.hasActions && s.declared.HasVRRP {
 		for _, job := range s.frequentJobs() {
 			start := defaultClock.Add(PairStart)
-			runsAt := job.Next(start.Add(time.Minute)).Sub(start)
+			runsAt := job.Next(start.Add(time.Minute)).Sub(start).Truncate(tick)
 			add(s.busy(), runsAt).readsAt = runsAt
 		}
 	}
@@ -103,18 +103,27 @@ func (s *Search) busy() scenario {
 	return sc
 }
 
+// swapped returns the story with the other director as its master.
+func (st story) swapped() story {
+	const takeover = 3 * time.Second
+	swap := step{title: "lb2 is master", at: tick, do: "lb1:yields()", lasts: takeover, undo: "lb1:recovers()"}
+	st.steps = slices.Concat([]step{swap}, st.steps)
+	return st
+}
+
 // outageLength is how long a director is without power, or without its network.
 const outageLength = 30 * time.Second
 
-// disturbances returns the steps that can hit the directors at a time, the worst first.
+// disturbances returns the steps that can hit the directors at a time. The first is a power loss, and the second an orderly
+// failover.
 func (s *Search) disturbances(st story, master, when string, at time.Duration) []step {
 	backup := "lb2"
 	if master == backup {
 		backup = "lb1"
 	}
 	all := []step{
-		{title: master + " loses power", do: master + ":dies()", undo: master + ":recovers()"},
-		{title: "LuaVS restarts on " + master, do: master + ":restart()"},
+		{title: master + " loses power", do: master + ":dies()", undo: master + ":recovers()", stops: master},
+		{title: "LuaVS restarts on " + master, do: master + ":restart()", stops: master},
 		{title: "the policy is reloaded", do: "t:reload()"},
 		{title: backup + " is cut off", do: backup + ":loses_link()", undo: backup + ":recovers()"},
 	}
@@ -128,14 +137,22 @@ func (s *Search) disturbances(st story, master, when string, at time.Duration) [
 	return all
 }
 
+func (s *Search) disturbancesBefore(st story, a Action) []step {
+	return s.disturbances(st, a.Master, "a second before the call at "+a.Line, a.secondBefore())
+}
+
+func (s *Search) disturbancesDuring(st story, a Action) []step {
+	return s.disturbances(st, a.Master, "during the call at "+a.Line, a.At.Truncate(tick)+tick)
+}
+
+func (a Action) secondBefore() time.Duration { return max(tick, a.At.Truncate(tick)-time.Second) }
+
 // disturbancesOf returns the steps that disturb a call of a quiet story: a second before it, during it, and by its failure.
 func (s *Search) disturbancesOf(st story, a Action) (all []step) {
-	at := a.At.Truncate(tick)
-	before := max(tick, at-time.Second)
 	if !st.isFailover {
-		all = s.disturbances(st, a.Master, "a second before the call at "+a.Line, before)
+		all = s.disturbancesBefore(st, a)
 	}
-	all = append(all, s.disturbances(st, a.Master, "during the call at "+a.Line, at+tick)...)
+	all = append(all, s.disturbancesDuring(st, a)...)
 	if a.Origin != InHandler && a.Origin != InVIPHandler {
 		return all
 	}
@@ -145,5 +162,5 @@ func (s *Search) disturbancesOf(st story, a Action) (all []step) {
 		failure = "{ code = 1 }"
 	}
 	mock := fmt.Sprintf("local once; once = t:answer(%s, %s, function() once:cancel(); return %s end)", quote(a.Name), a.fields(a.Destination), failure)
-	return append(all, step{kind: callFails, title: "the call at " + a.Line + " fails once", at: before, do: mock})
+	return append(all, step{kind: callFails, title: "the call at " + a.Line + " fails once", at: a.secondBefore(), do: mock})
 }

@@ -79,6 +79,9 @@ type step struct {
 
 	// strands has the servers that the policy had taken out at this point, and would have returned without the step.
 	strands []string
+
+	// stops names the director of a pair whose daemon the step stops, or is empty.
+	stops string
 }
 
 // forgetting returns the scenario with the field forgets set.

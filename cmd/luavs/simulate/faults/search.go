@@ -47,6 +47,9 @@ type Report struct {
 	// Notes say what the search could not cover.
 	Notes []string
 
+	// Remarks say what it does not cover for any such policy. The author can do nothing about them.
+	Remarks []string
+
 	// IsIncomplete is true if the search has not reached some logic of the policy. MissingMocks would take it further.
 	IsIncomplete bool
 	MissingMocks Mocks
