@@ -82,7 +82,7 @@ func (m *Monitor) wasCutShort() bool {
 func (m *Monitor) risesBy(t time.Time) time.Time {
 	t = t.Add(m.check.Slow + m.check.Jitter)
 	for range m.check.Limits.Rise {
-		t = schedule.Latest(t, m.check.Schedule.Next(t)).Add(m.check.Timeout)
+		t = schedule.Latest(t.Add(m.check.Fast), m.check.Schedule.Next(t)).Add(m.check.Timeout)
 	}
 	return t
 }

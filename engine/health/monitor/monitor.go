@@ -138,10 +138,13 @@ func (m *Monitor) IsFalling() bool {
 	return m.health.State == model.StateUp && m.health.Deciding()
 }
 
-// TimeToFall returns how long the check takes to go down after its last pass, or 0 if it has no fixed interval.
+// TimeToFall returns how long the check may take to go down after its last pass, or 0 if it has no fixed interval.
 func (m *Monitor) TimeToFall() time.Duration {
-	interval, _ := m.check.Schedule.(schedule.Every)
-	return time.Duration(m.View().Fall) * time.Duration(interval)
+	interval, hasInterval := m.check.Schedule.(schedule.Every)
+	if !hasInterval {
+		return 0
+	}
+	return time.Duration(m.View().Fall) * max(time.Duration(interval), m.check.Fast)
 }
 
 // IsRising reports whether the check is down and has passed, but not often enough to come up.

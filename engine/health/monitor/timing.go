@@ -34,6 +34,9 @@ func (m *Monitor) advanceSchedule(now time.Time) time.Time {
 			return m.scheduledAt
 		}
 		fast := schedule.Latest(m.lastRun.startedAt().Add(m.check.Fast), now)
+		if m.hasInterval() {
+			return fast
+		}
 		return schedule.Earliest(m.scheduledAt, fast)
 	}
 	if m.health.State == model.StateDown && m.check.Slow > 0 {

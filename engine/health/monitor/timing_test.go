@@ -36,7 +36,7 @@ func TestTheStateOfACheckChoosesItsNextRun(t *testing.T) {
 		{"up skips the runs that a long run has missed", model.Check{}, up, 25 * time.Second, 3 * every},
 		{"falling counts Fast from the start of the run", fastAndSlow, falling, quick, fast},
 		{"falling waits for the end of the run", fastAndSlow, falling, 5 * time.Second, 5 * time.Second},
-		{"falling is never later than the schedule", model.Check{Fast: 2 * every}, falling, quick, every},
+		{"falling uses a Fast that is longer than the interval", model.Check{Fast: 2 * every}, falling, quick, 2 * every},
 		{"falling without Fast follows the schedule", model.Check{Slow: slow}, falling, quick, every},
 		{"down uses Slow", fastAndSlow, down, quick, slow},
 		{"down uses a Slow that is shorter than the interval", model.Check{Slow: fast}, down, quick, fast},

@@ -96,7 +96,7 @@ func TestUnitsAndTiming(t *testing.T) {
 		{checked("inter 2m"), `every = "2m"`},
 		{checked("inter 1d"), `every = "24h0m"`},
 		{checked("fastinter 1999 downinter 9s"), `fastinter = "1.999s", downinter = "9s"`},
-		{checked("fastinter 2s"), timing + " }"},
+		{checked("fastinter 5s"), timing + `, fastinter = "5s" }`},
 		{checked("init-state fully-down"), `initial = "fully-down"`},
 		{checked("|timeout check 3000"), `check.tcp { connect_timeout = "2s", ` + timing + `, timeout = "3s" }`},
 		{checked("|timeout check 10s|timeout connect 5s"), `connect_timeout = "2s"`},

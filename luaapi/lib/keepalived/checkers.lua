@@ -8,6 +8,7 @@ local words = require "keepalived.words"
 local DEFAULT_TIMEOUT = 5 -- seconds
 local DEFAULT_HELO = "smtpchecker.keepalived.org"
 local MIN_RETRY_DELAY = 0.01 -- seconds
+local HTTP_RETRY_DELAY = 3 -- seconds
 local MAX_PAGE = 16 * 1024 * 1024
 
 -- These words determine each field of a check.
@@ -69,12 +70,11 @@ local function schedule_fields(checker, rs, vs)
 
   local interval = inherited("delay_loop") or words.DEFAULT_DELAY_LOOP
   if not checker.native.cron then fields.every = interval end
-  if checker.native.every then interval = time.duration(checker.native.every) or interval end
 
   local retries = inherited("retry")
   if retries then fields.fall = retries + 1 end
   local retry_delay = inherited("delay_before_retry")
-  if retry_delay and retry_delay < interval then fields.fastinter = math.max(retry_delay, MIN_RETRY_DELAY) end
+  if retry_delay then fields.fastinter = math.max(retry_delay, MIN_RETRY_DELAY) end
 
   if inherited("alpha") then fields.initial = "down" end
   return fields
@@ -167,7 +167,7 @@ local function digest_fields(scheme, fields, wanted)
     every = fields.every,
     timeout = request.timeout,
     fall = fields.fall,
-    fastinter = fields.fastinter,
+    fastinter = fields.fastinter or HTTP_RETRY_DELAY,
     initial = fields.initial,
   }
 end

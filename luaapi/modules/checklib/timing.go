@@ -102,14 +102,7 @@ func (r checkDefaults) defaultTimeout(every time.Duration) time.Duration {
 
 // readPauses reads fastinter, downinter and jitter.
 func (t *Timing) readPauses(f *args.Fields, rules checkDefaults, every time.Duration) {
-	t.fast = f.Duration("fastinter", 0, settings.MinInterval)
-	defaultFits := every == 0 || rules.fast < every
-	switch {
-	case every > 0 && t.fast >= every:
-		f.Mistake("fastinter", "%v is not shorter than every = %v", t.fast, every)
-	case t.fast == 0 && defaultFits:
-		t.fast = rules.fast
-	}
+	t.fast = f.Duration("fastinter", rules.fast, settings.MinInterval)
 	t.slow = f.Duration("downinter", 0, settings.MinInterval)
 	t.jitter = ReadJitter(f, every)
 }

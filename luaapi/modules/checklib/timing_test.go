@@ -44,7 +44,9 @@ func TestTimingAndItsDefaults(t *testing.T) {
 		`tcp { rise = 1, fall = { 5, refused = 0 } }`: "2s 1s 0s 0s 1 5",
 		`tcp { rules = "haproxy", every = "9s" }`:     "9s 9s 0s 0s 2 3",
 		`tcp { rules = "keepalived" }`:                "1m0s 5s 1s 0s 1 2",
-		`tcp { rules = "keepalived", every = "1s" }`:  "1s 5s 0s 0s 1 2",
+		`tcp { rules = "keepalived", every = "1s" }`:  "1s 5s 1s 0s 1 2",
+		`http { rules = "keepalived", every = "1s" }`: "1s 5s 3s 0s 1 2",
+		`tcp { fastinter = "5s" }`:                    "2s 1s 5s 0s 2 3",
 		`https { rules = "keepalived" }`:              "1m0s 5s 3s 0s 1 2",
 		`dns { rules = "keepalived" }`:                "1m0s 5s 0s 0s 1 4",
 		`exec { rules = "keepalived" }`:               "1m0s 1m0s 1s 0s 1 1",
@@ -113,7 +115,6 @@ func TestHowTheEngineMayRunACheck(t *testing.T) {
 
 func TestTimingThatIsRejected(t *testing.T) {
 	for fields, want := range map[string]string{
-		`fastinter = "2s"`:                   "not shorter than every",
 		`jitter = "2s"`:                      "not shorter than every",
 		`jitter = "100%"`:                    "below 100%",
 		`jitter = "10%", cron = "* * * * *"`: "needs every",

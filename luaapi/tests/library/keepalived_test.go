@@ -153,6 +153,26 @@ func firstServiceSettings(t *testing.T, src string) string {
 	return text
 }
 
+func TestACheckerWaitsBeforeARetryWhateverItsDelayLoop(t *testing.T) {
+	const digest = `digest "0123456789abcdef0123456789abcdef"`
+	for checker, want := range map[string]string{
+		`TCP_CHECK { delay_before_retry (5) }`:          "5s",
+		`TCP_CHECK { delay_before_retry (2) }`:          "2s",
+		`TCP_CHECK {}`:                                  "1s",
+		`HTTP_GET { url { path "/" } }`:                 "3s",
+		`HTTP_GET { url { path "/", ` + digest + ` } }`: "3s",
+	} {
+		src := `require "keepalived"
+			virtual_server "10.0.0.1 80" { delay_loop (2), real_server "192.168.0.1 80" { ` + checker + ` } }`
+
+		check := policytest.Load(t, "web.lua", src, policy.Options{}).Config().Services[0].Servers[0].Checks[0]
+
+		if got := check.Fast.String(); got != want {
+			t.Errorf("%s: got %s, want %s", checker, got, want)
+		}
+	}
+}
+
 func TestNativeFieldsMeanTheSameInKeepalivedBlocks(t *testing.T) {
 	withNativeFields := strings.NewReplacer(
 		"SERVICE_FIELDS", `observe = true, drain = "5m", keep = 1, slow_start = "30s", hold_down = "10s",
