@@ -44,7 +44,7 @@ func (n Names) resolver() (r dns.Resolver, err error) {
 	} else {
 		r, err = dns.System()
 	}
-	r.Whole = true
+	r.Whole, r.InOrder = true, true
 	return r, err
 }
 
