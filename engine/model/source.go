@@ -27,7 +27,7 @@ type Watcher interface {
 	// Watch publishes the whole list when it starts and after each change, until it fails or ctx is cancelled. It may
 	// publish an error to report a problem that needs no restart. The function publish never blocks, and a list must
 	// not be modified once it is published. If Watch returns, it is restarted with backoff, and the last list remains
-	// in use.
+	// in use. After a list, its error counts only if the restart fails too.
 	Watch(ctx context.Context, publish func(Listing, error)) error
 }
 

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"testing"
@@ -37,6 +38,49 @@ func TestRestartsBackOffUntilARunLasts(t *testing.T) {
 			t.Errorf("%d failures were reported, want %d", failures, want)
 		}
 	})
+}
+
+func TestABrokenWatchIsAnErrorOnlyIfItsRestartFails(t *testing.T) {
+	// A run delivers a value unless it is mute, and fails after its time. The one after the last delivers, and lasts.
+	type run struct {
+		isMute bool
+		lasts  time.Duration
+	}
+	cut := run{lasts: 5 * time.Second}
+	for name, tt := range map[string]struct {
+		runs []run
+		want string // v for a value, and e for an error
+	}{
+		"a proxy cuts each connection": {[]run{cut, cut, cut, cut, cut, cut}, "vvvvvvv"},
+		"one early cut":                {[]run{{}}, "vv"},
+		"an outage":                    {[]run{cut, {isMute: true}}, "vev"},
+		"it can list, but not watch":   {[]run{{}, {}, {}}, "vvevev"},
+		"the restart hangs":            {[]run{cut, {isMute: true, lasts: time.Hour}}, "ve"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			runs := append(tt.runs, run{lasts: time.Hour})
+			var got string
+
+			Run(ctx, func(ctx context.Context, publish func(string, error)) error {
+				r := runs[0]
+				runs = runs[1:]
+				if !r.isMute {
+					publish("v", nil)
+				}
+				select {
+				case <-time.After(r.lasts):
+				case <-ctx.Done():
+				}
+				return errDown
+			}, func(value string, _ error) { got += cmp.Or(value, "e") })
+
+			if got != tt.want {
+				t.Errorf("%s: got %s, want %s", name, got, tt.want)
+			}
+		})
+	}
 }
 
 func TestReaderGetsTheLastValueAndThenTheError(t *testing.T) {

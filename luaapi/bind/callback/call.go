@@ -8,6 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/internal/feed"
 	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
@@ -55,7 +56,7 @@ func (e *Env) CallWatch(ctx context.Context, f *lua.LFunction, publish lua.LGFun
 		return nil // the policy ends, and the registry is not at fault
 	}
 	if err != nil {
-		return WithCallPath(err)
+		return feed.Bug{Err: WithCallPath(err)}
 	}
 	return returned
 }

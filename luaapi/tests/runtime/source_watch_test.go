@@ -144,7 +144,8 @@ func TestEachCallOfPublishUpdatesTheListOrReportsAProblem(t *testing.T) {
 
 func TestAWatchThatEndsKeepsItsListAndIsRestarted(t *testing.T) {
 	endings := []struct{ code, wantProblem string }{
-		{`publish { "192.168.0.1" } return "gone"`, "gone"},
+		{`publish { "192.168.0.1" } error "a bug after a list"`, "a bug after a list"},
+		{`return "gone"`, "gone"},
 		{`try(nil, "refused")`, "refused"},
 		{`error "a bug"`, "a bug"},
 		{`publish "web1"`, "want a list of servers"},
@@ -158,7 +159,7 @@ func TestAWatchThatEndsKeepsItsListAndIsRestarted(t *testing.T) {
 			// A minute is longer than the delay before the restart.
 			l.Advance(time.Minute)
 		}
-		l.ExpectLua("starts of the watch function", `return starts`, "5")
+		l.ExpectLua("starts of the watch function", `return starts`, "6")
 
 		runInWatch(l, `publish { "192.168.0.2" }`)
 		expectWatchResult(l, "after the last restart", "192.168.0.2:80*1")
