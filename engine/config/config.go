@@ -53,6 +53,9 @@ type Config struct {
 	// the work of a bad export, so its servers raise no [model.EventRemoved].
 	IsUnedited bool
 
+	// Emptying says why a virtual server may have lost all its servers in this version.
+	Emptying Emptying
+
 	// Hints tell the operator about effects of this version that may be unintended. The status shows them.
 	Hints []string
 
@@ -79,6 +82,20 @@ type Config struct {
 	// Handle is connected to the policy's loop while the policy is active. It may be nil if no code calls the loop.
 	Handle *model.Handle
 }
+
+// An Emptying decides what becomes of the servers of a virtual server that declares neither servers nor sources any more.
+type Emptying int
+
+const (
+	// EmptiedByCode removes them. Those that have stayed at an earlier load continue to stay.
+	EmptiedByCode Emptying = iota
+
+	// EmptiedByData keeps them, because a data file has changed, perhaps by a failed export.
+	EmptiedByData
+
+	// EmptiedOnRequest removes them all.
+	EmptiedOnRequest
+)
 
 // SorryPages returns the sorry pages of all services, keyed by the address that [sorrypage.Destination] assigns.
 func (c *Config) SorryPages() map[netip.AddrPort]*sorrypage.Page {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"luavs/engine/config"
 	"luavs/engine/jobs/joblog"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -27,6 +28,7 @@ type activeConfig struct {
 	console   model.Console
 	remedies  []model.Remedy
 	notifiers map[string]model.PauseSwitch
+	emptying  config.Emptying
 
 	// isUnedited is [config.Config.IsUnedited].
 	isUnedited bool

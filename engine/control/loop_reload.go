@@ -82,6 +82,7 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 	l.config.remedies = c.Remedies
 	l.config.notifiers = c.Notifiers
 	l.config.isUnedited = c.IsUnedited
+	l.config.emptying = c.Emptying
 	l.jobs.StopAll()
 
 	l.config.hints = c.Hints
@@ -136,6 +137,7 @@ func (l *loop) declareService(decl *model.Service) {
 		l.services.declared[key] = s
 	}
 
+	decl, restored = l.keepIfEmptied(s, decl, restored)
 	l.redeclare(s, decl, restored)
 	if s.phase == phaseUnread {
 		s.restoreRemoved(l.shared.peek(key), l.monitors, l.config.since)

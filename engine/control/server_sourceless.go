@@ -32,7 +32,7 @@ type deletedSource struct {
 func (e *Engine) SetLacksPolicies(lacks bool) { e.shared.sourceless.lacksPolicies.Store(lacks) }
 
 func isDeletedSource(s *service, origin string) bool {
-	isSource := origin != "" && origin != model.OriginAdded
+	isSource := origin != "" && origin != model.OriginAdded && origin != emptiedList.ID
 	return isSource && !slices.ContainsFunc(s.decl.Sources, func(d model.Discovery) bool { return d.ID == origin })
 }
 

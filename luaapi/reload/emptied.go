@@ -9,10 +9,37 @@ import (
 	"slices"
 	"strings"
 
+	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/policy"
 )
+
+// emptyingOf says whether a version that is about to become active may take the last servers from a virtual server. A
+// postponed request still counts, but not for data that has changed since.
+func (s *Set) emptyingOf(next *Policy) config.Emptying {
+	active := s.active[next.src.path]
+	switch {
+	case next.isRequested:
+		return config.EmptiedOnRequest
+	case hasOtherData(s.lastGood[next.src.path], next.src):
+		return config.EmptiedByData
+	case active != nil && active.isPostponed():
+		return config.EmptiedOnRequest
+	}
+	return config.EmptiedByCode
+}
+
+// hasOtherData reports whether a file that both versions have read, and that is no module, differs between them.
+func hasOtherData(before, after source) bool {
+	for name, text := range after.files {
+		old, wasRead := before.files[name]
+		if wasRead && filepath.Ext(name) != ".lua" && !isSameContent(old, text) {
+			return true
+		}
+	}
+	return false
+}
 
 // refuseEmptying returns an error if a text file has lost all its text since the last good version, and so leaves a
 // virtual server without servers. That is usually the work of a failed export. An empty data file of any other format is
@@ -32,7 +59,7 @@ func (s *Set) refuseEmptying(ctx context.Context, d *draft, next *Policy) error 
 		}
 	}
 	text := fmt.Sprintf("%s is empty, which would remove the last server of a virtual server; "+
-		"if you mean that, write a # comment into the file, or run luavs reload", names[0])
+		"if you mean that, run luavs reload", names[0])
 	return refusalOf(next, text)
 }
 

@@ -83,6 +83,101 @@ func TestAnEmptiedListWaitsForServersOrARequest(t *testing.T) {
 	})
 }
 
+// withExport has a farm whose server has its own forwarding method and check, and a second farm in the same file.
+var withExport = func() setup {
+	saving := oneFile.with(files{"web.json": `[["192.168.0.1:80"], []]`, "web.lua": `
+for n, list in ipairs(data.load "web.json") do
+  local farm = {}
+  for i, addr in ipairs(list) do farm[i] = real_server(addr) { weight = 3, forward = "dr" } end
+  virtual_server("10.0.0." .. n .. ":80")(farm)
+end
+`})
+	saving.savesState = true
+	return saving
+}()
+
+const withoutRows = "[[], []]"
+
+// expectSourceProblem checks the problem of the first virtual server's source. An empty text means that it has none.
+func (b *testbed) expectSourceProblem(want string) {
+	b.t.Helper()
+	var got string
+	for _, source := range b.status().Policies[0].Services[0].Sources {
+		got += source.Problem
+	}
+	expectText(b.t, "the problem of the source", got, want)
+}
+
+func TestAnExportWithoutRowsKeepsTheServersUntilARequest(t *testing.T) {
+	withExport.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.json", `[[], ["192.168.0.2:80"]]`)
+		b.expectTableAfter(time.Minute, "1=3 2=3")
+		b.expectSourceProblem("run luavs reload")
+		table, err := b.kernel.Table()
+		must(t, err)
+		expect(t, "forwarding", table[0].Destinations[0].Forward.String(), "dr")
+
+		b.write("web.lua", withExport.files["web.lua"]+"-- an edit")
+		b.expectTableAfter(time.Minute, "1=3 2=3")
+		must(t, b.set.ReloadBeforeUpgrade(t.Context()))
+		b.reboot()
+		b.expectTableAfter(time.Minute, "1=3 2=3")
+		b.expectSourceProblem("run luavs reload")
+
+		b.reload()
+		b.expectTableAfter(time.Second, "2=3")
+		b.expectSourceProblem("")
+		b.reboot()
+		b.expectTableAfter(time.Minute, "2=3")
+	})
+}
+
+func TestTheNextExportReplacesTheKeptServers(t *testing.T) {
+	withExport.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.json", withoutRows)
+		pass(time.Minute)
+
+		b.write("web.json", `[["192.168.0.2:80"], []]`)
+
+		b.expectTableAfter(time.Minute, "1=3")
+		b.expectSourceProblem("")
+		expect(t, "server", b.status().Policies[0].Services[0].Servers[0].Addr, "192.168.0.2:80")
+	})
+}
+
+func TestAStartKeepsTheServersOfAnExportWithoutRows(t *testing.T) {
+	withExport.simulate(t, func(t *testing.T, b *testbed) {
+		pass(time.Minute)
+		b.stop()
+		b.write("web.json", withoutRows)
+
+		b.start()
+
+		b.expectTableAfter(time.Minute, "1=3")
+		b.expectSourceProblem("run luavs reload")
+	})
+}
+
+func TestAnEditOfThePolicyStillRemovesTheLastServer(t *testing.T) {
+	withExport.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.lua", edit(withExport.files["web.lua"], "ipairs(list)", "ipairs(list and {})"))
+
+		b.expectTableAfter(time.Minute, "")
+	})
+}
+
+func TestAPostponedRequestRemovesTheKeptServers(t *testing.T) {
+	busy := withExport.files["web.lua"] + `every("5s", function() sleep "1h" end)`
+	withExport.with(files{"web.lua": busy}).simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.json", withoutRows)
+		b.expectTableAfter(time.Minute, "1=3")
+
+		b.reload()
+
+		b.expectTableAfter(maxPostponement+time.Minute, "")
+	})
+}
+
 func TestADeletedListIsNotTruncated(t *testing.T) {
 	optional := strings.Replace(listedFarm, `data.load "web.txt"`, `pcall(data.load, "web.txt") and data.load "web.txt" or {}`, 1)
 	withList.with(files{"web.lua": optional}).simulate(t, func(t *testing.T, b *testbed) {

@@ -23,6 +23,9 @@ type Policy struct {
 	src      source
 	loadedAt time.Time
 
+	// isRequested is true if an operator has asked for this version to be loaded.
+	isRequested bool
+
 	// refusedValues says why this version cannot take the latest values of data.follow in place of a rejected edit, or is nil.
 	refusedValues *rejectedFile
 

@@ -93,7 +93,10 @@ func (d *daemon) begin(at time.Time) {
 func readText(path string) ([]byte, error) { return regularfile.Read(path, compile.MaxSize) }
 
 // load makes the present texts of some policies active, and starts the engine if it does not run.
-func (d *daemon) load(paths ...string) error {
+func (d *daemon) load(paths ...string) error { return d.loadAs(config.EmptiedByCode, paths...) }
+
+// loadAs is like load, for a reload whose cause decides whether a virtual server may lose all its servers.
+func (d *daemon) loadAs(emptying config.Emptying, paths ...string) error {
 	if d.engine == nil {
 		d.engine, d.policies = control.New(d.kernel, d.options.Log), map[string]*policy.Policy{}
 		d.ctx, d.end = context.WithCancel(context.Background())
@@ -122,7 +125,9 @@ func (d *daemon) load(paths ...string) error {
 			d.observer.noteLoadError(err)
 			return err
 		}
-		if err := d.engine.Load(d.ctx, d.simulate(p.Config())); err != nil {
+		next := d.simulate(p.Config())
+		next.Emptying = emptying
+		if err := d.engine.Load(d.ctx, next); err != nil {
 			return errors.Join(err, p.Close(d.ctx))
 		}
 		if old := d.policies[path]; old != nil {

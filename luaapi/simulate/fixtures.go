@@ -10,6 +10,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/config"
 	"luavs/internal/files/regularfile"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/modules/stdlib"
@@ -55,11 +56,15 @@ func replaceFile(path string, text []byte) error {
 // replaceData overrides a file in the directory of the policies, and reloads those that have read it.
 func (d *daemon) replaceData(name string, text []byte) error {
 	d.data[name] = text
-	if readers := d.readersOf(name); len(readers) > 0 {
-		d.remarkOnBlankList(name, text)
+	readers := d.readersOf(name)
+	if len(readers) == 0 {
+		return nil
+	}
+	if filepath.Ext(name) == ".lua" {
 		return d.load(readers...)
 	}
-	return nil
+	d.remarkOnBlankList(name, text)
+	return d.loadAs(config.EmptiedByData, readers...)
 }
 
 // readersOf returns the paths of the policies that read a file in their directory when they were loaded.

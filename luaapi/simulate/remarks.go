@@ -44,6 +44,6 @@ func (s simulated) usesLocked() (isUsed bool, checks []string) {
 func (d *daemon) remarkOnBlankList(name string, text []byte) {
 	isBlankList := strings.EqualFold(filepath.Ext(name), ".txt") && text != nil && len(bytes.TrimSpace(text)) == 0
 	if isBlankList {
-		d.remark("t:file: the daemon refuses a blank %s that removes the last server of a virtual server; write a # comment into it", name)
+		d.remark("t:file: the daemon refuses a blank %s that removes the last server of a virtual server; write a # comment into it, and then reload", name)
 	}
 }

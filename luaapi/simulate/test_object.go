@@ -10,6 +10,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/config"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/object"
@@ -155,7 +156,7 @@ func (t *test) apply(L *lua.LState, what string, text []byte) int {
 			return errNoPolicy
 		}
 		t.texts[t.policy] = text
-		return t.load(t.policy)
+		return t.loadAs(config.EmptiedOnRequest, t.policy)
 	})
 }
 

@@ -51,8 +51,12 @@ func (s removedServer) hadChecksOf(decl model.Server) bool {
 }
 
 func (s removedServer) canBorrowFrom(decl model.Server) bool {
-	isPortable := decl.Combiner == nil && !slices.ContainsFunc(decl.Checks, isTiedToDeclaration)
-	return isPortable && s.hadChecksOf(decl)
+	return IsPortable(decl) && s.hadChecksOf(decl)
+}
+
+// IsPortable reports whether the checks of a declaration work for any server, and after their policy has been replaced.
+func IsPortable(decl model.Server) bool {
+	return decl.Combiner == nil && !slices.ContainsFunc(decl.Checks, isTiedToDeclaration)
 }
 
 // isTiedToDeclaration reports whether a check may need more than the address of a server, such as its policy's code.

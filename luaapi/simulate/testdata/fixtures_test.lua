@@ -13,6 +13,15 @@ test("a changed data file reloads the policy and survives a restart", function(t
   assert(not pcall(t.file, t, "farm.yaml", nil), "the policy loads without its data")
 end)
 
+test("a data file without entries keeps the servers until a reload", function(t)
+  start(t)
+  t:file("farm.yaml", "[]")
+  t:wait "1m"
+  t:expect("web", { "web1", "web2" })
+  t:reload()
+  t:expect("web", {}, { within = "5s" })
+end)
+
 test("the store is seeded before the policy loads", function(t)
   t:store("release", { name = "v2" })
   start(t)
