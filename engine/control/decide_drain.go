@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"time"
 
 	"luavs/engine/health/server"
@@ -128,6 +129,7 @@ func (s *service) drainTakenOut(srv *server.Server, now time.Time) {
 	// A running drain takes over the admin state if that does not change its effect. Otherwise it has to start again.
 	updated := s.drains.FollowAdminState(srv.Addr(), srv.AdminState())
 	if updated {
+		s.cutOffIfDue(srv, now)
 		return
 	}
 	d := srv.Configured()
@@ -136,6 +138,25 @@ func (s *service) drainTakenOut(srv *server.Server, now time.Time) {
 		d = inKernel.Destination
 	}
 	s.startDrain(d, srv, now)
+}
+
+// cutOffIfDue ends the drain of a server in maintenance that has lost its time to finish, as when a window begins.
+func (s *service) cutOffIfDue(srv *server.Server, now time.Time) {
+	if srv.AdminState().Kind != model.AdminMaintenance {
+		return
+	}
+	_, immediateReason := s.newRemoval(srv.Addr(), srv).Deadline(now)
+	if immediateReason != "" {
+		s.drains.CutOff(srv.Addr(), immediateReason)
+	}
+}
+
+// isInListedMaintenance reports whether only its source has a server in maintenance. Whoever sets that cannot know when
+// the director follows, whereas a command or a window may rely on the connections being gone.
+func (s *service) isInListedMaintenance(srv *server.Server) bool {
+	isOtherMaintenance := func(m model.AdminState) bool { return m.Kind == model.AdminMaintenance && m.Owner != model.OwnerSource }
+	isListed := srv.AdminState().Kind == model.AdminMaintenance && srv.Origin() != model.OriginAdded
+	return isListed && !slices.ContainsFunc(s.adminStates[srv.Addr()], isOtherMaintenance)
 }
 
 // sorryPageDrain is how long the sorry page may finish its requests once a server is up again.
@@ -158,6 +179,9 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 	hasOwnDrain := srv.Declared().Drain > 0 || srv.Declared().NoDrain
 	if hasOwnDrain || s.removing || s.server(addr) != nil {
 		r.Drain = srv.Declared().Drain
+	}
+	if s.isInListedMaintenance(srv) && s.facts().FinishesRequests(srv) {
+		r.Drain = cmp.Or(r.Drain, drain.GraceTime)
 	}
 	// A server that is down is removed without a drain. Its health is left unknown in two cases, so that its
 	// connections may finish: an ordinary drain that is already running is not ended here, and a server that is full or

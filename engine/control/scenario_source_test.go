@@ -89,8 +89,12 @@ func (src scenarioSource) List(ctx context.Context) (model.Listing, error) {
 
 	listing := model.Listing{TTL: src.validFor}
 	servers, areFailing := strings.CutPrefix(response, "failing ")
+	servers, areInMaintenance := strings.CutPrefix(servers, "maintenance ")
 	for _, d := range ipvstest.Members(servers) {
 		m := model.DynamicServer{Addr: d.Addr, Weight: d.Weight}
+		if areInMaintenance {
+			m.AdminState = model.AdminMaintenance
+		}
 		if areFailing {
 			m.AdminState, m.Failing = model.AdminDrain, true
 		}
@@ -103,6 +107,7 @@ func (src scenarioSource) List(ctx context.Context) (model.Listing, error) {
 //
 //	[SERVER=WEIGHT...]   lists these servers.
 //	failing SERVER=...   lists them as failing the checks of the registry.
+//	maintenance ...      lists them as in maintenance.
 //	error|panic TEXT     fails in that way.
 //	hang                 runs into the timeout.
 //	late TEXT            runs into the timeout, and says that a longer one would have been enough.

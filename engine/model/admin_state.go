@@ -35,7 +35,8 @@ type AdminState struct {
 	Since time.Time `json:"since"`
 
 	// Until is the deadline for the remaining connections. If it is zero, [Server.Drain] applies. If that is zero as
-	// well, a drain has no deadline, and maintenance cuts the connections off immediately.
+	// well, a drain has no deadline, and maintenance cuts the connections off immediately, unless it comes from the
+	// source of a web server.
 	//
 	// A server that is removed from its service keeps the deadline that it has. If it has none, [Server.Drain] applies
 	// from then on, and zero means immediately, because nobody could end the drain any more.
