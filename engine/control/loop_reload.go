@@ -100,10 +100,16 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 func (l *loop) declare(decls []model.Service) {
 	dropped := maps.Clone(l.services.declared)
 	sequence := make([]ipvs.ServiceKey, len(decls))
+	var added []*service
 	for i := range decls {
-		sequence[i] = decls[i].Spec.ServiceKey
-		delete(dropped, sequence[i])
+		key := decls[i].Spec.ServiceKey
+		isNew := dropped[key] == nil && l.shared.peek(key) == nil
+		sequence[i] = key
+		delete(dropped, key)
 		l.declareService(&decls[i])
+		if isNew {
+			added = append(added, l.services.declared[key])
+		}
 	}
 	l.services.sequence = sequence
 
@@ -122,6 +128,7 @@ func (l *loop) declare(decls []model.Service) {
 		}
 		l.removeService(s, hold, l.config.since)
 	}
+	l.inheritCommands(added)
 }
 
 // declareService applies the declaration of one service, which may be declared already, new, or being removed.

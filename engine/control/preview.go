@@ -55,6 +55,7 @@ type Previewer struct {
 // If the policy function of a service fails, the error names the service, and only its steps are left out. If ctx is
 // cancelled during the probes, there are no steps at all.
 func (p Previewer) Preview(ctx context.Context, c config.Config, table ipvs.Table) ([]plan.Step, error) {
+	p.Running = p.Running.renumbered(c)
 	kernel := plan.ByKey(table)
 	maintenance := window.MaintenanceAt(p.Running.unpausedWindows(c), time.Now())
 	var views previewViews

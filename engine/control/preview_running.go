@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -21,6 +22,7 @@ import (
 type Running struct {
 	// policy holds the name of the policy for each service that the daemon owns.
 	policy  map[ipvs.ServiceKey]string
+	names   map[ipvs.ServiceKey]string
 	servers map[ipvs.ServiceKey]runningServers
 
 	// drains says whether a destination has time to finish after its removal. It lacks those for which nothing is set.
@@ -32,7 +34,7 @@ type Running struct {
 // RunningOf extracts the services that a daemon owns from its status.
 func RunningOf(s status.Status) (Running, error) {
 	r := Running{policy: map[ipvs.ServiceKey]string{}, servers: map[ipvs.ServiceKey]runningServers{}}
-	r.drains = map[serverKey]bool{}
+	r.drains, r.names = map[serverKey]bool{}, map[ipvs.ServiceKey]string{}
 	for _, p := range s.Policies {
 		r.pauses = append(r.pauses, p.Pauses...)
 		for _, service := range p.Services {
@@ -41,7 +43,7 @@ func RunningOf(s status.Status) (Running, error) {
 				return Running{}, fmt.Errorf("status of policy %s: %w", p.Name, err)
 			}
 			if !service.Foreign {
-				r.policy[key] = p.Name
+				r.policy[key], r.names[key] = p.Name, service.Name
 				r.servers[key] = service.Servers
 				r.recordDrains(key, &service)
 			}
@@ -63,6 +65,28 @@ func (r Running) recordDrains(key ipvs.ServiceKey, service *status.ServiceStatus
 			r.drains[serverKey{key, addr}] = true
 		}
 	}
+}
+
+// renumbered returns a copy in which the new services of a config have the servers of their predecessors.
+func (r Running) renumbered(c config.Config) Running {
+	dropped := maps.Clone(r.names)
+	for _, s := range c.Services {
+		delete(dropped, s.Spec.ServiceKey)
+	}
+	former := formerKeys{}
+	for key, name := range dropped {
+		if filepath.Base(r.policy[key]) == filepath.Base(c.Name) && !key.IsMonitor() {
+			former[name] = append(former[name], key)
+		}
+	}
+	r.servers = maps.Clone(r.servers)
+	for _, s := range c.Services {
+		key, found := former.predecessorOf(&s)
+		if _, isRunning := r.policy[s.Spec.ServiceKey]; found && !isRunning {
+			r.servers[s.Spec.ServiceKey] = r.servers[key]
+		}
+	}
+	return r
 }
 
 // unpausedWindows returns the windows of a config, except those that the daemon has paused in a file of the same name.

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -124,6 +125,26 @@ func TestAPreviewKeepsWhatOperatorsHaveSet(t *testing.T) {
 		edited.Services[0].Servers[1].Destination.Weight = 5
 		const want = "~ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 5 (was nat weight 7)"
 		expectSteps(t, previewFor(t, e, kernel, edited), want)
+	})
+}
+
+func TestAPreviewKeepsADrainAtANewAddress(t *testing.T) {
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		site := func(vip int) config.Config {
+			c := farm(passes)
+			c.Services[0].Name, c.Services[0].Spec.ServiceKey = "web", ipvstest.VIP(vip)
+			return c
+		}
+		mustLoad(t, e, site(1))
+		mustCommand(t, e, request.Command{Do: request.DoDrain, Server: "192.168.0.1:80"})
+		time.Sleep(time.Minute)
+
+		steps := fmt.Sprint(previewFor(t, e, kernel, site(5)))
+
+		if strings.Contains(steps, "192.168.0.1:80") || !strings.Contains(steps, "192.168.0.2:80") {
+			t.Errorf("got %s, want only the second server", steps)
+		}
 	})
 }
 

@@ -41,6 +41,23 @@ func TestShareOrdersHoldEverywhere(t *testing.T) {
 	})
 }
 
+func TestShareCommandsFollowANewAddressOnOneDirectorAfterAnother(t *testing.T) {
+	before := edit(idleWeb, `"10.0.0.1:80" {`, `"10.0.0.1:80" { name = "web",`)
+	onSite(t, 2, before, func(s *site) {
+		s.lb[0].drain(1)
+		s.lb[0].drain(2)
+		s.expectTables(time.Second, "3 4 5 6")
+
+		s.lb[0].load(renumbered(before))
+		s.expectTables(time.Second, "3 4 5 6")
+		s.lb[0].resume(2)
+		s.lb[1].expectTable(time.Second, "3 4 5 6")
+		s.lb[1].load(renumbered(before))
+
+		s.expectTables(time.Second, withoutFirst)
+	})
+}
+
 func TestShareADirectorCatchesUpBeforeItActs(t *testing.T) {
 	policy := idleWeb + `on("start", function() did(store.get("colour")) end)`
 	onSite(t, 3, policy, func(s *site) {

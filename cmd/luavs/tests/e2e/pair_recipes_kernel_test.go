@@ -223,9 +223,10 @@ func (p *operatedPair) changeVIP() {
 	p.followRecipe(p.backup, "pair-change-vip")
 
 	p.expectGone("10.0.0.1")
-	p.expectServedBy("10.0.0.5:80", "web1", "web2") // the drain has ended
-	p.awaitPage("https://10.0.0.5/", "web")         // and so has the closure
-	p.drainWeb1()
+	p.expectServedBy("10.0.0.5:80", "web2") // the drain continues
+	p.backup.says("closed by root", "status")
+	p.master.luavs.order("reopen", "https")
+	p.awaitPage("https://10.0.0.5/", "web")
 	p.handOverBy("pair-failover")
 	p.expectServedBy("10.0.0.5:80", "web2")
 }
