@@ -142,7 +142,7 @@ func (h *holder) place(w wish) {
 			continue
 		}
 		h.protectOwnAddresses(a, carrier)
-		wanted = append(wanted, w.spec.addressOn(a, carrier))
+		wanted = append(wanted, w.spec.addressOn(a, carrier, w.links))
 		wanted = append(wanted, w.spec.subnetRoutes(a, carrier)...)
 	}
 	wanted = append(wanted, w.spec.routingSettings(w.links)...)

@@ -49,7 +49,7 @@ func (s Spec) leftovers(all links) []setting {
 		found = append(found, v)
 	}
 	for _, a := range s.Addresses {
-		found = append(found, s.presentOn(a, all.get(a.Interface), virtual)...)
+		found = append(found, s.presentOn(a, all, all.get(a.Interface), virtual)...)
 		if carrier := s.carrier(a, all, virtual); carrier.exists() {
 			found = append(found, s.subnetRoutes(a, carrier)...)
 		}
@@ -59,12 +59,12 @@ func (s Spec) leftovers(all links) []setting {
 
 // presentOn returns an address as some interfaces have it. An earlier version of the policy may have declared it with
 // another prefix length.
-func (s Spec) presentOn(a Address, candidates ...link) []setting {
+func (s Spec) presentOn(a Address, all links, candidates ...link) []setting {
 	var found []setting
 	for _, l := range candidates {
 		if present, ok := l.find(a.Prefix.Addr()); ok {
 			a.Prefix = present.prefix
-			found = append(found, s.addressOn(a, l))
+			found = append(found, s.addressOn(a, l, all))
 		}
 	}
 	return found

@@ -6,6 +6,8 @@ import (
 	"os"
 	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 func wishFor(spec Spec) wish { return wish{spec: spec, links: linksOf(upLink("eth0", 2))} }
@@ -19,6 +21,27 @@ func TestEachAnnouncementHasItsCountOfPackets(t *testing.T) {
 		newHolder(kernel, nil).announce(wishFor(spec))
 
 		expect(t, fmt.Sprint("packets with the count ", count), len(kernel.takeCalls(announceVIP)), want)
+	}
+}
+
+func TestAVIPGetsNoRouteToAPartOfTheHostsSubnet(t *testing.T) {
+	for present, want := range map[string]bool{
+		"10.0.5.2/16": true,
+		"10.0.0.2/24": false, // perhaps another VIP
+		"10.0.0.2/25": false,
+		"10.1.0.2/16": false,
+		"10.0.0.1/16": false, // the VIP itself, before an edit
+	} {
+		for _, hasVirtualMAC := range []bool{false, true} {
+			spec := testSpec(3)
+			spec.VirtualMAC = hasVirtualMAC
+			all := linksOf(upLink("eth0", 2, present))
+			vip := onEth0("10.0.0.1/24")
+
+			placed := spec.addressOn(vip, spec.carrier(vip, all, upLink("vrrp4.51.2", 3)), all)
+
+			expect(t, "no route beside "+present, placed.message().Attributes.Flags&unix.IFA_F_NOPREFIXROUTE != 0, want)
+		}
 	}
 }
 

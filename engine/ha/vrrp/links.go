@@ -131,6 +131,14 @@ func (l link) firstIPv4() netip.Addr {
 	return netip.Addr{}
 }
 
+// hasWiderSubnetThan reports whether the subnet of another address contains that of a prefix, and more. An equal subnet
+// does not count: the kernel adds no second route for it, and two VIPs must not rely on each other's.
+func (l link) hasWiderSubnetThan(p netip.Prefix) bool {
+	return slices.ContainsFunc(l.addrs, func(a assigned) bool {
+		return a.prefix.Addr() != p.Addr() && a.prefix.Bits() < p.Bits() && a.prefix.Contains(p.Addr())
+	})
+}
+
 func (l link) find(ip netip.Addr) (assigned, bool) {
 	i := slices.IndexFunc(l.addrs, func(a assigned) bool { return a.prefix.Addr() == ip })
 	if i < 0 {

@@ -85,6 +85,9 @@ func (a address) message() *rtnetlink.AddressMessage {
 		// Duplicate address detection would find the old master. For the route, see [Spec.subnetRoutes].
 		m.Attributes.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE
 	}
+	if a.omitsRoute {
+		m.Attributes.Flags |= unix.IFA_F_NOPREFIXROUTE
+	}
 	return m
 }
 

@@ -18,6 +18,9 @@ type address struct {
 
 	// metric is that of the route which the kernel adds for the subnet of an IPv4 address.
 	metric uint32
+
+	// omitsRoute is true if the kernel must not add that route.
+	omitsRoute bool
 }
 
 // A route is a [Route] with the index of its interface, if it has one.
@@ -100,9 +103,12 @@ func (s Spec) carrier(a Address, all links, virtual link) link {
 
 // addressOn returns the setting for an address on its carrier. On the interface with the virtual MAC, the kernel adds a
 // second route to the subnet. If that won, the host would connect from the VIP, and a strict reverse path filter would
-// drop all that the subnet sends to the parent, including adverts.
-func (s Spec) addressOn(a Address, carrier link) address {
+// drop all that the subnet sends to the parent, including adverts. The route to a part of the host's own subnet would
+// win with any metric, so it is left out.
+func (s Spec) addressOn(a Address, carrier link, all links) address {
 	placed := address{Address: a, index: carrier.index}
+	hasRoute := a.Prefix.Addr().Is4() && !a.Prefix.IsSingleIP()
+	placed.omitsRoute = hasRoute && all.get(a.Interface).hasWiderSubnetThan(a.Prefix)
 	if s.isOnVirtualLink(a) && a.Prefix.Addr().Is4() {
 		placed.metric = subnetMetric + uint32(s.ID)
 	}
