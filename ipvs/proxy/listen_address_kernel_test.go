@@ -166,7 +166,7 @@ func TestKernelATakenHigherPortNamesTheCapability(t *testing.T) {
 	newLab(t, "rr", "127.0.0.1:8080")
 	dropCapabilitiesOfThread(t)
 
-	_, err := listenAtAllowedPort(ipvs.TCP, netip.MustParseAddrPort("127.0.0.1:80"))
+	_, err := new(Proxy).listenAtAllowedPort(ipvs.TCP, netip.MustParseAddrPort("127.0.0.1:80"))
 
 	if err == nil || !strings.Contains(err.Error(), "CAP_NET_BIND_SERVICE") {
 		t.Errorf("got %v, want an error that names CAP_NET_BIND_SERVICE", err)
