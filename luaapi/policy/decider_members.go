@@ -93,7 +93,7 @@ func readPlainDestination(
 	if rs, ok := rt.objects.servers.Value(item); ok {
 		sv := v.Server(rs.dest.Addr)
 		if sv == nil || rs.isMember {
-			return rs.dest, nil
+			return rs.forwardedLike(base), nil
 		}
 		return sv.Destination, nil
 	}
@@ -112,6 +112,16 @@ func readPlainDestination(
 	}
 	base.Addr = addr
 	return base, nil
+}
+
+// forwardedLike returns the settings of a server for a virtual server that does not declare it. A monitor has no
+// forwarding method, so its servers get that of base, unless they have their own.
+func (rs *realServer) forwardedLike(base ipvs.Destination) ipvs.Destination {
+	dest := rs.dest
+	if rs.service.IsMonitor() && dest.Forward == ipvs.NAT {
+		dest.Forward, dest.Encapsulation = base.Forward, base.Encapsulation
+	}
+	return dest
 }
 
 // readDestinationTable converts a table such as { "192.168.0.1:80", weight = 2 } or { rs, weight = 2 }.
