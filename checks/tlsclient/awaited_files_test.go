@@ -54,3 +54,16 @@ func TestAwaitedFilesTellChecksApart(t *testing.T) {
 		seen[id.String()] = true
 	}
 }
+
+func TestFilesWithTheSameContentTellChecksApart(t *testing.T) {
+	seen := map[string]bool{}
+	text := []byte("equal")
+	for _, files := range []tlsclient.Files{{}, {RootCAs: "/a"}, {RootCAs: "/b"}, {Certificate: "/a"}, {Key: "/a"}} {
+		var id check.Identity
+		tlsclient.AddSettings(&id, tlsclient.TLSSettings{Files: files, RootCAs: text, Certificate: text, Key: text})
+		if seen[id.String()] {
+			t.Errorf("%+v have the identity %q, as other files do", files, id.String())
+		}
+		seen[id.String()] = true
+	}
+}

@@ -117,20 +117,15 @@ func Clone(set TLSSettings) TLSSettings {
 	return set
 }
 
-// AddSettings adds the settings to an identity, certificates and keys as digests.
+// AddSettings adds the settings to an identity, certificates and keys as digests. Those include the paths, because two
+// files that are equal now may differ later.
 func AddSettings(id *check.Identity, set TLSSettings) {
 	id.Field("server_name", set.ServerName)
 	id.Flag("verify=false", set.InsecureSkipVerify)
 	id.Flag("verify_name=false", set.SkipName)
-	id.Digest("roots", set.RootCAs)
-	id.Digest("certificate", set.Certificate)
-	id.Digest("key", set.Key)
-	if set.AwaitsFiles {
-		// These files have not been read, so only their paths tell two checks apart.
-		id.Field("roots", set.Files.RootCAs)
-		id.Field("certificate", set.Files.Certificate)
-		id.Field("key", set.Files.Key)
-	}
+	id.Digest("roots", append([]byte(set.Files.RootCAs), set.RootCAs...))
+	id.Digest("certificate", append([]byte(set.Files.Certificate), set.Certificate...))
+	id.Digest("key", append([]byte(set.Files.Key), set.Key...))
 	for _, p := range set.ALPN {
 		id.Field("alpn", p)
 	}
