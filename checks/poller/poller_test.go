@@ -235,6 +235,33 @@ func TestConnectOnlyIsNotAccepted(t *testing.T) {
 	}
 }
 
+// A script under xinetd writes line by line, and its exit discards the lines that still wait for an acknowledgement.
+func TestAResponseInPiecesArrivesBeforeTheReset(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		conn, err := listener.(*net.TCPListener).AcceptTCP()
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		conn.SetNoDelay(false)
+		conn.SetLinger(0)
+		conn.Read(make([]byte, 1))
+		io.WriteString(conn, "first ")
+		io.WriteString(conn, "last")
+	}()
+
+	got := checktest.Ask(t, checks.TCP{Send: []byte("request"), Expect: []byte("last")}, listener.Addr().(*net.TCPAddr).AddrPort(), checktest.Long)
+
+	if got.Outcome != check.Pass {
+		t.Errorf("got %v, want a pass", got)
+	}
+}
+
 // countQueued accepts and counts the connections that wait at a listener. One of its own marks the end of the queue.
 func countQueued(t *testing.T, listener net.Listener) int {
 	t.Helper()

@@ -95,9 +95,9 @@ func (s socket) isSelfConnected(to netip.AddrPort) bool {
 	return errno == 0 && local == remote
 }
 
-// delayACK makes the kernel delay the last packet of the handshake until there is data to send with it. The server then
-// wakes once, for the request, and not also for the connection. A check that only connects resets the connection
-// instead, so the program of the server does not notice it. HAProxy does the same (src/proto_tcp.c).
+// delayACK makes the kernel delay the last packet of the handshake. A check that only connects resets the connection
+// before that, so the program of the server does not notice it. Other checks must not use it, because it delays later
+// acknowledgements too: a script that writes its response line by line would exit, and lose all but the first.
 func (s socket) delayACK() {
 	var off int32
 	s.setsockopt(unix.IPPROTO_TCP, unix.TCP_QUICKACK, unsafe.Pointer(&off), unsafe.Sizeof(off))
