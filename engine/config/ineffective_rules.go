@@ -59,14 +59,14 @@ func destinationHashOfOneAddress(s subject) string {
 }
 
 func connectionCountUnderOnePacket(s subject) string {
-	if !s.Spec.OnePacket || !s.schedulerIs("lc", "wlc", "sed", "nq", "ovf") || s.hasOneInRotation() {
+	if !s.Spec.OnePacket || s.Sysctls.Proxy || !s.schedulerIs("lc", "wlc", "sed", "nq", "ovf") || s.hasOneInRotation() {
 		return ""
 	}
 	return fmt.Sprintf(`the scheduler %s sends all datagrams to one server, because one_packet leaves no connections to count; set scheduler = "wrr"`, s.Spec.Scheduler)
 }
 
 func activeCountOfUDP(s subject) string {
-	if s.Spec.Protocol != ipvs.UDP || !s.schedulerIs("sed", "nq", "ovf") || s.hasOneInRotation() {
+	if s.Spec.Protocol != ipvs.UDP || s.Sysctls.Proxy || !s.schedulerIs("sed", "nq", "ovf") || s.hasOneInRotation() {
 		return ""
 	}
 	return fmt.Sprintf("the scheduler %s sends all clients to one server, because it counts active connections, and UDP connections never count as active; use wlc or wrr", s.Spec.Scheduler)
@@ -217,7 +217,7 @@ func reportsLostByProxy(s subject) string {
 
 func thresholdUnderOnePacket(s subject) string {
 	hasLimit := func(srv HintServer) bool { return srv.Destination.UpperThreshold > 0 }
-	if !s.Spec.OnePacket || !s.anyServer(hasLimit) {
+	if !s.Spec.OnePacket || s.Sysctls.Proxy || !s.anyServer(hasLimit) {
 		return ""
 	}
 	return "upper_threshold has no effect, because one_packet leaves no connections to count; remove one of them"
