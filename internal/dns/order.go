@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -18,18 +17,13 @@ const (
 	patientAttempts = 4
 )
 
-// isSilent says for each name server whether its last query has outlasted patience. It belongs to the process, because
-// most lookups end before that is known.
-var isSilent sync.Map
-
 // askInOrder asks a server only if those before it have failed. One that has been silent is still asked first, so that
 // it takes over again when it returns, but it has only spareDelay to respond.
 func (r Resolver) askInOrder(ctx context.Context, q Query) (records []Record, err error) {
 	for i, server := range r.Servers {
 		var delayOver <-chan time.Time
-		wasSilent, _ := isSilent.Load(server)
 		hasSpare := i < len(r.Servers)-1
-		if wasSilent == true && hasSpare {
+		if hasSpare && silences.has(server, q) {
 			delayOver = time.After(spareDelay)
 		}
 		select {
@@ -53,8 +47,13 @@ func (r Resolver) askPatiently(server netip.AddrPort, q Query) <-chan reply {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
+		began := time.Now()
 		records, err := r.exchange(ctx, q, slices.Repeat([]netip.AddrPort{server}, patientAttempts))
-		isSilent.Store(server, errors.Is(err, ErrSilent))
+		if errors.Is(err, ErrSilent) {
+			silences.add(server, q, began)
+		} else {
+			silences.end(server, q)
+		}
 		replies <- reply{records: records, err: err}
 	}()
 	return replies

@@ -29,7 +29,7 @@ func privateServer(t *testing.T, isUp *atomic.Bool) netip.AddrPort {
 		}
 		return false
 	})
-	isSilent.Delete(server) // An earlier test may have had its port.
+	silences.end(server, NewQuery(mustName(t, "www.example"), A)) // An earlier test may have had its port.
 	return server
 }
 
@@ -72,4 +72,23 @@ func TestASpareStandsInForAServerThatRefuses(t *testing.T) {
 	if got != "0 for 0s" {
 		t.Errorf("got %s, want the response of the spare", got)
 	}
+}
+
+func TestASilenceConcernsAllNamesOnlyIfNoneGetsAResponse(t *testing.T) {
+	s := silenceSet{all: map[silence]bool{}, lastResponse: map[netip.AddrPort]time.Time{}}
+	server := netip.MustParseAddrPort("192.0.2.53:53")
+	hanging, other := Query{Name: "hanging."}, Query{Name: "other."}
+	began := time.Now().Add(-patience)
+	expect := func(when string, wantOther bool) {
+		if !s.has(server, hanging) || s.has(server, other) != wantOther {
+			t.Errorf("%s: got %v", when, s.all)
+		}
+	}
+
+	s.add(server, hanging, began)
+	expect("without any response", true)
+	s.end(server, other)
+	expect("after a response for another name", false)
+	s.add(server, hanging, began)
+	expect("with such a response meanwhile", false)
 }
