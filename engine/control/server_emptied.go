@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -32,13 +33,15 @@ func (l *loop) keepIfEmptied(s *service, decl *model.Service, restored []model.A
 	if !isEmpty || decl.Spec.IsMonitor() || l.config.emptying == config.EmptiedOnRequest {
 		return decl, restored
 	}
+	saved := cmp.Or(l.shared.peek(decl.Spec.ServiceKey), s.lastSaved)
+	restored = slices.Clone(restored)
 	if l.config.emptying == config.EmptiedByData {
-		restored = slices.Clone(restored)
-		for _, m := range lastDeclared(s.decl, l.shared.peek(decl.Spec.ServiceKey)) {
+		for _, m := range lastDeclared(s.decl, saved) {
 			restored = append(restored, model.Added{Origin: emptiedList.ID, DynamicServer: m})
 		}
 	}
 	isKept := func(a model.Added) bool { return a.Origin == emptiedList.ID }
+	restored = slices.DeleteFunc(restored, func(a model.Added) bool { return isKept(a) && !s.canCheck(a.DynamicServer, decl, saved) })
 	if !slices.ContainsFunc(slices.Concat(s.listed.Saved(), restored), isKept) {
 		return decl, restored
 	}
@@ -46,6 +49,20 @@ func (l *loop) keepIfEmptied(s *service, decl *model.Service, restored []model.A
 	keeping.Sources = []model.Discovery{emptiedList}
 	keeping.Join = joinAsBefore(decl, s.roster.Listed())
 	return &keeping, restored
+}
+
+// canCheck reports whether a server would still have its checks if it were kept. Without them, a dead server or a
+// replica would get clients, which is worse than having no server. The saved state may be nil.
+func (s *service) canCheck(m model.DynamicServer, decl *model.Service, saved *model.SavedService) bool {
+	last := saved.Server(m.Addr)
+	if srv := s.server(m.Addr); srv != nil {
+		if roster.IsPortable(*srv.Declared()) {
+			return true
+		}
+		last = new(srv.Saved(nil))
+	}
+	joined, err := decl.Joining(m)
+	return err == nil && last != nil && roster.HasChecks(joined, last.Checks)
 }
 
 // lastDeclared returns the servers of the previous declaration or, if that is nil, the declared servers in the saved
@@ -75,8 +92,8 @@ func lastDeclared(previous *model.Service, saved *model.SavedService) (all []mod
 	return all
 }
 
-// joinAsBefore returns a [model.Service.Join] that leaves the kept servers their own forwarding, and their own checks
-// unless those end with the replaced policy.
+// joinAsBefore returns a [model.Service.Join] that leaves the kept servers their own forwarding, and their checks.
+// Those that end with the replaced policy are the virtual server's own; see [service.canCheck].
 func joinAsBefore(decl *model.Service, servers server.List) func(model.DynamicServer) (model.Server, error) {
 	kept := map[netip.AddrPort]*model.Server{}
 	for _, srv := range servers {

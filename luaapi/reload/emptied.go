@@ -12,6 +12,7 @@ import (
 	"luavs/engine/config"
 	"luavs/engine/model"
 	"luavs/ipvs"
+	"luavs/luaapi/modules/stdlib"
 	"luavs/luaapi/policy"
 )
 
@@ -30,11 +31,12 @@ func (s *Set) emptyingOf(next *Policy) config.Emptying {
 	return config.EmptiedByCode
 }
 
-// hasOtherData reports whether a file that both versions have read, and that is no module, differs between them.
+// hasOtherData reports whether a data file that both versions have read differs between them.
 func hasOtherData(before, after source) bool {
 	for name, text := range after.files {
 		old, wasRead := before.files[name]
-		if wasRead && filepath.Ext(name) != ".lua" && !isSameContent(old, text) {
+		isData := slices.Contains(stdlib.DataFormats, strings.ToLower(filepath.Ext(name)))
+		if wasRead && isData && !isSameContent(old, text) {
 			return true
 		}
 	}

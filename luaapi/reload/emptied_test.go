@@ -83,7 +83,7 @@ func TestAnEmptiedListWaitsForServersOrARequest(t *testing.T) {
 	})
 }
 
-// withExport has a farm whose server has its own forwarding method and check, and a second farm in the same file.
+// withExport has a farm whose server has its own forwarding method, and a second farm in the same file.
 var withExport = func() setup {
 	saving := oneFile.with(files{"web.json": `[["192.168.0.1:80"], []]`, "web.lua": `
 for n, list in ipairs(data.load "web.json") do
@@ -164,6 +164,28 @@ func TestAnEditOfThePolicyStillRemovesTheLastServer(t *testing.T) {
 
 		b.expectTableAfter(time.Minute, "")
 	})
+}
+
+func TestAServerIsKeptOnlyWithItsChecks(t *testing.T) {
+	const check = `check = check.lua { function(rs) return rs.ip == "192.168.0.1" end }`
+	policy := withExport.files["web.lua"]
+	for name, tt := range map[string]struct{ policy, want string }{
+		"of the virtual server": {edit(policy, "farm = {}", "farm = { "+check+" }"), "1=3"},
+		"of its own":            {edit(policy, "weight = 3", "weight = 3, "+check), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			oneDead := files{"web.lua": tt.policy, "web.json": `[["192.168.0.1:80", "192.168.0.2:80"], []]`}
+			withExport.with(oneDead).simulate(t, func(t *testing.T, b *testbed) {
+				b.expectTableAfter(time.Minute, "1=3")
+
+				b.write("web.json", withoutRows)
+
+				b.expectTableAfter(time.Minute, tt.want)
+				b.reboot()
+				b.expectTableAfter(time.Minute, tt.want)
+			})
+		})
+	}
 }
 
 func TestAPostponedRequestRemovesTheKeptServers(t *testing.T) {

@@ -44,8 +44,11 @@ func (s removedServer) findChecks(service *model.Service) model.Server {
 	return model.Server{}
 }
 
-func (s removedServer) hadChecksOf(decl model.Server) bool {
-	return slices.EqualFunc(decl.Checks, s.savedChecks, func(c model.Check, saved model.SavedCheck) bool {
+func (s removedServer) hadChecksOf(decl model.Server) bool { return HasChecks(decl, s.savedChecks) }
+
+// HasChecks reports whether a declaration has the checks that a server was saved with.
+func HasChecks(decl model.Server, checks []model.SavedCheck) bool {
+	return slices.EqualFunc(decl.Checks, checks, func(c model.Check, saved model.SavedCheck) bool {
 		return cmp.Or(monitor.HistoryKey(&c), c.ID) == saved.ID
 	})
 }

@@ -32,7 +32,7 @@ func dataLoad(h *host.Host, L *lua.LState) int {
 		L.RaiseError("data.load: works only while the policy loads; keep the result in a local variable")
 	}
 	format := strings.ToLower(path.Ext(name))
-	if !slices.Contains([]string{".json", ".yaml", ".yml", ".csv", ".txt"}, format) {
+	if !slices.Contains(DataFormats, format) {
 		L.RaiseError(`data.load: %s: want a name that ends with .json, .yaml, .yml, .csv or .txt, `+
 			`as in data.load "servers.json"`, args.Show(L.Get(1)))
 	}
@@ -136,3 +136,6 @@ func textLines(L *lua.LState, text string) *lua.LTable {
 	}
 	return lines
 }
+
+// DataFormats are the extensions of the files that data.load reads.
+var DataFormats = []string{".json", ".yaml", ".yml", ".csv", ".txt"}
