@@ -93,7 +93,7 @@ func readPlainDestination(
 	if rs, ok := rt.objects.servers.Value(item); ok {
 		sv := v.Server(rs.dest.Addr)
 		if sv == nil || rs.isMember {
-			return rs.forwardedLike(base), nil
+			return rs.forwardedLike(base, v.Spec.ServiceKey), nil
 		}
 		return sv.Destination, nil
 	}
@@ -115,10 +115,11 @@ func readPlainDestination(
 }
 
 // forwardedLike returns the settings of a server for a virtual server that does not declare it. A monitor has no
-// forwarding method, so its servers get that of base, unless they have their own.
-func (rs *realServer) forwardedLike(base ipvs.Destination) ipvs.Destination {
+// forwarding method, so its servers get that of base in place of NAT. Only NAT can reach another port.
+func (rs *realServer) forwardedLike(base ipvs.Destination, of ipvs.ServiceKey) ipvs.Destination {
 	dest := rs.dest
-	if rs.service.IsMonitor() && dest.Forward == ipvs.NAT {
+	keepsPort := of.Addr.Port() == 0 || of.Addr.Port() == dest.Addr.Port()
+	if rs.service.IsMonitor() && dest.Forward == ipvs.NAT && keepsPort {
 		dest.Forward, dest.Encapsulation = base.Forward, base.Encapsulation
 	}
 	return dest

@@ -11,9 +11,10 @@ import (
 
 func TestAServerOfAMonitorIsForwardedLikeThoseOfTheVirtualServer(t *testing.T) {
 	for other, want := range map[string]string{
-		`monitor "spares" { real_server "192.168.0.9:80" { weight = 3 } }`:         "dr weight 3",
-		`monitor "spares" { real_server "192.168.0.9:80" { forward = "tunnel" } }`: "tunnel",
-		`virtual_server "10.0.0.2:80" { real_server "192.168.0.9:80" }`:            "nat",
+		`monitor "spares" { real_server "192.168.0.9:80" { weight = 3 } }`:         "80 dr weight 3",
+		`monitor "spares" { real_server "192.168.0.9:80" { forward = "tunnel" } }`: "80 tunnel",
+		`virtual_server "10.0.0.2:80" { real_server "192.168.0.9:80" }`:            "80 nat",
+		`monitor "spares" { real_server "192.168.0.9:8080" }`:                      "8080 nat",
 	} {
 		src := "local other = " + other + `
 			virtual_server "10.0.0.1:80" { forward = "dr", policy = function() return other:up() end }`
@@ -24,6 +25,6 @@ func TestAServerOfAMonitorIsForwardedLikeThoseOfTheVirtualServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		policytest.ExpectContains(t, other, fmt.Sprint(steps), "10.0.0.1:80 -> 192.168.0.9:80 "+want)
+		policytest.ExpectContains(t, other, fmt.Sprint(steps), "10.0.0.1:80 -> 192.168.0.9:"+want)
 	}
 }
