@@ -82,6 +82,7 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 	l.config.remedies = c.Remedies
 	l.config.notifiers = c.Notifiers
 	l.config.isUnedited = c.IsUnedited
+	l.config.emptying = c.Emptying
 
 	l.config.hints = c.Hints
 	if next, ok := c.Observer.(successor); ok && !isFirst {
@@ -100,10 +101,16 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 func (l *loop) declare(decls []model.Service) {
 	dropped := maps.Clone(l.services.declared)
 	sequence := make([]ipvs.ServiceKey, len(decls))
+	var added []*service
 	for i := range decls {
-		sequence[i] = decls[i].Spec.ServiceKey
-		delete(dropped, sequence[i])
+		key := decls[i].Spec.ServiceKey
+		isNew := dropped[key] == nil && l.shared.peek(key) == nil
+		sequence[i] = key
+		delete(dropped, key)
 		l.declareService(&decls[i])
+		if isNew {
+			added = append(added, l.services.declared[key])
+		}
 	}
 	l.services.sequence = sequence
 
@@ -122,6 +129,7 @@ func (l *loop) declare(decls []model.Service) {
 		}
 		l.removeService(s, hold, l.config.since)
 	}
+	l.inheritCommands(added)
 }
 
 // declareService applies the declaration of one service, which may be declared already, new, or being removed.
@@ -137,6 +145,7 @@ func (l *loop) declareService(decl *model.Service) {
 		l.services.declared[key] = s
 	}
 
+	decl, restored = l.keepIfEmptied(s, decl, restored)
 	l.redeclare(s, decl, restored)
 	if s.phase == phaseUnread {
 		s.restoreRemoved(l.shared.peek(key), l.monitors, l.config.since)

@@ -44,15 +44,22 @@ func (s removedServer) findChecks(service *model.Service) model.Server {
 	return model.Server{}
 }
 
-func (s removedServer) hadChecksOf(decl model.Server) bool {
-	return slices.EqualFunc(decl.Checks, s.savedChecks, func(c model.Check, saved model.SavedCheck) bool {
+func (s removedServer) hadChecksOf(decl model.Server) bool { return HasChecks(decl, s.savedChecks) }
+
+// HasChecks reports whether a declaration has the checks that a server was saved with.
+func HasChecks(decl model.Server, checks []model.SavedCheck) bool {
+	return slices.EqualFunc(decl.Checks, checks, func(c model.Check, saved model.SavedCheck) bool {
 		return cmp.Or(monitor.HistoryKey(&c), c.ID) == saved.ID
 	})
 }
 
 func (s removedServer) canBorrowFrom(decl model.Server) bool {
-	isPortable := decl.Combiner == nil && !slices.ContainsFunc(decl.Checks, isTiedToDeclaration)
-	return isPortable && s.hadChecksOf(decl)
+	return IsPortable(decl) && s.hadChecksOf(decl)
+}
+
+// IsPortable reports whether the checks of a declaration work for any server, and after their policy has been replaced.
+func IsPortable(decl model.Server) bool {
+	return decl.Combiner == nil && !slices.ContainsFunc(decl.Checks, isTiedToDeclaration)
 }
 
 // isTiedToDeclaration reports whether a check may need more than the address of a server, such as its policy's code.
