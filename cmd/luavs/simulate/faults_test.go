@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/cmd/luavs/simulate/faults"
 	"luavs/internal/secret"
 	"luavs/internal/testkit/checktest"
 	"luavs/internal/testkit/doctest"
@@ -46,12 +47,16 @@ func wantNoFault(t *testing.T, policy string, allowedOut ...string) []string {
 	return passingSearch(t, policy, allowedOut...).Gaps
 }
 
-// wantExemplary is wantNoFault for a policy that users copy, which must also get no hint.
-func wantExemplary(t *testing.T, policy string) []string {
+// wantExemplary is wantNoFault for a policy that users copy, which must also get no hint, except those about a pair
+// that contain a text which its page explains.
+func wantExemplary(t *testing.T, policy string, explained ...string) []string {
 	t.Helper()
 	report := passingSearch(t, policy)
-	if len(report.advice.Hints()) > 0 || report.HasPairHints {
-		t.Error(report.advice.Hints(), textsOf(report.advice.PairHints))
+	ofPair := slices.DeleteFunc(report.advice.PairHints, func(hint faults.PairHint) bool {
+		return slices.ContainsFunc(explained, func(text string) bool { return strings.Contains(hint.Text, text) })
+	})
+	if len(report.advice.Hints())+len(ofPair) > 0 {
+		t.Error(report.advice.Hints(), textsOf(ofPair))
 	}
 	return report.Gaps
 }
@@ -322,7 +327,11 @@ func TestExtendedRecipesHaveNoFaults(t *testing.T) {
 
 			// A policy must declare something, but some recipes only define a function.
 			checktest.Write(t, policy, []byte(recipe+`on("start", function() end)`))
-			t.Run(name, func(t *testing.T) { wantExemplary(t, policy) })
+			var explained []string
+			if page == "how-to/failover.md" {
+				explained = []string{"fails once"} // The page says that a handler does not repeat a failed command.
+			}
+			t.Run(name, func(t *testing.T) { wantExemplary(t, policy, explained...) })
 		}
 	}
 }

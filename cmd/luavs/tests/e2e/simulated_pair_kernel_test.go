@@ -118,10 +118,12 @@ type comparedClient struct {
 func newComparedPair(t *testing.T, policy string) *comparedPair {
 	p := &comparedPair{pair: newPair(t, "10.0.0.1")}
 	p.addServers()
+	p.loadIPVS()
 	p.calls = filepath.Join(p.dir, "calls")
 	note := p.program("note", `echo "$(ip netns identify) $*" >>`+p.calls)
 	p.policy("web.lua", p.withSecret(strings.Replace(policy, "NOTE", note, 1)))
 	for _, d := range p.lb {
+		p.sh("ip netns exec %s sysctl -qw net.ipv4.vs.expire_nodest_conn=1", d.name) // as the package does
 		d.runFlags = []string{"--allow-exec", "--exec-user", "root"}
 	}
 	p.lb[0].boot()
