@@ -78,7 +78,7 @@ func TestTheTimelineShowsWhoHoldsTheVIP(t *testing.T) {
 
 func TestAPairSaysWhatItCannotSimulate(t *testing.T) {
 	for declaration, want := range map[string]string{
-		`share { etcd = { "https://127.0.0.1:2379" } }`:                                           "etcd is not simulated",
+		`share { etcd = { "http://127.0.0.1:2379" }, insecure = true }`:                           "etcd is not simulated",
 		`vrrp "a" { interface = "eth0", id = 1, peers = { "10.0.0.2", "10.0.0.3", "10.0.0.4" } }`: "exactly the two directors",
 	} {
 		policy := policyWithTests(t, "p", oneServer+declaration, `test("a", function(t) t:pair() t:load "p.lua" end)`)
