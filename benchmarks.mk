@@ -35,7 +35,7 @@ bench-ipvs: build ## the IPVS client beside its peers, on a kernel with IPVS
 	cd ipvs/bench && go build -o $(CURDIR)/build/bench-ipvs .
 	LUAVS_KERNEL_TIMEOUT=900 $(KERNELEXEC) build/bench-ipvs -luavs build/luavs
 
-bench-loss: ## the requests that fail when a server does, with and without observe, beside keepalived and HAProxy; CLOCK=real, ROWS=ByFault/busy, WithKeepAlive or OnABusySite
+bench-loss: ## the requests that fail when a server does, beside keepalived and HAProxy; CLOCK=real, ROWS=ByDefault (the headline), ByFault/busy, WithKeepAlive or OnABusySite
 	LUAVS_KERNEL_CLOCK=$(CLOCK) LUAVS_KERNEL_TIMEOUT=10800 go test -count=1 -v -timeout 3h -tags kernel,soak -run 'KernelLoss$(ROWS)' -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
 
 # Each of the four servers completes five requests a second and queues 15 more, including the checks.

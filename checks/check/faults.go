@@ -3,6 +3,7 @@ package check
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 )
 
@@ -14,14 +15,21 @@ type fault struct {
 	cause  Cause
 	reason string
 
-	// httpStatus is set if the cause is the status of an HTTP response.
+	// httpStatus is set if the cause is the status of an HTTP response, and httpPath is the path that was requested.
 	httpStatus int
+	httpPath   string
 }
 
-// HTTPStatusFault returns the error for an HTTP status that a check does not accept.
-func HTTPStatusFault(status int, want fmt.Stringer) error {
+// HTTPStatusFault returns the error for an HTTP status that a check of a path does not accept.
+func HTTPStatusFault(path string, status int, want fmt.Stringer) error {
 	reason := fmt.Sprintf("status %d, want %v", status, want)
-	return &fault{cause: Status, reason: reason, httpStatus: status}
+	return &fault{cause: Status, reason: reason, httpStatus: status, httpPath: path}
+}
+
+// redirectsFrontPage reports whether the fault is a redirect at "/", as to the login page of a new release.
+func (f *fault) redirectsFrontPage() bool {
+	isRedirect := f.httpStatus >= http.StatusMultipleChoices && f.httpStatus < http.StatusBadRequest
+	return isRedirect && f.httpPath == "/"
 }
 
 // Error implements error.

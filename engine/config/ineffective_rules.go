@@ -224,14 +224,14 @@ func thresholdUnderOnePacket(s subject) string {
 }
 
 func observeUnsupported(s subject) string {
-	if s.Observe == nil {
+	if !s.Observe.IsRequested() {
 		return ""
 	}
 	return hostcheck.ObserveHint(s.Spec)
 }
 
 func observeAlone(s subject) string {
-	if s.Observe == nil || !s.hasOneInRotation() {
+	if !s.Observe.IsRequested() || !s.hasOneInRotation() {
 		return ""
 	}
 	return "observe has no effect with fewer than two real servers in rotation, because the last one always stays"
@@ -240,7 +240,7 @@ func observeAlone(s subject) string {
 func observeBelowOneServer(s subject) string {
 	const all = 100 // percent
 	servers := len(s.servers)
-	if s.Observe == nil || !s.hasAllServers() || servers == 0 || float64(servers)*s.Observe.Percent >= all {
+	if !s.Observe.IsRequested() || !s.hasAllServers() || servers == 0 || float64(servers)*s.Observe.Percent >= all {
 		return ""
 	}
 	return fmt.Sprintf("observe has no effect, because %g%% of %d servers is less than one; raise its max", s.Observe.Percent, servers)
@@ -248,7 +248,7 @@ func observeBelowOneServer(s subject) string {
 
 // observeWithoutSysctls names all the sysctls that are missing, so that the operator needs one attempt.
 func observeWithoutSysctls(s subject) string {
-	if s.Observe == nil || s.Sysctls.Proxy {
+	if !s.Observe.IsRequested() || s.Sysctls.Proxy {
 		return ""
 	}
 	const templates, flows = " net.ipv4.vs.expire_quiescent_template=1", " net.ipv4.vs.expire_nodest_conn=1"

@@ -89,7 +89,7 @@ func (c *policyAPI) TakeOutAndWait(
 // state, because an existing one may keep out a server that failed work has left half changed. Such an admin state also
 // keeps its end and its reason until the wait has succeeded.
 func (w *drainWait) begin(ctx context.Context, run *model.Run) error {
-	view, srv, err := w.find()
+	view, srv, err := w.awaitSuspects(ctx)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,6 @@ func (w *drainWait) begin(ctx context.Context, run *model.Run) error {
 		return err
 	}
 	w.hadClients = view.Assess(w.server).Serving
-	w.needed = w.neededIn(view, srv)
 
 	// The loop may still run this function after ctx has ended, so it writes nothing that is read after an error.
 	var granted model.AdminState
@@ -177,7 +176,7 @@ func (w *drainWait) look() (hasDrained bool, err error) {
 		isKeepCertain := others-w.countFalling(view) >= w.needed
 		isReadyHere := isKeepCertain && !srv.AdminState.Out.IsZero()
 		return isReadyHere && !w.group.DrainsElsewhere(w.service.String(), w.server.String()), nil
-	case w.mayGainServers(view):
+	case w.mayGainServers(view), w.dependsOnSuspects(view):
 		return false, nil
 	}
 	return false, w.shortage(view, others)
@@ -267,6 +266,32 @@ func (w *drainWait) countFalling(view *model.ServiceView) (count int) {
 		}
 	}
 	return count
+}
+
+// dependsOnSuspects reports whether too few servers are in rotation only because some have recently become suspect.
+func (w *drainWait) dependsOnSuspects(view *model.ServiceView) bool {
+	suspects := filter(view.RecentSuspects(), func(addr netip.AddrPort) bool { return addr != w.server })
+	lacking := w.needed - w.countOthers(view)
+	return lacking > 0 && lacking <= len(suspects)
+}
+
+// awaitSuspects is find, but waits while the drain would be refused only because of suspects. It sets needed.
+func (w *drainWait) awaitSuspects(ctx context.Context) (*model.ServiceView, *model.ServerView, error) {
+	for {
+		view, srv, err := w.find()
+		if err != nil {
+			return nil, nil, err
+		}
+		w.needed = w.neededIn(view, srv)
+		if !w.dependsOnSuspects(view) {
+			return view, srv, nil
+		}
+		select {
+		case <-time.After(drainWaitInterval):
+		case <-ctx.Done():
+			return nil, nil, context.Cause(ctx)
+		}
+	}
 }
 
 // mayGainServers reports whether it is too early to call the servers in rotation too few. The policy function may be

@@ -11,6 +11,8 @@ import (
 type capacity struct {
 	// before and after count the dependable servers, as [supply] defines them.
 	before, after int
+	// suspects counts the other servers that would be dependable if they had not recently become suspect.
+	suspects int
 	// losesLast is true if the service has dependable servers, and all of them are taken out.
 	losesLast   bool
 	losesQuorum bool
@@ -29,6 +31,12 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 			c.after--
 		}
 		remainingWeight -= available.weights[addr]
+	}
+
+	for _, addr := range available.suspects {
+		if !leaving[addr] {
+			c.suspects++
+		}
 	}
 
 	c.losesLast = c.before > 0 && c.after == 0
@@ -70,7 +78,11 @@ func (s *service) checkReserve(keep model.Reserve, c capacity) error {
 	if c.losesQuorum && !c.losesLast {
 		effect = "lose its quorum and have"
 	}
+	refusal := model.ErrKeep
+	if c.after+c.suspects >= needed {
+		refusal = model.ErrKeepForNow
+	}
 	return fmt.Errorf("%w: %s would %s %d of %d servers in rotation, but keep is %s; "+
 		"nothing was changed; take out fewer servers, wait for others to come back, or lower keep",
-		model.ErrKeep, label(s.key().String(), s.decl.Name), effect, c.after, len(s.roster.Listed()), limit)
+		refusal, label(s.key().String(), s.decl.Name), effect, c.after, len(s.roster.Listed()), limit)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"time"
 
 	"luavs/engine/health/server"
@@ -49,6 +50,40 @@ func (s *service) drainDepartures(all []rotation.Departure) {
 	}
 	if len(withGrace) > 0 {
 		s.startGraces(withGrace, now)
+	}
+	s.noteJointFailures(all)
+}
+
+// noteJointFailures marks the drains of the servers that have begun to fail, if they leave together with one that has
+// failed. They still count as healthy only because their checks are a little behind, as when a quorum is lost.
+func (s *service) noteJointFailures(all []rotation.Departure) {
+	hasFailed := func(d rotation.Departure) bool {
+		srv := s.roster.Find(d.Destination.Addr)
+		return srv != nil && srv.Failed()
+	}
+	if !slices.ContainsFunc(all, hasFailed) {
+		return
+	}
+	for _, d := range all {
+		srv := s.roster.Find(d.Destination.Addr)
+		if srv != nil && srv.IsFalling() && s.hasOrdinaryDrain(srv.Addr()) {
+			s.drains.SetFailing(srv.Addr(), true)
+		}
+	}
+}
+
+// followJointFailures leaves such a server only the time of a failed one once it is down. If it recovers first, or
+// somebody takes it out, its drain keeps its time.
+func (s *service) followJointFailures(now time.Time) {
+	for _, addr := range s.drains.Failing() {
+		srv := s.roster.Find(addr)
+		switch {
+		case srv == nil, srv.IsTakenOut(), !srv.Failed() && !srv.IsFalling():
+			s.drains.SetFailing(addr, false)
+		case srv.Failed():
+			s.drains.SetGrace(addr, s.facts().Grace(addr), now)
+			s.drains.EndBy(addr, now.Add(s.facts().TimeToFinish(srv)))
+		}
 	}
 }
 
@@ -99,6 +134,7 @@ func (s *service) startGraces(all []rotation.Departure, now time.Time) {
 
 // updateGraces brings the end of each grace forward as far as the present condition of its destination requires.
 func (s *service) updateGraces(now time.Time) {
+	s.followJointFailures(now)
 	for _, addr := range s.drains.Graces() {
 		s.drains.SetGrace(addr, s.facts().Grace(addr), now)
 		srv := s.roster.Find(addr)

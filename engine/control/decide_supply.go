@@ -10,6 +10,9 @@ import (
 // A supply counts what a service has in rotation, which decides whether a drain would leave enough servers. Counting
 // takes a pass over the whole pool, so the result is cached, and a policy can drain thousands of servers with one pass.
 type supply struct {
+	// suspects is the result of [model.ServiceView.RecentSuspects].
+	suspects []netip.AddrPort
+
 	// dependable holds the dependable servers, as [model.ServiceView.Assess] defines them, and those to which the
 	// service fails open.
 	dependable map[netip.AddrPort]bool
@@ -30,6 +33,7 @@ func (s *service) currentSupply() *supply {
 func (s *service) countSupply() *supply {
 	counted := &supply{dependable: map[netip.AddrPort]bool{}, weights: map[netip.AddrPort]int{}}
 	view := s.newView()
+	counted.suspects = view.RecentSuspects()
 	for _, srv := range s.roster.Listed() {
 		carriesClients := s.failingOpen && s.servesWhileDown(srv) && !srv.IsTakenOut()
 		if view.Assess(srv.Addr()).Dependable || carriesClients {

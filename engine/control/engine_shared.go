@@ -21,6 +21,9 @@ import (
 // which services this daemon owns, and passes new state to the saver, which writes it to disk. It has nothing to do
 // with the registries of service discovery. Any goroutine may use it.
 type shared struct {
+	// boot is the argument of [Engine.UseBoot], or empty.
+	boot string
+
 	// roles says for which VIPs this director is a backup; see [Engine.FollowVIPs].
 	roles atomic.Pointer[localnode.Roles]
 	// isHolding is true between [Engine.Hold] and [Engine.Release]. Services that are no longer declared then wait for
@@ -75,6 +78,10 @@ func (e *Engine) UseSaver(k model.Saver) {
 		e.shared.persisted[key] = true
 	}
 }
+
+// UseBoot identifies the present boot of the machine, for a data plane whose table ends with the process. The health
+// that was saved during the same boot then fills the gaps in the first results. Call it before Run.
+func (e *Engine) UseBoot(id string) { e.shared.boot = id }
 
 // UseCommandSaver has the engine save the commands of virtual servers that were removed recently, in case they return
 // after a restart. Those of all others are part of [Engine.UseSaver]. Call it before Run.

@@ -80,6 +80,7 @@ func newLoop(
 			log:      log.With("policy", name),
 			events:   eventLog{policy: name, events: &reg.events, eventSignal: reg.eventSignal},
 			departed: &reg.departed,
+			boot:     reg.boot,
 		},
 		stopped: make(chan struct{}),
 		paths:   paths,
@@ -208,7 +209,7 @@ func (l *loop) run() {
 
 // shutDown cancels everything that the loop has started, and waits for it.
 func (l *loop) shutDown() {
-	l.observing.traffic.Watch(nil, nil)
+	l.observing.traffic.Watch(nil)
 	l.config.work.Close()
 	l.saved.saveFinalState()
 	l.jobs.Close()

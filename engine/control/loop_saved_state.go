@@ -160,6 +160,7 @@ func (s *service) stateToSave(spare []model.SavedServer) *model.SavedService {
 	k := &model.SavedService{
 		Policy:       s.env.name,
 		Name:         s.decl.Name,
+		Boot:         s.env.boot,
 		Servers:      spare,
 		Added:        s.listed.Saved(),
 		Absent:       s.commands.Absent(),

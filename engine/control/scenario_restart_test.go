@@ -109,9 +109,10 @@ func (k *memorySaver) shiftTimes(by time.Duration) {
 	}
 }
 
-// restart implements "restart [lost|killed|upgraded|back DURATION]", which starts a new engine without any policy. With "lost"
-// it has no saved state, with "killed" only what had reached the disk, and with "back" its clock was set back.
-// With "upgraded", the state lacks the removed servers, like that of 0.7.0.
+// restart implements "restart [lost|killed|upgraded|back DURATION|boot ID]", which starts a new engine without any policy.
+// With "lost" it has no saved state, with "killed" only what had reached the disk, and with "back" its clock was set back.
+// With "upgraded", the state lacks the removed servers, like that of 0.7.0. With "boot", it knows the machine's boot by
+// that ID from now on, as under the proxy.
 func (s *scenario) restart(args []string) error {
 	s.stop()
 	switch optionalArg(args, 0) {
@@ -124,6 +125,8 @@ func (s *scenario) restart(args []string) error {
 			saved.Servers = filter(saved.Servers, func(k model.SavedServer) bool { return k.Removed == nil })
 			s.saved.Save(key, saved)
 		}
+	case "boot":
+		s.boot = args[1]
 	case "back":
 		s.saved.shiftTimes(s.duration(args[1]))
 	}

@@ -56,6 +56,7 @@ type scenario struct {
 	// These fields survive the command restart.
 	kernel *faultyKernel
 	saved  *memorySaver
+	boot   string
 	pages  pagePorts
 	log    servertest.LogText
 
@@ -131,6 +132,7 @@ func (s *scenario) start() {
 	output := io.MultiWriter(&s.log, s.t.Output())
 	s.engine = New(s.kernel, slog.New(slog.NewTextHandler(output, nil)))
 	s.engine.UseSaver(s.saved)
+	s.engine.UseBoot(s.boot)
 	s.engine.machine = machineWith("")
 	s.engine.pages.Listen = s.pages.listen
 	s.stopEngine = startEngine(s.t, s.engine)

@@ -18,16 +18,16 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// observing is the state of a loop's passive health checks, which a policy enables with the field "observe". Package
+// observing is the state of a loop's passive health checks, which the field "observe" configures. Package
 // passive finds the servers that fail between two scheduled checks. This file suspends them, which gives them weight 0.
 type observing struct {
 	*passive.Set
 	services *serviceSet
 	monitors *monitor.Set
 
-	// traffic delivers the signals about the services whose keys are in observed.
-	traffic  *passive.Subscription
-	observed []ipvs.ServiceKey
+	// traffic delivers the signals about the services in watched.
+	traffic *passive.Subscription
+	watched map[ipvs.ServiceKey]*model.Observe
 
 	// withSuspects has the services in which a server is suspended.
 	withSuspects map[*service]bool
@@ -47,6 +47,7 @@ func (l *loop) newObserving(watcher *passive.Watcher) *observing {
 		Rotation: func(of *server.Server) []*server.Server {
 			return o.rotationOf(l.services.serviceOf(of))
 		},
+		HasPeers: o.hasPeers,
 		Changed: func(srv *server.Server) {
 			// A suspension is applied on top of the policy's decision, so the policy is not called again.
 			if s := l.services.serviceOf(srv); s != nil {
@@ -75,48 +76,81 @@ func (e *Engine) Suspect(ctx context.Context, key ipvs.ServiceKey, addr netip.Ad
 	})
 }
 
-// isObserved reports whether the service asks for passive health checks, and is of a kind for which they work.
+// isObserved reports whether the service has passive health checks, and is of a kind for which they work.
 func (s *service) isObserved() bool {
 	return s.decl.Observe != nil && hostcheck.CanObserve(s.decl.Spec)
 }
 
+// needsTrafficWatched reports whether the traffic of the service is worth watching. Unless the policy has asked for
+// passive health checks, it is not if they could never suspend a server.
+func (s *service) needsTrafficWatched() bool {
+	if !s.isObserved() {
+		return false
+	}
+	servers := s.roster.Listed()
+	return s.decl.Observe.IsRequested() || len(servers) > 1 && slices.ContainsFunc(servers, passive.HasCheckToRepeat)
+}
+
 // declare adapts the passive health checks to a newly loaded configuration.
 func (o *observing) declare() {
-	var keys []ipvs.ServiceKey
-	wantsHandshakes := map[ipvs.ServiceKey]bool{}
-	for key, s := range o.services.declared {
-		if s.isObserved() {
-			keys = append(keys, key)
-			wantsHandshakes[key] = s.decl.Observe.Handshake != nil
-		}
-	}
-	o.observed = keys
-	o.traffic.Watch(keys, wantsHandshakes)
+	o.watchTraffic()
 	o.Reloaded()
 }
 
-// rotationOf returns the servers to which the policy's last decision for a service gives a weight above 0,
-// except forced ones. It returns none if the service is nil, or if no server of it may be suspended now.
-func (o *observing) rotationOf(s *service) []*server.Server {
-	if s == nil || !s.isObserved() {
-		return nil
+// watchTraffic subscribes to the signals about the services that need them now.
+func (o *observing) watchTraffic() {
+	o.watched = map[ipvs.ServiceKey]*model.Observe{}
+	for key, s := range o.services.declared {
+		if s.needsTrafficWatched() {
+			o.watched[key] = s.decl.Observe
+		}
 	}
-	if !s.isSettled() || s.removing {
-		return nil
-	}
-	// While the director is cut off from the network, a failed check says nothing about a server.
-	if o.monitors.IsIsolated() {
-		return nil
-	}
+	o.traffic.Watch(o.watched)
+}
 
+// rotationOf returns the servers to which the policy's last decision for a service gives a weight above 0, as far as
+// they may be suspended. It returns none if the service is nil, or if no server of it may be suspended now.
+func (o *observing) rotationOf(s *service) []*server.Server {
+	if !o.maySuspendIn(s) {
+		return nil
+	}
 	var rotation []*server.Server
 	for _, member := range s.members {
-		srv := s.server(member.Addr)
-		if srv != nil && member.Weight > 0 && !srv.IsForced() {
+		if srv := s.observedServer(member); srv != nil {
 			rotation = append(rotation, srv)
 		}
 	}
 	return rotation
+}
+
+// hasPeers reports whether [observing.rotationOf] has a server and another one, without listing them all.
+func (o *observing) hasPeers(srv *server.Server) bool {
+	s := o.services.serviceOf(srv)
+	if !o.maySuspendIn(s) {
+		return false
+	}
+	own, _ := plan.Find(s.members, srv.Addr())
+	isPeer := func(d ipvs.Destination) bool { return d.Addr != own.Addr && s.observedServer(d) != nil }
+	return s.observedServer(own) == srv && slices.ContainsFunc(s.members, isPeer)
+}
+
+func (o *observing) maySuspendIn(s *service) bool {
+	// While the director is cut off from the network, a failed check says nothing about a server.
+	return s != nil && s.isObserved() && s.isSettled() && !s.removing && !o.monitors.IsIsolated()
+}
+
+// observedServer returns the server of a member, or nil if it has no weight. It is also nil for a server that is meant
+// to get clients although it fails its checks, because of a force or because the service fails open.
+func (s *service) observedServer(member ipvs.Destination) *server.Server {
+	srv := s.server(member.Addr)
+	if srv == nil || member.Weight == 0 {
+		return nil
+	}
+	isKeptByFailOpen := s.failingOpen && srv.StillResponds()
+	if srv.IsForced() || isKeptByFailOpen {
+		return nil
+	}
+	return srv
 }
 
 // takeSignals handles the signals that the traffic has produced since the last call.
@@ -144,9 +178,11 @@ func (o *observing) handleSignal(signal passive.Signal) {
 	}
 }
 
-// refresh periodically prepares the probes of the servers in rotation, and forgets those of all other servers.
+// refresh periodically follows the servers that sources have added or removed. It prepares the probes of the servers in
+// rotation, and forgets those of all other servers.
 func (o *observing) refresh(now time.Time) {
-	for _, key := range o.observed {
+	o.watchTraffic()
+	for key := range o.watched {
 		rotation := o.rotationOf(o.services.declared[key])
 		o.Prepare(rotation, now)
 	}
@@ -157,7 +193,8 @@ func (o *observing) refresh(now time.Time) {
 // that the policy function sees, so a suspension never breaks a quorum or brings in a sorry server.
 func (o *observing) chooseSuspects(s *service) {
 	delete(o.notSuspended, s)
-	if s.decl.Observe == nil && !o.withSuspects[s] {
+	hasSuspects := o.withSuspects[s] || slices.ContainsFunc(s.roster.Listed(), o.HasVerdict)
+	if !hasSuspects && !s.decl.Observe.IsRequested() {
 		return
 	}
 	now := time.Now()
@@ -198,12 +235,11 @@ func (o *observing) selectSuspects(
 	var candidates []passive.Candidate
 	for _, srv := range rotation {
 		member, _ := plan.Find(s.members, srv.Addr())
-		assessment := view.Assess(srv.Addr())
 		// A server that is out only because it is suspended counts as up, since this call decides its suspension anew.
-		isOnlySuspended := assessment.Suspect && !assessment.Failed
+		assessment := view.Assess(srv.Addr())
 		candidates = append(candidates, passive.Candidate{
 			Weight:  weightTowards(s.floor(), view, member),
-			IsUp:    assessment.Dependable || isOnlySuspended,
+			IsUp:    assessment.Dependable || assessment.OnlySuspect,
 			Verdict: o.Verdict(srv),
 		})
 	}
@@ -262,7 +298,7 @@ func (o *observing) endSuspension(s *service, srv *server.Server, rotation []*se
 
 // hintFor tells the operator why passive health checks cannot help a service at present. It is empty if they can.
 func (o *observing) hintFor(s *service) string {
-	if !s.isObserved() {
+	if !s.isObserved() || !s.decl.Observe.IsRequested() {
 		return ""
 	}
 	now := time.Now()

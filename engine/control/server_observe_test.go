@@ -15,6 +15,7 @@ import (
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
+	"luavs/internal/clock/schedule"
 	"luavs/internal/testkit/etcdtest"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
@@ -39,6 +40,49 @@ func TestAJumpOfConnectionsSuspendsASilentServerUntilItPasses(t *testing.T) {
 		r.expectWeights(2100*time.Millisecond, "1 1 1 1")
 		r.expectEvents("suspect 2, trusted 2")
 	})
+}
+
+func TestByDefaultTrafficIsWatchedOnlyWhereAServerCouldBecomeSuspect(t *testing.T) {
+	prompt := model.Check{
+		ID: "http", Probe: rigProbe{rig: &passiveRig{}}, OnDemand: true,
+		Schedule: schedule.Every(2 * time.Second), Timeout: time.Second, Limits: model.HealthLimits{Rise: 2, Fall: 3},
+	}
+	imported := prompt
+	imported.Rules = "keepalived"
+	for name, tt := range map[string]struct {
+		servers int
+		checks  []model.Check
+		want    bool
+	}{
+		"two servers with a prompt check": {2, []model.Check{prompt}, true},
+		"one server":                      {1, []model.Check{prompt}, false},
+		"an imported check":               {2, []model.Check{imported}, false},
+		"no check":                        {2, nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+				service := model.Service{
+					Name:    "web",
+					Spec:    ipvs.Service{ServiceKey: ipvstest.VIP(1), Scheduler: "rr"},
+					Observe: &model.Observe{IsImplied: true},
+				}
+				for n := 1; n <= tt.servers; n++ {
+					d := ipvs.Destination{Addr: ipvstest.RIP(n), Weight: 1}
+					service.Servers = append(service.Servers, model.Server{Destination: d, Checks: tt.checks})
+				}
+				mustLoad(t, e, config.Config{Name: "web", Services: []model.Service{service}})
+
+				var isWatched bool
+				must(t, e.do(t.Context(), func(loops loopSet) error {
+					l := loops["web"]
+					return l.read(t.Context(), func() { isWatched = len(l.observing.watched) > 0 })
+				}))
+				if isWatched != tt.want {
+					t.Errorf("got watched %v, want %v", isWatched, tt.want)
+				}
+			})
+		})
+	}
 }
 
 func TestAForcedServerIsNotSuspect(t *testing.T) {
@@ -431,8 +475,13 @@ func TestKeepDoesNotCountSuspects(t *testing.T) {
 		r.expectWeights(200*time.Millisecond, "1 0 1 1")
 
 		_, err := r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "1", Keep: "3"})
-		if !errors.Is(err, model.ErrKeep) {
-			r.Errorf("maintenance that leaves two servers with clients: got %v, want %v", err, model.ErrKeep)
+		if !errors.Is(err, model.ErrKeepForNow) {
+			r.Errorf("maintenance that leaves two servers with clients: got %v, want %v", err, model.ErrKeepForNow)
+		}
+
+		_, err = r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "1", Keep: "4"})
+		if !errors.Is(err, model.ErrKeep) || errors.Is(err, model.ErrKeepForNow) {
+			r.Errorf("maintenance that the suspect could not allow either: got %v, want only %v", err, model.ErrKeep)
 		}
 
 		_, err = r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "2", Keep: "4"})

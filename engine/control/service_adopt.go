@@ -47,6 +47,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	}
 	if saved != nil && actual == nil {
 		s.beforeStart = rotation.RecallState(saved, now)
+		s.rememberHealth(saved)
 	}
 	s.dropAdminStatesOfFormerServers(saved)
 	s.restoreDrains(saved, now)
@@ -64,6 +65,20 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	if saved != nil {
 		// An outage may have ended while the daemon was stopped, so that only the restored state shows it.
 		s.sorryServers.Record(s.facts())
+	}
+}
+
+// rememberHealth tells the checks what they had found before a restart of the proxy, whose table ends with its process.
+// After a reboot, anything may have happened, so the saved health no longer counts.
+func (s *service) rememberHealth(saved *model.SavedService) {
+	isSameBoot := saved.Boot != "" && saved.Boot == s.env.boot
+	if !isSameBoot || s.key().IsMonitor() {
+		return
+	}
+	// If all servers were down, they have probably stopped with the proxy, and return with it.
+	someWereUp := slices.ContainsFunc(saved.Servers, func(k model.SavedServer) bool { return k.Health == model.StateUp })
+	for _, srv := range s.roster.All() {
+		srv.Remember(saved.Server(srv.Addr()), someWereUp)
 	}
 }
 

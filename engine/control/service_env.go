@@ -21,6 +21,8 @@ type serviceEnv struct {
 	events  eventLog
 	// departed knows the names of the servers that have left. All loops share it.
 	departed *roster.Departed
+	// boot is the argument of [Engine.UseBoot], or empty.
+	boot string
 	// readTable reads services from the kernel.
 	readTable func(...ipvs.ServiceKey) (ipvs.Table, error)
 	drainPoll drainPoll

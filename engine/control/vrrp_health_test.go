@@ -3,10 +3,13 @@ package control
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net/netip"
 	"reflect"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"luavs/checks/check"
@@ -129,6 +132,36 @@ type sourceWithoutServers struct{ err error }
 
 func (s sourceWithoutServers) List(context.Context) (model.Listing, error) {
 	return model.Listing{}, s.err
+}
+
+func TestHealthThatOnlyARestartedProxyRemembersMakesNoDirectorEligible(t *testing.T) {
+	saved := newMemorySaver()
+	cannotRun := always(check.Result{Outcome: check.Unknown, Reason: "no token"})
+	for _, start := range []struct {
+		config     config.Config
+		wantNoneUp bool
+	}{
+		{farm(passes), false},
+		{farm(cannotRun), true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			kernel := ipvs.NewMemory()
+			e := New(kernel, slog.New(slog.DiscardHandler))
+			e.UseSaver(saved)
+			e.UseBoot("the same")
+			defer startEngine(t, e)()
+			mustLoad(t, e, start.config)
+			must(t, e.Release(t.Context()))
+			advance(2 * time.Minute)
+
+			got, err := e.Health(t.Context(), start.config.Name)
+
+			must(t, err)
+			if got.NoneUp != start.wantNoneUp || !strings.Contains(kernel.String(), "-a ") {
+				t.Errorf("got NoneUp %v, want %v and servers in the table:\n%v", got.NoneUp, start.wantNoneUp, kernel)
+			}
+		})
+	}
 }
 
 func TestADirectorNeedsEvidenceThatItCanServe(t *testing.T) {

@@ -71,6 +71,9 @@ func (s *service) bestServerReadiness() readiness {
 // readinessOf does not take a force for health, because that says nothing about the path from this director to the server.
 func (s *service) readinessOf(srv *server.Server) readiness {
 	switch {
+	case srv.UnforcedHealth() == model.StateUp && srv.RestsOnSavedState():
+		// A director that cannot check must not take the VIPs from one that can.
+		return lacksCheckResult
 	case srv.UnforcedHealth() == model.StateUp, srv.FailsOnlyInRegistry(), s.takesClientsWhileDown(srv):
 		return ready
 	case srv.UnforcedHealth() == model.StateDown:

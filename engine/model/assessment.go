@@ -20,6 +20,9 @@ type Assessment struct {
 	// servers in rotation count only dependable ones.
 	Dependable bool
 
+	// OnlySuspect is true if the server would be dependable if it were not suspect.
+	OnlySuspect bool
+
 	// Failed is true if a health check or the server's registry has found it broken. It is false for a healthy
 	// standby, for a replica that has only lost its primary, for a full server, and for one that has not passed its
 	// first check yet. A forced server has failed only if it does not accept connections.
@@ -91,7 +94,10 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	member, _ := plan.Find(v.Members, addr)
 	isSelected := member.Weight > 0
 	isUnused := !a.Serving && !isSelected && !a.KeptOut
-	a.Dependable = a.Serving && isSelected && srv.works() && srv.Configured > 0
+	a.Suspect = plan.HasAddr(v.Suspects, addr)
+	isFit := isSelected && srv.works() && srv.Configured > 0
+	a.Dependable = a.Serving && isFit
+	a.OnlySuspect = a.Suspect && !a.Serving && isFit
 	if isUnused {
 		a.Standby = srv.WhyDown == OtherRole || v.couldSelect(srv)
 	}
@@ -103,7 +109,6 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	a.Degraded = srv.Health == StateUp && srv.hasOutcome(check.Degraded)
 	a.Starting = srv.awaitsResults(a.Standby) && !a.KeptOut && !hasBrokenCheck
 
-	a.Suspect = plan.HasAddr(v.Suspects, addr)
 	a.Undecided = v.Deciding && !v.hasDecidedOn(srv)
 	return a
 }

@@ -10,15 +10,12 @@ const (
 	// FailOpenNever is the scope of fail_open = false, and of a monitor.
 	FailOpenNever FailOpenScope = iota
 
-	// FailOpenHeldDown covers healthy servers that only wait for the end of their hold-down.
-	FailOpenHeldDown
+	// FailOpenLate covers servers whose health page or login times out, unless a sorry server or page can replace them;
+	// see [Check.IsHealthPage] and [Check.IsLogin]. It also covers healthy servers that only wait for the end of their
+	// hold-down.
+	FailOpenLate
 
-	// FailOpenBesideHealthy lets servers whose health page times out keep their clients while the policy also selects a
-	// healthy server; see [Check.IsHealthPage].
-	FailOpenBesideHealthy
-
-	// FailOpenHealthPages keeps such servers even if none is healthy, and also those whose health pages return a server
-	// error together.
+	// FailOpenHealthPages also covers those whose health pages return a server error together.
 	FailOpenHealthPages
 
 	// FailOpenAll is the scope of fail_open = true. It covers a late or wrong response to any check, also from servers

@@ -12,6 +12,10 @@ import (
 // ErrKeep matches the error of a drain or maintenance that was refused because it would violate a [Reserve].
 var ErrKeep = errors.New("refused")
 
+// ErrKeepForNow matches an [ErrKeep] that is due only to servers that have recently become suspect, so that a caller who
+// may wait should try again.
+var ErrKeepForNow = fmt.Errorf("%w while a server is suspect", ErrKeep)
+
 // A Reserve is how many healthy servers a drain or maintenance must leave in rotation. The zero Reserve refuses
 // nothing.
 type Reserve struct {

@@ -37,6 +37,10 @@ type FailOpen struct {
 	// passing has those of responding whose latest checks have passed. Those of onlyHeldDown do not even wait for rise.
 	passing, onlyHeldDown addrSet
 
+	// mayReturn has those of responding that may get clients again by default, although another server has replaced them.
+	// Only web servers without a policy may, because any other server may be a former writer.
+	mayReturn addrSet
+
 	// busy has the servers, up or down, that have no room for more clients.
 	busy addrSet
 
@@ -57,7 +61,7 @@ func (s Service) FailOpen() FailOpen {
 	}
 	f := FailOpen{
 		responding: addrSet{}, failedTogether: addrSet{}, onlyLate: addrSet{}, passing: addrSet{}, onlyHeldDown: addrSet{},
-		busy: addrSet{}, decl: s.Decl,
+		mayReturn: addrSet{}, busy: addrSet{}, decl: s.Decl,
 	}
 	for _, srv := range s.Servers {
 		// A busy server keeps the clients that it has, but this one would have none without the force.
@@ -70,6 +74,7 @@ func (s Service) FailOpen() FailOpen {
 		f.responding[srv.Addr()] = true
 		f.onlyLate[srv.Addr()] = srv.IsOnlyLate()
 		f.onlyHeldDown[srv.Addr()] = srv.IsOnlyHeldDown()
+		f.mayReturn[srv.Addr()] = s.Decl.FailOpen == model.FailOpenHealthPages && srv.HasHealthPage()
 		if srv.IsRecovering() || srv.IsOnlyHeldDown() {
 			f.passing[srv.Addr()] = true
 		}
@@ -107,23 +112,21 @@ func (s Service) failOpenCandidates(now time.Time) (candidates []*server.Server)
 
 // withoutHealthy returns the rule for a decision that selects no healthy server. By default, failed servers then give way
 // to a server with room that is only held down, and to what the policy has planned for an outage.
-func (f FailOpen) withoutHealthy(members []ipvs.Destination) FailOpen {
+func (f FailOpen) withoutHealthy(members []ipvs.Destination, hasSorry bool) FailOpen {
 	switch {
 	case !f.MayApply(), f.decl.FailOpen == model.FailOpenAll:
 		return f
 	case f.hasHeldDownWithRoom():
 		return f.limitedTo(func(addr netip.AddrPort) bool { return f.onlyHeldDown[addr] })
-	case f.decl.FailOpen == model.FailOpenHealthPages:
-		return f
 	}
 	// Overloaded servers take turns to pass their checks, unlike frozen ones. One that passes again is healthy enough for
 	// the others to stay beside it.
-	somePass := len(f.passing) > 0
+	mayKeepClients := len(f.passing) > 0 || !hasSorry
 	return f.limitedTo(func(addr netip.AddrPort) bool {
-		if f.passing[addr] {
+		if f.passing[addr] || f.mayReturn[addr] {
 			return true
 		}
-		return somePass && getsClients(members, addr)
+		return mayKeepClients && getsClients(members, addr)
 	})
 }
 
@@ -149,7 +152,7 @@ func (f FailOpen) MayApply() bool { return len(f.responding) > 0 }
 
 // MayReplace reports whether failed servers could get the clients once the last healthy ones have left.
 func (f FailOpen) MayReplace(leaving addrSet, hasSorry bool) bool {
-	for addr := range f.withoutHealthy(nil).responding {
+	for addr := range f.withoutHealthy(nil, hasSorry).responding {
 		isOffered := f.failedTogether[addr] || !hasSorry
 		if isOffered && !leaving[addr] {
 			return true
@@ -168,10 +171,10 @@ func (f FailOpen) Decide(v *model.ServiceView, policy policyFunc) (model.Decisio
 	}
 	strict.NotKept = reason.ByServer{}
 	healthy := f.healthyIn(v, strict)
-	if len(healthy) == 0 {
-		f = f.withoutHealthy(v.Members)
-	}
 	hasSorry := Serves(strict.Members) || f.decl.SorryPage != nil
+	if len(healthy) == 0 {
+		f = f.withoutHealthy(v.Members, hasSorry)
+	}
 	restsOnForce := len(healthy) == 0 && hasForcedMember(v, strict)
 	facts := evidence.Server{
 		SomeAreHealthy:     len(healthy) > 0,

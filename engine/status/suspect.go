@@ -6,10 +6,6 @@ import (
 	"luavs/engine/model"
 )
 
-// lastingSuspicion is how long a server may be suspect before that is a problem. By then its regular checks
-// should have taken it down, so they probably do not test what fails.
-const lastingSuspicion = time.Minute
-
 // SuspectStatus says why passive health checks give a server weight 0.
 type SuspectStatus struct {
 	Since   time.Time `json:"since"`
@@ -34,7 +30,7 @@ func (s *ServiceStatus) showSuspects(v *model.ServiceView) {
 	}
 	for i, srv := range v.Servers {
 		if why := srv.Suspect; suspects[s.Servers[i].Addr] {
-			lasting := time.Since(why.Since) > lastingSuspicion
+			lasting := why.IsLasting()
 			s.Servers[i].Suspect = &SuspectStatus{Since: why.Since, Reason: why.Reason, Weight: s.Servers[i].Serves, Lasting: lasting}
 			s.Servers[i].Serves = 0
 		}

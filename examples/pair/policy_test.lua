@@ -17,6 +17,7 @@ test("a server that hangs leaves both ports, and returns when it recovers", func
   start(t)
   t:server(first):hangs()
   expect_in_rotation(t, others)
+  t:wait "10s"
   t:expect_problem("server-down", first)
   t:server(first):recovers()
   expect_in_rotation(t, servers)

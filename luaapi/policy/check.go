@@ -3,6 +3,7 @@ package policy
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -74,6 +75,7 @@ func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 	check.Role = c.role
 	check.Port = c.Route.Port
 	check.IsHealthPage = isHealthPage(&check, rs)
+	check.IsLogin = c.isLogin(&check, rs)
 	check.Gate = c.gate
 	check.Fingerprint = c.fingerprint
 	if c.Function != nil {
@@ -102,6 +104,12 @@ func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 func isHealthPage(check *model.Check, rs *realServer) bool {
 	_, isHTTP := check.Probe.(*httpcheck.HTTPCheck)
 	return isHTTP && check.Rules == "" && check.Target(rs.dest.Addr) == rs.dest.Addr
+}
+
+// isLogin returns the value of [model.Check.IsLogin] for a server.
+func (c *checkObject) isLogin(check *model.Check, rs *realServer) bool {
+	addr := rs.dest.Addr
+	return slices.Contains(kindsWithRole, c.kind) && check.Rules == "" && c.Route.Asks(addr) == addr
 }
 
 // A checkCollector implements the Lua module check. It keeps the checks that a policy creates, and knows which of them

@@ -47,7 +47,7 @@ type decider struct {
 //   - on holds event handlers.
 //   - every is an interval at which decide is called even if nothing has changed.
 //   - early allows decide to be called before every check has a result.
-//   - sets_weights, sets_shares, selects_one and keeps_late describe the function; see [model.DeciderTraits].
+//   - sets_weights, sets_shares and selects_one describe the function; see [model.DeciderTraits].
 func (ld *loader) readPolicy(L *lua.LState, f *args.Fields, d *declaredService, base ipvs.Destination) model.Decider {
 	switch v := f.Value("policy").(type) {
 	case *lua.LNilType:
@@ -82,7 +82,7 @@ func (ld *loader) readPolicyTable(
 	d.service.DeciderTraits.SetsWeights = f.Bool("sets_weights", false)
 	d.service.DeciderTraits.SetsShares = f.Bool("sets_shares", false)
 	d.service.DeciderTraits.SelectsOne = f.Bool("selects_one", false)
-	d.service.DeciderTraits.KeepsLate = f.Bool("keeps_late", false)
+	f.Bool("keeps_late", false) // Policies may set it, but late servers stay under any policy.
 	d.decisionInterval = f.Duration("every", 0, settings.MinInterval)
 	if adds := f.Sub("adds"); adds != nil {
 		d.service.SorryServers = readDestinations(ld.rt, adds, view, base)

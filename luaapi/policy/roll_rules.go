@@ -175,12 +175,15 @@ func (r *rollRules) keep(L *lua.LState) int {
 	return 1
 }
 
-// lapse implements lapse(), which says what has happened to an updated server, or returns nil.
+// lapse implements lapse(), which says what has happened to an updated server, or returns nil and whether the roll must
+// wait for a suspect.
 func (r *rollRules) lapse(L *lua.LState) int {
 	r.observe(L)
 	server, what := r.roll.Lapse()
 	if what == "" {
-		return 0
+		L.Push(lua.LNil)
+		L.Push(lua.LBool(r.roll.AwaitsSuspect()))
+		return 2
 	}
 	L.Push(lua.LString(server.Server + " " + what))
 	return 1

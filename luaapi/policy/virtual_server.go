@@ -109,7 +109,7 @@ func (ld *loader) declareService(L *lua.LState, at host.Position, t *lua.LTable,
 	d.service.RefuseExisting = readRefuseExisting(f)
 	d.service.MaxChange = readMaxChange(f)
 	d.service.Keep = readKeep(f)
-	d.service.Observe = readObserve(f, spec.ServiceKey)
+	d.service.Observe = readObserve(f, *spec)
 	d.service.PortProbe = portProbeOf(&d.service)
 	readFile := func(path string) (text []byte, err error) {
 		vm.Wait(L, func(context.Context) { text, err = ld.rt.Folder.ReadPath(path) })

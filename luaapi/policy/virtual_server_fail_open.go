@@ -15,10 +15,8 @@ func readFailOpen(f *args.Fields, s *model.Service) model.FailOpenScope {
 		return model.FailOpenAll
 	case f.Has(name):
 		return model.FailOpenNever
-	case s.Decider != nil && !s.DeciderTraits.KeepsLate:
-		return model.FailOpenHeldDown
 	case s.Decider != nil, s.SorryPage != nil:
-		return model.FailOpenBesideHealthy
+		return model.FailOpenLate
 	}
 	return model.FailOpenHealthPages
 }

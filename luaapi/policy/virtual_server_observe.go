@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/ipvs"
+	"luavs/ipvs/hostcheck"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/modules/checklib"
 )
@@ -20,12 +21,14 @@ const (
 	maxSuspectPercent = 50
 )
 
-// readObserve reads the field observe, which enables passive health checks that watch the traffic of clients. It is
-// written as true, or as { timeout = "100ms", max = "50%", probe = true }. The result is nil if they are disabled.
-func readObserve(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
+// readObserve reads the field observe, which configures passive health checks that watch the traffic of clients. It is
+// written as a boolean, or as { timeout = "100ms", max = "50%", probe = true }. The result is nil if they are disabled.
+func readObserve(f *args.Fields, spec ipvs.Service) *model.Observe {
 	const name = "observe"
-	v := f.Value(name)
+	v, service := f.Value(name), spec.ServiceKey
 	switch {
+	case v == lua.LNil && observesByDefault(spec):
+		return &model.Observe{IsImplied: true, Patience: defaultObserveTimeout, Percent: maxSuspectPercent}
 	case v == lua.LNil || v == lua.LFalse:
 		return nil
 	case v == lua.LTrue:
@@ -38,6 +41,11 @@ func readObserve(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
 			args.Show(v))
 		return nil
 	}
+}
+
+// observesByDefault is false for sticky clients, for whom a needless move costs more than a short fault does.
+func observesByDefault(spec ipvs.Service) bool {
+	return spec.Protocol == ipvs.TCP && hostcheck.CanObserve(spec) && !hostcheck.HasStickyClients(spec)
 }
 
 // readObserveTable reads the fields of observe.
@@ -65,7 +73,7 @@ func mayCarryTCP(service ipvs.ServiceKey) bool {
 // portProbeOf returns the [model.Service.PortProbe] of a virtual server. Some servers penalise bare connections, so a
 // policy that forbids them for observe gets none for fail_open or a force either.
 func portProbeOf(s *model.Service) *model.Check {
-	isForbidden := s.Observe != nil && s.Observe.Port == nil
+	isForbidden := s.Observe.IsRequested() && s.Observe.Port == nil
 	if isForbidden || !mayCarryTCP(s.Spec.ServiceKey) {
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/engine/pool/override"
 	"luavs/engine/status"
 	"luavs/engine/status/summary"
@@ -133,11 +134,14 @@ func (c *Client) refusal(res *http.Response, explanation string) error {
 	if strings.HasPrefix(res.Header.Get("Content-Type"), "text/html") { // the daemon's errors are plain text
 		return fmt.Errorf("%s from a proxy or another web server at %s; check that it reaches the address of --api, and that `luavs run` is running", res.Status, c.path)
 	}
+	if res.StatusCode == http.StatusConflict && res.Header.Get("Retry-After") != "" {
+		return typedRefusal{explanation, model.ErrKeepForNow}
+	}
 	switch res.StatusCode {
 	case http.StatusBadRequest, http.StatusConflict:
 		return errors.New(explanation)
 	case http.StatusLocked:
-		return lockedByRoll(explanation)
+		return typedRefusal{explanation, override.ErrAnotherRoll}
 	case http.StatusNotFound:
 		if c.remote != nil {
 			return fmt.Errorf("%s does not know this request; check that it is the address of --api, and the version of the daemon", c.path)
@@ -147,11 +151,14 @@ func (c *Client) refusal(res *http.Response, explanation string) error {
 	return fmt.Errorf("%s (%s from the daemon at %s)", explanation, res.Status, c.path)
 }
 
-// A lockedByRoll is the daemon's explanation of a response with the status 423.
-type lockedByRoll string
+// A typedRefusal is the daemon's explanation of a refusal, with the error that the response stands for.
+type typedRefusal struct {
+	explanation string
+	kind        error
+}
 
-func (e lockedByRoll) Error() string { return string(e) }
-func (e lockedByRoll) Unwrap() error { return override.ErrAnotherRoll }
+func (e typedRefusal) Error() string { return e.explanation }
+func (e typedRefusal) Unwrap() error { return e.kind }
 
 // noDaemon is the error for a socket on which nothing listens. It keeps the system's error for [errors.Is], but does
 // not show it.

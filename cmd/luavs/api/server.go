@@ -135,6 +135,9 @@ func postHandler[Request, Reply any](
 		switch {
 		case errors.Is(err, request.ErrStopped), errors.Is(err, errUnsavedRevocation), errors.Is(err, errUnsavedKey):
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		case errors.Is(err, model.ErrKeepForNow):
+			w.Header().Set("Retry-After", "1")
+			http.Error(w, err.Error(), http.StatusConflict)
 		case errors.Is(err, model.ErrKeep):
 			http.Error(w, err.Error(), http.StatusConflict)
 		case errors.Is(err, override.ErrAnotherRoll):

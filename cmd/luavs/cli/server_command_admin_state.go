@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/engine/control/request"
+	"luavs/engine/model"
 )
 
 // markOptions are the options of drain, maintenance, force and resume.
@@ -66,6 +68,21 @@ func (o *markOptions) sendFor(names []string, env Env) (api.CommandReply, error)
 	if o.tags != nil {
 		o.command.Tags = &o.tags
 	}
-	now := time.Now()
-	return o.send(single, env, func(s request.Result) string { return describeState(s) + o.expiryText(now) })
+	return o.sendDespiteSuspects(single, env)
+}
+
+// sendDespiteSuspects sends the command. One that waits is repeated while keep forbids it only because of suspects, but
+// for no longer than --timeout, or than one suspicion is worth waiting for.
+func (o *markOptions) sendDespiteSuspects(server string, env Env) (api.CommandReply, error) {
+	const pause = time.Second
+	giveUpAt := time.Now().Add(min(model.LastingSuspicion, cmp.Or(o.timeout, model.LastingSuspicion)))
+	for {
+		now := time.Now()
+		reply, err := o.send(server, env, func(s request.Result) string { return describeState(s) + o.expiryText(now) })
+		mayRepeat := o.waits() && errors.Is(err, model.ErrKeepForNow) && now.Before(giveUpAt)
+		if !mayRepeat {
+			return reply, err
+		}
+		time.Sleep(pause)
+	}
 }

@@ -97,6 +97,35 @@ func TestCommandsOfADeploy(t *testing.T) {
 	want("resume a --timeout 1ms", 1, "timed out; it")
 }
 
+func TestOnlyADrainThatWaitsOutlastsASuspect(t *testing.T) {
+	servertest.Slow(t)
+	socket := filepath.Join(t.TempDir(), "s")
+	listener, err := api.Listen(socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var calls atomic.Int32
+	refusesTwice := func(context.Context, request.Command) ([]request.Result, error) {
+		if calls.Add(1) <= 2 {
+			return nil, model.ErrKeepForNow
+		}
+		return nil, nil
+	}
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { (&api.Server{Command: refusesTwice}).Serve(t.Context(), listener) })
+
+	for _, step := range []struct {
+		line string
+		want int
+	}{{"drain a", 1}, {"drain a --wait", ExitOK}} {
+		var out bytes.Buffer
+		if got := Main(append(strings.Fields(step.line), "--listen", socket), Env{Out: &out, Err: &out}); got != step.want {
+			t.Errorf("%s: got exit code %d, want %d:\n%s", step.line, got, step.want, &out)
+		}
+	}
+}
+
 func TestAWaitThatLosesTheDaemonNamesItsServer(t *testing.T) {
 	client := api.NewClient(filepath.Join(t.TempDir(), "gone"))
 	changed := []request.Result{{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}}

@@ -13,6 +13,7 @@ import (
 	"luavs/engine/control"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/health/monitor"
 	"luavs/internal/metrics"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/bind/host"
@@ -171,6 +172,7 @@ func (p *process) newEngine(kernel host.Kernel, inherited handOverState) *contro
 	if p.proxy != nil {
 		p.services = newServiceSaver(p.store, inherited.Services)
 		e.UseSaver(p.services)
+		e.UseBoot(monitor.BootID())
 	} else if p.store.Lasts() {
 		e.UseSaver(p.store)
 	}

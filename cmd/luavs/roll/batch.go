@@ -26,6 +26,9 @@ func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []targe
 		return nil, r.abandon(ctx, batch, fmt.Errorf("%s could not be drained: %w", namesOf(batch), cause))
 	}
 	snap, err := r.awaitDrained(ctx, batch, r.drainTimeout(drained))
+	if err == nil && r.rules.AwaitsSuspect() {
+		snap, err = r.awaitSuspects(ctx)
+	}
 	if err != nil {
 		return nil, r.abandon(ctx, batch, err)
 	}

@@ -114,7 +114,7 @@ func (r *roll) updateAll(ctx context.Context) error {
 
 func (r *roll) finished() int { return r.updated + len(r.skipped) }
 
-// awaitNext returns the next batch once it may go. It needs no timeout, because a slow start ends by itself.
+// awaitNext returns the next batch once it may go. It needs no timeout, because slow start and suspicion end by themselves.
 func (r *roll) awaitNext(ctx context.Context) (batch []target, err error) {
 	var awaited string
 	err = api.PollUntil(ctx, watchEvery, func() (bool, error) {
@@ -129,7 +129,7 @@ func (r *roll) awaitNext(ctx context.Context) (batch []target, err error) {
 		batch = snap.targets(machines...)
 		if !mayGo && namesOf(batch) != awaited {
 			awaited = namesOf(batch)
-			r.printf("waiting for the slow start of other servers before draining %s", awaited)
+			r.printf("waiting for other servers that are in slow start or suspect before draining %s", awaited)
 		}
 		return mayGo, nil
 	})
@@ -166,8 +166,17 @@ func (r *roll) watch(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err := recheck()
+	_, err := r.awaitSuspects(ctx)
 	return err
+}
+
+// awaitSuspects is recheck, but first waits while the roll depends on a suspect.
+func (r *roll) awaitSuspects(ctx context.Context) (snap snapshot, err error) {
+	err = api.PollUntil(ctx, watchEvery, func() (bool, error) {
+		snap, err = r.recheck(ctx)
+		return err == nil && !r.rules.AwaitsSuspect(), err
+	})
+	return snap, err
 }
 
 // recheck returns the present state, unless the roll must not continue.

@@ -19,6 +19,9 @@ type advert struct {
 	// hasFailed is true for a resignation with the [failedMark].
 	hasFailed bool
 
+	// hasFault is true for an advert with the [faultMark].
+	hasFault bool
+
 	// standing is what the sender could serve, if hasStanding is true.
 	standing    Standing
 	hasStanding bool
@@ -98,6 +101,7 @@ func (s Spec) decode(p packet) (advert, error) {
 		return advert{}, err
 	}
 	a := advert{from: p.from, priority: p.body[priorityAt], every: p.interval(), hasFailed: p.hasMark(failedMark)}
+	a.hasFault = p.hasMark(faultMark)
 	a.standing, a.hasStanding = p.standing()
 	a.isImpaired = a.hasStanding && p.isImpaired()
 	return a, nil

@@ -91,6 +91,11 @@ func (f eligibility) isEligible() bool { return f.Known && f.Unfit == "" }
 // isReady reports whether the director may take over from a master that is alive.
 func (f eligibility) isReady() bool { return f.isEligible() && !f.Failing }
 
+// hasOnlyYielded reports whether nothing but a yield keeps the director from being ready.
+func (f eligibility) hasOnlyYielded() bool {
+	return f.Known && f.Unfit != "" && !f.HasFault && !f.Failing
+}
+
 // overrules reports whether the standing of another director does not count against this one. A tracked check may watch
 // what all clients need, so its failure must move the VIPs even to a director that lacks a farm.
 func (f eligibility) overrules(otherIsImpaired bool) bool { return otherIsImpaired && !f.Impaired }

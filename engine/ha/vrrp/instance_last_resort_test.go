@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,6 +56,52 @@ func TestABackupThatHasMerelyYieldedRelievesAStoppingMaster(t *testing.T) {
 		second.exit(instructions{Kind: leaveVIPs})
 		w.stop()
 	})
+}
+
+func TestABackupThatHasMerelyYieldedRelievesOnlyAMasterThatCannotServe(t *testing.T) {
+	yield := Yield{Since: time.Now(), By: "root"}
+	failing := serving("S")
+	failing.Failing = true
+	for name, tt := range map[string]struct {
+		master assignment
+		backup eligibility
+		moves  bool
+	}{
+		"the master's service dies":     {assignment{Fitness: withDeadService}, serving("S"), true},
+		"the master serves":             {assignment{Fitness: serving("S")}, serving("S"), false},
+		"the master yields too":         {assignment{Fitness: serving("S"), Yield: yield}, serving("S"), false},
+		"both services die":             {assignment{Fitness: withDeadService}, withDeadService, false},
+		"the backup's servers fail too": {assignment{Fitness: withDeadService}, failing, false},
+	} {
+		// Both directors have the same priority, and the address would decide a tie.
+		for _, hosts := range [][2]byte{{2, 3}, {3, 2}} {
+			t.Run(fmt.Sprint(name, hosts), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					w := &segment{forwarder: KernelForwards}
+					healthy := assignment{Spec: testSpec(3), Fitness: serving("S")}
+					first := w.start(hosts[0], healthy)
+					w.pass(10 * time.Second)
+					second := w.start(hosts[1], assignment{Spec: testSpec(3), Fitness: tt.backup, Yield: yield})
+					w.pass(time.Minute)
+
+					tt.master.Spec = testSpec(3)
+					first.received <- instructions{All: []assignment{tt.master}, Forwarder: KernelForwards}
+					w.pass(6 * time.Second)
+					expect(t, "who has the VIP", w.holders(), []bool{!tt.moves, tt.moves})
+					moves := second.lastStatus().Moves
+					w.pass(time.Minute)
+					expect(t, "moves a minute later", second.lastStatus().Moves, moves)
+
+					first.received <- instructions{All: []assignment{healthy}, Forwarder: KernelForwards}
+					w.pass(3 * time.Second)
+					expect(t, "who has it once the first can serve", w.holders(), []bool{true, false})
+					first.exit(instructions{Kind: leaveVIPs})
+					second.exit(instructions{Kind: leaveVIPs})
+					w.stop()
+				})
+			})
+		}
+	}
 }
 
 func TestTwoLostProbesDoNotEndTheWaitOfAnIneligibleBackup(t *testing.T) {

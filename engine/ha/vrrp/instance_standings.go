@@ -88,6 +88,9 @@ func (in *instance) encode(to netip.Addr, priority uint8) packet {
 		return in.Spec.encode(in.site.self, to, priority)
 	}
 	trailer := markOfStanding(in.groupEligibility.Impaired) + string(in.offer())
+	if m.role == master && priority == unfitPriority && m.eligibility.HasFault {
+		trailer = faultMark
+	}
 	p := in.Spec.encodeWith(in.site.self, to, priority, trailer)
 	if len(p.body) > maxUnfragmented {
 		// The election must not depend on fragments, so the directors do without the comparison.

@@ -42,6 +42,9 @@ type machine struct {
 	isNewcomer   bool
 	probationEnd time.Time
 
+	// standInEnd is until when a master that has yielded outranks the one that it has relieved, whose priority is the same.
+	standInEnd time.Time
+
 	// deadline is when a master advertises next, a backup takes over, or a leaving master stops waiting.
 	deadline time.Time
 
@@ -260,6 +263,9 @@ func (m *machine) endWait(now time.Time) {
 	if m.wait.vacant && m.greets {
 		// If the peer is alive after all, it will greet the new master.
 		m.peer = netip.Addr{}
+	}
+	if m.wait.outranked && m.eligibility.hasOnlyYielded() {
+		m.standInEnd = now.Add(missedUntilDown * m.every)
 	}
 	m.takeOver(now, m.wait.cause)
 	m.replacedLostMaster = m.wait.lost

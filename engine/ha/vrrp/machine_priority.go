@@ -54,6 +54,9 @@ func (m *machine) beginProbation(now time.Time) {
 
 // advertisedPriority returns the priority in a master's adverts, which is reduced during its probation.
 func (m *machine) advertisedPriority(now time.Time) uint8 {
+	if m.eligibility.hasOnlyYielded() && now.Before(m.standInEnd) {
+		return lowestPriority
+	}
 	if m.isUnfit() || !now.Before(m.probationEnd) {
 		return m.ownPriority()
 	}

@@ -100,6 +100,9 @@ func (m *machine) planTakeOver(now time.Time, a advert) {
 	switch {
 	case m.isReady() && a.priority == unfitPriority:
 		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is ineligible", a.from))
+	case m.eligibility.hasOnlyYielded() && a.hasFault:
+		// The full wait lets any ready backup go first, and a short fault pass.
+		m.relieve(now.Add(fullWait), fmt.Sprintf("%v cannot serve, and no other director has taken over", a.from))
 	case m.isReady() && m.eligibility.allowsPreemption(a, Steady) && m.preempts(now, a.priority):
 		m.relieve(m.preferredAt(now, a), fmt.Sprintf("it is preferred to %v", a.from))
 	case m.isReady() && m.eligibility.allowsPreemption(a, Unsure) && m.outranks(a.priority):

@@ -67,6 +67,10 @@ const standingMark = "able"
 // could show this.
 const impairedMark = "weak"
 
+// faultMark replaces the standing of a master that cannot serve. Its priority is the same as after a yield, but only a
+// fault lets a backup that has yielded take over.
+const faultMark = "sick"
+
 // failedMark is appended to the resignation that a worker sends for a dead or frozen proxy, which cannot report its own
 // failure. keepalived rejects a packet with a mark, so a plain resignation follows.
 const failedMark = "dead"
@@ -161,8 +165,11 @@ func markOfStanding(isImpaired bool) string {
 	return standingMark
 }
 
-// standing returns the standing in a packet, if it has a valid one.
+// standing returns the standing in a packet, if it has a valid one. That of a master with a fault is empty.
 func (p packet) standing() (s Standing, isValid bool) {
+	if p.hasMark(faultMark) {
+		return "", true
+	}
 	data, hasMark := bytes.CutPrefix(p.trailer(), []byte(markOfStanding(p.isImpaired())))
 	if !hasMark {
 		return "", false

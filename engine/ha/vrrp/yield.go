@@ -9,7 +9,7 @@ import (
 	"luavs/engine/model/history"
 )
 
-// A Yield is an operator's command to leave the VIPs to other directors. The zero Yield is none.
+// A Yield is an operator's command to leave the VIPs to other directors, if one of them can serve. The zero Yield is none.
 type Yield struct {
 	Since time.Time `json:"since"`
 	By    string    `json:"by"`

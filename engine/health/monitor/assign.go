@@ -318,6 +318,7 @@ func (s *Set) stop(m *Monitor) {
 	s.all = slices.Delete(s.all, lastIndex, lastIndex+1)
 
 	m.stopped = true
+	delete(s.upBeforeStart, m)
 	s.unwatchFiles(m)
 	s.updateVoting(m, time.Now())
 	s.Queue.Remove(m)

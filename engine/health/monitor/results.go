@@ -15,6 +15,7 @@ import (
 func (s *Set) handleResult(m *Monitor, result check.Result, now time.Time) {
 	isFirst := !m.hasResult
 	healthBefore := m.health
+	s.continueAfterError(m, result)
 	worseningBefore := m.worsening
 	standbyRunBefore := m.standbyRun()
 	resultBefore := m.last

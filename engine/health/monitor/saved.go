@@ -103,8 +103,9 @@ func (m *Monitor) RestoreDelay(saved []model.SavedCheck, now time.Time) bool {
 
 // DropInitialUp lets the first result decide for a check that was saved as down, but is declared to start as up. It
 // does the same for one that was saved as unknown, which still waited for that result after an earlier restart.
-func (m *Monitor) DropInitialUp(saved []model.SavedCheck) {
-	kept := m.ownSaved(saved)
+func (m *Monitor) DropInitialUp(saved []model.SavedCheck) { m.dropInitialUp(m.ownSaved(saved)) }
+
+func (m *Monitor) dropInitialUp(kept model.SavedCheck) {
 	wasNotUp := kept.ID != "" && kept.State != model.StateUp
 	if wasNotUp && m.health.State == model.StateUp {
 		m.health = model.Health{}
@@ -154,4 +155,41 @@ func (m *Monitor) assumeHealth(assumed model.Health, reason string) {
 	result.Reason = reason
 	m.last = &result
 	m.health = assumed
+}
+
+// Remember prepares a check for its first result after a restart of the proxy. That result still decides, but a check that
+// was up stays up while it ends with errors. With keepsDown, one that was not up does not start as up.
+func (m *Monitor) Remember(saved []model.SavedCheck, keepsDown bool) {
+	i := m.indexIn(saved)
+	switch {
+	case i < 0, m.hasResult:
+	case saved[i].State == model.StateUp:
+		m.owningSet().upBeforeStart[m] = saved[i]
+	case keepsDown:
+		m.dropInitialUp(saved[i])
+	}
+}
+
+// continueAfterError restores the state that [Monitor.Remember] has kept if the first result is an error, and forgets it
+// at the first pass or failure. Where a policy selects one server, another may have become the primary during the stop,
+// so only a result counts.
+func (s *Set) continueAfterError(m *Monitor, result check.Result) {
+	kept, wasUp := s.upBeforeStart[m]
+	isError := result.Outcome == check.Unknown
+	if !wasUp || isError && m.hasResult {
+		return
+	}
+	selectsOne := func(srv Server) bool { return srv.Service().DeciderTraits.SelectsOne }
+	fillsGap := isError && m.health.State != model.StateUp && !slices.ContainsFunc(m.servers, selectsOne)
+	if fillsGap {
+		m.Restore([]model.SavedCheck{kept}, kept.State, kept.Reason)
+	} else {
+		delete(s.upBeforeStart, m)
+	}
+}
+
+// RestsOnSavedState reports whether the check is up only because it was before the start, and has had only errors since.
+func (m *Monitor) RestsOnSavedState() bool {
+	_, wasUp := m.owningSet().upBeforeStart[m]
+	return wasUp && m.hasResult
 }

@@ -122,6 +122,9 @@ type Set struct {
 	// writerWaits has an entry for each monitor whose check reads files.
 	writerWaits map[*Monitor]*evidence.WriterWait
 
+	// upBeforeStart has the saved checks that were up, while they may stand in for a result; see [Monitor.Remember].
+	upBeforeStart map[*Monitor]model.SavedCheck
+
 	// localAddrs are the addresses that the director had at the last refresh.
 	localAddrs map[netip.Addr]bool
 
@@ -141,6 +144,8 @@ func New(owner Owner, env Env) *Set {
 		results:     resultCache{},
 		limiter:     newLimiter(defaultConcurrency),
 		writerWaits: map[*Monitor]*evidence.WriterWait{},
+
+		upBeforeStart: map[*Monitor]model.SavedCheck{},
 	}
 }
 

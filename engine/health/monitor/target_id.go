@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"strings"
 	"sync"
 
 	"luavs/engine/ha/cluster"
@@ -62,10 +63,16 @@ func (m *Monitor) declaredPosition() string {
 // networkNamespaceID returns a string that is equal only for daemons that share a loopback interface. If /proc cannot
 // be read, the string is random, so that the daemon shares its local checks with nobody.
 var networkNamespaceID = sync.OnceValue(func() string {
-	bootID, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	boot := BootID()
 	namespace, _ := os.Readlink("/proc/self/ns/net")
-	if len(bootID) == 0 || namespace == "" {
+	if boot == "" || namespace == "" {
 		return rand.Text()
 	}
-	return string(bootID) + namespace
+	return boot + "\n" + namespace
 })
+
+// BootID returns a string that changes when the machine reboots. It is empty if /proc cannot be read.
+func BootID() string {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return strings.TrimSpace(string(id))
+}

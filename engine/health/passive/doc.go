@@ -10,5 +10,7 @@
 // if the peer passes, so neither overload nor a fault of the director suspends a server. Where clients must stay with
 // their server, slowness alone does not either. [Select] limits how many suspects get weight 0.
 //
+// A policy that has not asked for passive health checks gets a narrower form; see [model.Observe.IsImplied].
+//
 // The checks that an inquiry runs do not count towards rise and fall, and are never shared with other directors.
 package passive

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/feed"
+	"luavs/ipvs/hostcheck"
 )
 
 // maxStepInterval is the longest time between two steps of an inquiry, such as two tests of a suspect.
@@ -50,7 +52,7 @@ type inquiry struct {
 
 func (q *inquiry) hasVerdict() bool { return q.verdict != model.Suspension{} }
 
-func (q *inquiry) hasStickyClients() bool { return hasStickyClients(q.server.Service().Spec) }
+func (q *inquiry) hasStickyClients() bool { return hostcheck.HasStickyClients(q.server.Service().Spec) }
 
 // Verdict returns why a server should have weight 0, or the zero Suspension if it should keep its weight.
 func (s *Set) Verdict(srv *server.Server) model.Suspension {
@@ -102,7 +104,7 @@ func (s *Set) advanceUsersOf(p *probe, now time.Time) {
 func (s *Set) advance(q *inquiry, now time.Time) {
 	q.dropHarmlessRuns()
 	switch {
-	case len(q.runs) == 0 || !s.isInRotationWithPeers(q.server):
+	case len(q.runs) == 0 || !s.HasPeers(q.server):
 		s.close(q)
 	case q.hasVerdict():
 		s.retest(q, now)
@@ -118,6 +120,17 @@ func (q *inquiry) dropHarmlessRuns() {
 	if q.hasStickyClients() {
 		q.runs = slices.DeleteFunc(q.runs, (*run).hasTimedOut)
 	}
+	if !q.hasVerdict() {
+		isInconclusive := func(r *run) bool { return !r.isPending() && isLeftToFall(q.server, *r.result) }
+		q.runs = slices.DeleteFunc(q.runs, isInconclusive)
+	}
+}
+
+// isLeftToFall reports whether only the scheduled checks may act on a result. Unless the policy has asked for passive
+// health checks, that is any response of a server that may still be serving its clients, such as 503 or 429.
+func isLeftToFall(srv *server.Server, r check.Result) bool {
+	failsClients := r.Cause == check.Refused || server.ShowsNoService(r)
+	return !failsClients && !srv.Service().Observe.IsRequested()
 }
 
 // declareSuspect makes the server suspect. The evidence is one of its runs that shows a fault.

@@ -8,6 +8,9 @@ import (
 // minReadInterval is the shortest delay between two readings of the connection counts.
 const minReadInterval = 50 * time.Millisecond
 
+// minDormantInterval is that delay while the sampler is dormant; see [sampler.isDormant].
+const minDormantInterval = time.Second
+
 // A cpuShare is a fraction of one core.
 type cpuShare float64
 
@@ -19,6 +22,9 @@ const (
 	// the whole table idleBudget. The rest of totalBudget pays for waking up more often.
 	busyBudget = totalBudget / 2
 	idleBudget = totalBudget / 3
+
+	// dormantBudget is for the readings that only look for the first traffic; see [sampler.isDormant].
+	dormantBudget cpuShare = 1.0 / 1000
 )
 
 // A pacer spaces out readings of one kind according to what they cost.

@@ -3,6 +3,7 @@ package passive
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -80,6 +81,7 @@ func inPool(t *testing.T, responses []response, change func(*model.Server), test
 			Queue:      &schedule.Queue{},
 			Background: func(work func(context.Context) func()) { go func() { p.done <- work(t.Context()) }() },
 			Rotation:   func(*server.Server) []*server.Server { return p.servers },
+			HasPeers:   func(srv *server.Server) bool { return len(p.servers) > 1 && slices.Contains(p.servers, srv) },
 			Changed:    func(*server.Server) { p.changes++ },
 		})
 

@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
+	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
 
@@ -67,15 +68,11 @@ type probe struct {
 // probesOf returns the probes of a server: its checks that can run on demand, and the port probe unless one of those
 // checks covers the port.
 func (s *Set) probesOf(srv *server.Server, now time.Time) []*probe {
-	// Where a rule or a function combines the checks, the failure of a single one may be tolerable, so none is a probe.
-	declared := srv.Declared()
-	eachCheckDecides := declared.Rule == nil && declared.Combiner == nil
-
 	var probes []*probe
 	isPortCovered := false
 	for _, m := range srv.Checks() {
 		check := m.OnDemand(now)
-		if check == nil || !eachCheckDecides {
+		if check == nil || !isProbe(srv, check) {
 			continue
 		}
 		probes = append(probes, s.probeFor(probeKey{monitor: m}))
@@ -89,6 +86,19 @@ func (s *Set) probesOf(srv *server.Server, now time.Time) []*probe {
 		probes = append(probes, s.probeFor(probeKey{port: srv.Addr()}))
 	}
 	return probes
+}
+
+// isProbe reports whether one of the checks of a server can test it on demand. Where a rule or a function combines the
+// checks, the failure of a single one may be tolerable, so none can.
+func isProbe(srv *server.Server, check *model.Check) bool {
+	declared := srv.Declared()
+	eachCheckDecides := declared.Rule == nil && declared.Combiner == nil
+	return eachCheckDecides && srv.Service().Observe.MayRepeat(check)
+}
+
+// HasCheckToRepeat reports whether any check of a server can test it on demand.
+func HasCheckToRepeat(srv *server.Server) bool {
+	return slices.ContainsFunc(srv.Declared().Checks, func(c model.Check) bool { return isProbe(srv, &c) })
 }
 
 // probeFor returns the probe with a key, and creates it if necessary.

@@ -39,6 +39,9 @@ type sampler struct {
 	services map[ipvs.ServiceKey]*sampledService
 	lastRead time.Time
 
+	// isRequested is true if a policy has asked for the passive health checks of any service.
+	isRequested bool
+
 	wholePacer pacer
 	busyPacer  pacer
 	handshakes handshakePacer
@@ -131,13 +134,24 @@ func (s *sampler) readWhole(began time.Time) ([]Signal, error) {
 	s.busy = slices.DeleteFunc(keys, isIdle)
 
 	s.wholePacer.record(time.Since(began))
-	budget := totalBudget
-	if s.hasFewBusy() {
-		budget = idleBudget
-	}
-	s.nextWhole = time.Now().Add(s.wholePacer.interval(budget))
+	s.nextWhole = time.Now().Add(s.wholeInterval())
 	return signals, err
 }
+
+// wholeInterval returns the delay until the next reading of the whole table.
+func (s *sampler) wholeInterval() time.Duration {
+	switch {
+	case s.isDormant():
+		return max(minDormantInterval, s.wholePacer.interval(dormantBudget))
+	case s.hasFewBusy():
+		return s.wholePacer.interval(idleBudget)
+	}
+	return s.wholePacer.interval(totalBudget)
+}
+
+// isDormant reports whether no service has traffic, and no policy has asked for passive health checks. Such a director,
+// like the backup of a pair, should hardly pay for them.
+func (s *sampler) isDormant() bool { return len(s.busy) == 0 && !s.isRequested }
 
 func (s *sampler) clearLoads(keys []ipvs.ServiceKey) {
 	for _, key := range keys {

@@ -132,6 +132,26 @@ func TestBusyServicesAreReadOftenWithinTheBudget(t *testing.T) {
 	}
 }
 
+func TestByDefaultAnIdleDirectorHardlyReadsTheTableUntilItHasTraffic(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCostlyKernel(t, 1000, 0)
+		s := &sampler{kernel: k}
+		s.setServices(slices.Values(k.keys))
+		sampleFor(t, s, time.Minute)
+
+		k.worked = 0
+		sampleFor(t, s, 2*time.Minute)
+		if used := cpuShare(k.worked) / cpuShare(2*time.Minute); used > 1.1*dormantBudget {
+			t.Errorf("the readings took %.2f%% of a core, want at most %.2f%%", 100*used, 100*dormantBudget)
+		}
+
+		k.mustSetActive(t, k.keys[0], 1)
+		if _, gap := sampleFor(t, s, time.Second); gap == 0 || gap > 2*minReadInterval {
+			t.Errorf("with traffic: got a gap of %v, want about %v", gap, minReadInterval)
+		}
+	})
+}
+
 // mustSetActive sets the active connections of the second server of a service.
 func (k *costlyKernel) mustSetActive(t *testing.T, key ipvs.ServiceKey, active uint32) {
 	t.Helper()
@@ -144,7 +164,7 @@ func (k *costlyKernel) mustSetActive(t *testing.T, key ipvs.ServiceKey, active u
 // newWarmSampler returns a sampler that has observed all services of a kernel long enough to know which are busy.
 func newWarmSampler(t *testing.T, k *costlyKernel) *sampler {
 	t.Helper()
-	s := &sampler{kernel: k}
+	s := &sampler{kernel: k, isRequested: true}
 	s.setServices(slices.Values(k.keys))
 	sampleFor(t, s, 2*time.Second)
 	return s

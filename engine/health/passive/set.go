@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"luavs/checks/check"
@@ -33,6 +32,9 @@ type Env struct {
 	// Rotation returns the servers that the policy has chosen to get clients in the service of a server, including
 	// suspects. It returns none if that service is not observed.
 	Rotation func(of *server.Server) []*server.Server
+
+	// HasPeers reports whether a server is in its Rotation, and not alone. Its cost must not grow with the service.
+	HasPeers func(*server.Server) bool
 
 	// Changed is called when [Set.Verdict] of a server has changed.
 	Changed func(*server.Server)
@@ -74,7 +76,7 @@ func (s *Set) Suspect(srv *server.Server, sign Sign, now time.Time) {
 	if s.inquiries[srv] != nil {
 		return
 	}
-	if srv.State() != model.StateUp || !s.isInRotationWithPeers(srv) {
+	if srv.State() != model.StateUp || !s.HasPeers(srv) {
 		return
 	}
 	if sign != Refusal && s.isOverloaded(srv, now) {
@@ -95,11 +97,6 @@ func (s *Set) Suspect(srv *server.Server, sign Sign, now time.Time) {
 	if len(runs) > 0 {
 		s.open(srv, runs, now)
 	}
-}
-
-func (s *Set) isInRotationWithPeers(srv *server.Server) bool {
-	rotation := s.Rotation(srv)
-	return len(rotation) > 1 && slices.Contains(rotation, srv)
 }
 
 // recordOverload records that the service of a server has several servers that are too slow for their checks.
@@ -129,10 +126,11 @@ func (s *Set) Checked(srv *server.Server, now time.Time) {
 			s.recordOverload(srv, now)
 		}
 
+		declared := m.OnDemand(now)
 		switch {
-		case m.IsFalling() && !m.ResultIgnored():
+		case m.IsFalling() && !m.ResultIgnored() && !isLeftToFall(srv, result):
 			s.Suspect(srv, FailedCheck, now)
-		case isPass(result.Outcome) && m.OnDemand(now) != nil:
+		case isPass(result.Outcome) && declared != nil && isProbe(srv, declared):
 			s.probeFor(probeKey{monitor: m}).recordScheduledPass(result.Took, now)
 		}
 	}

@@ -2,6 +2,7 @@ package passive
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -58,6 +59,41 @@ func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 				p.expectChanges(strings.Count(c.want, "the check"))
 			})
 		})
+	}
+}
+
+func TestByDefaultOnlyAPromptCheckThatShowsNoServiceMakesASuspect(t *testing.T) {
+	fails := func(cause check.Cause, isBroken bool) response {
+		return response{time.Millisecond, check.Result{Outcome: check.Fail, Cause: cause, Broken: isBroken}}
+	}
+	for name, c := range map[string]struct {
+		response  response
+		change    func(*model.Server)
+		byDefault bool
+	}{
+		"it refuses":          {refuses, nil, true},
+		"it hangs":            {hangs, nil, true},
+		"it is unreachable":   {fails(check.Unreachable, false), nil, true},
+		"it returns 502":      {fails(check.Status, true), nil, true},
+		"it returns 503":      {fails(check.Status, false), nil, false},
+		"its page is wrong":   {fails(check.Body, false), nil, false},
+		"its check is slow":   {refuses, func(s *model.Server) { s.Checks[0].Limits.Fall = 4 }, false},
+		"its check has rules": {refuses, func(s *model.Server) { s.Checks[0].Rules = "haproxy" }, false},
+	} {
+		for isImplied, want := range map[bool]bool{true: c.byDefault, false: true} {
+			t.Run(fmt.Sprint(name, ", implied ", isImplied), func(t *testing.T) {
+				inPool(t, []response{c.response, passes}, c.change, func(p *pool) {
+					p.service.Observe.IsImplied = isImplied
+					p.signalFirst(Refusal, time.Second)
+					if got := p.HasVerdict(p.servers[0]); got != want {
+						p.t.Errorf("got suspect %v, want %v", got, want)
+					}
+					if isImplied && c.change != nil {
+						p.expectRuns(0)
+					}
+				})
+			})
+		}
 	}
 }
 

@@ -2,8 +2,10 @@ package passive
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -15,11 +17,10 @@ const maxGap = 500 * time.Millisecond
 type Subscription struct {
 	watcher *Watcher
 	ready   chan struct{}
-	keys    []ipvs.ServiceKey
 
-	// The watcher's mutex guards the fields below.
-	wantsHandshakes map[ipvs.ServiceKey]bool
-	signals         map[Signal]bool
+	// The watcher's mutex guards the fields below. Only the policy writes services, so it may read that without the mutex.
+	services map[ipvs.ServiceKey]*model.Observe
+	signals  map[Signal]bool
 }
 
 // Subscribe returns a subscription that has no services yet.
@@ -28,24 +29,23 @@ func (w *Watcher) Subscribe() *Subscription {
 }
 
 // Watch replaces the services whose signals the subscription receives. Only those that want handshakes get
-// [HandshakeDue], and share the limit on the rate of handshakes.
-func (s *Subscription) Watch(keys []ipvs.ServiceKey, wantsHandshakes map[ipvs.ServiceKey]bool) {
-	if len(keys) == 0 && len(s.keys) == 0 {
+// [HandshakeDue], and share the limit on the rate of handshakes. The caller must not change the map afterwards.
+func (s *Subscription) Watch(services map[ipvs.ServiceKey]*model.Observe) {
+	if maps.Equal(services, s.services) {
 		return
 	}
 	w := s.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	for _, key := range s.keys {
+	for key := range s.services {
 		// A service that has moved to another policy belongs to that policy's subscription now.
 		if w.subscribers[key] == s {
 			delete(w.subscribers, key)
 		}
 	}
-	s.keys = keys
-	s.wantsHandshakes = wantsHandshakes
-	for _, key := range keys {
+	s.services = services
+	for key := range services {
 		w.subscribers[key] = s
 	}
 	wake(w.subscriptionsChanged)
@@ -64,16 +64,22 @@ func (s *Subscription) Take() map[Signal]bool {
 }
 
 // Lateness tells the operator that the watcher cannot keep up with the traffic. It is empty if the watcher does keep
-// up, or if the subscription has no services.
+// up, or if the policy has not asked for passive health checks.
 func (s *Subscription) Lateness() string {
-	if len(s.keys) == 0 {
-		return ""
-	}
 	gap := s.watcher.currentStatus().gap
-	if gap <= maxGap {
+	if gap <= maxGap || !s.isRequested() {
 		return ""
 	}
 	return fmt.Sprintf("observe counts connections only every %v", gap.Round(minReadInterval))
+}
+
+func (s *Subscription) isRequested() bool {
+	for _, settings := range s.services {
+		if settings.IsRequested() {
+			return true
+		}
+	}
+	return false
 }
 
 // Problem tells the operator which signals the watcher cannot produce, and why. It is empty if all of them work.

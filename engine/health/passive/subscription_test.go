@@ -6,27 +6,38 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
-func TestOnlyASubscriptionWithServicesIsLateAfterALongGap(t *testing.T) {
-	one := []ipvs.ServiceKey{{FWMark: 1}}
+// watching returns the argument of Watch for services whose policy has asked for passive health checks.
+func watching(keys ...ipvs.ServiceKey) map[ipvs.ServiceKey]*model.Observe {
+	services := map[ipvs.ServiceKey]*model.Observe{}
+	for _, key := range keys {
+		services[key] = &model.Observe{}
+	}
+	return services
+}
+
+func TestOnlyAPolicyThatAsksForObserveHearsOfALongGap(t *testing.T) {
+	key := ipvs.ServiceKey{FWMark: 1}
 	tests := []struct {
-		keys     []ipvs.ServiceKey
+		services map[ipvs.ServiceKey]*model.Observe
 		gap      time.Duration
 		wantLate bool
 	}{
-		{one, maxGap, false},
-		{one, 2 * maxGap, true},
+		{watching(key), maxGap, false},
+		{watching(key), 2 * maxGap, true},
+		{map[ipvs.ServiceKey]*model.Observe{key: {IsImplied: true}}, 2 * maxGap, false},
 		{nil, 2 * maxGap, false},
 	}
-	for _, tt := range tests {
+	for i, tt := range tests {
 		s := NewWatcher(nil).Subscribe()
-		s.Watch(tt.keys, nil)
+		s.Watch(tt.services)
 		s.watcher.setStatus(watcherStatus{gap: tt.gap})
 
 		if got := s.Lateness(); (got != "") != tt.wantLate {
-			t.Errorf("%d services, a gap of %v: got %q, want late: %v", len(tt.keys), tt.gap, got, tt.wantLate)
+			t.Errorf("row %d: got %q, want late: %v", i, got, tt.wantLate)
 		}
 	}
 }
@@ -51,11 +62,11 @@ func TestAServiceThatHasMovedStaysWithItsNewSubscription(t *testing.T) {
 	moved := ipvs.ServiceKey{FWMark: 1}
 	w := NewWatcher(nil)
 	former := w.Subscribe()
-	former.Watch([]ipvs.ServiceKey{moved, {FWMark: 2}}, nil)
+	former.Watch(watching(moved, ipvs.ServiceKey{FWMark: 2}))
 	current := w.Subscribe()
-	current.Watch([]ipvs.ServiceKey{moved}, nil)
+	current.Watch(watching(moved))
 
-	former.Watch(nil, nil)
+	former.Watch(nil)
 
 	if len(w.subscribers) != 1 || w.subscribers[moved] != current {
 		t.Errorf("got the subscribers %v, want only the new one of %v", w.subscribers, moved)

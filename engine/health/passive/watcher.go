@@ -61,7 +61,8 @@ func (w *Watcher) Run(ctx context.Context) {
 			w.signalRefusals(servers)
 		case <-w.subscriptionsChanged:
 			w.followSubscriptions()
-			if readingDue == nil {
+			// The next reading of a dormant sampler may be too far away for a new service.
+			if readingDue == nil || len(w.sampler.busy) == 0 {
 				readingDue = w.read()
 			}
 		case <-readingDue:
@@ -74,8 +75,11 @@ func (w *Watcher) followSubscriptions() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.sampler.setServices(maps.Keys(w.subscribers))
+	w.sampler.isRequested = false
 	for key, subscription := range w.subscribers {
-		w.sampler.services[key].wantsHandshakes = subscription.wantsHandshakes[key]
+		settings := subscription.services[key]
+		w.sampler.services[key].wantsHandshakes = settings.Handshake != nil
+		w.sampler.isRequested = w.sampler.isRequested || settings.IsRequested()
 	}
 }
 

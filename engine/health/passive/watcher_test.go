@@ -17,9 +17,9 @@ func TestSignalsGoToThePolicyThatHasTheService(t *testing.T) {
 		w := NewWatcher(kernel)
 		go w.Run(t.Context())
 		former, present := w.Subscribe(), w.Subscribe()
-		former.Watch([]ipvs.ServiceKey{key}, nil)
-		present.Watch([]ipvs.ServiceKey{key}, nil)
-		former.Watch(nil, nil)
+		former.Watch(watching(key))
+		present.Watch(watching(key))
+		former.Watch(nil)
 		synctest.Wait()
 
 		if err := kernel.SetConnections(key, serverAt(1), 10, 0); err != nil {
@@ -47,7 +47,7 @@ func TestARefusalConcernsTheServicesThatGiveTheServerClients(t *testing.T) {
 	serves, drains := ipvs.MarkKey(1, ipvs.INET6), ipvs.MarkKey(2, ipvs.INET6)
 	w := NewWatcher(nil)
 	s := w.Subscribe()
-	s.Watch([]ipvs.ServiceKey{serves, drains}, nil)
+	s.Watch(watching(serves, drains))
 	w.followSubscriptions()
 	w.sampler.services[serves].loads = []ipvs.Load{{Addr: serverAt(0), Weight: 1}, {Addr: serverAt(1), Weight: 1}}
 	w.sampler.services[drains].loads = []ipvs.Load{{Addr: serverAt(0)}}

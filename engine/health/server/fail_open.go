@@ -66,7 +66,7 @@ func (srv *Server) isInScope(before model.State) bool {
 		return true
 	}
 	wasUsable := before == model.StateUp || srv.stillResponds
-	return srv.service.FailOpen >= model.FailOpenBesideHealthy && wasUsable && !srv.IsTakenOut()
+	return wasUsable && !srv.IsTakenOut()
 }
 
 // HasHealthPage reports whether the server has an HTTP check on the clients' port, and so is a web server.
@@ -76,11 +76,11 @@ func (srv *Server) HasHealthPage() bool {
 
 // mayDoubt reports whether the scope of fail_open covers a failure of the server's check with the given index.
 func (srv *Server) mayDoubt(index int, r check.Result) bool {
-	scope := srv.service.FailOpen
+	scope, c := srv.service.FailOpen, &srv.decl.Checks[index]
 	switch {
 	case scope == model.FailOpenAll:
 		return true
-	case scope < model.FailOpenBesideHealthy, !srv.decl.Checks[index].IsHealthPage:
+	case scope == model.FailOpenNever, !c.IsHealthPage && !c.IsLogin:
 		return false
 	case r.ServerError:
 		return scope == model.FailOpenHealthPages
@@ -194,7 +194,7 @@ func (srv *Server) StillResponds() bool { return srv.stillResponds }
 // Any other failure may be its way to say that it has lost its role.
 func (srv *Server) IsOnlyLate() bool { return srv.stillResponds && !srv.hasWrongResult }
 
-// ReportsError reports whether the server [Server.StillResponds], and its latest failure is an HTTP status of 500 or more.
+// ReportsError reports whether the server [Server.StillResponds], and its latest failure is a [check.Result.ServerError].
 func (srv *Server) ReportsError() bool {
 	return srv.stillResponds && slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool { return m.Explanation().ServerError })
 }

@@ -106,13 +106,15 @@ func (o *overload) explains(r check.Result, now time.Time) bool {
 }
 
 // IsBusy reports whether the server has timed out lately, and so has no room for the clients of another. If it is down,
-// nothing else must be wrong with it at present. It is always false below [model.FailOpenBesideHealthy].
+// nothing else must be wrong with it at present. It is always false with [model.FailOpenNever].
 func (srv *Server) IsBusy() bool {
 	o := srv.overload()
-	if o == nil || o.copes || srv.service.FailOpen < model.FailOpenBesideHealthy {
+	if o == nil || o.copes || srv.service.FailOpen == model.FailOpenNever {
 		return false
 	}
-	isOnlyBusy := srv.stillResponds && !o.respondsWrongly
+	// By default, only a web server stays beside others, because a late database must not become a second writer.
+	mayShareClients := srv.HasHealthPage() || srv.service.FailOpen == model.FailOpenAll
+	isOnlyBusy := srv.stillResponds && !o.respondsWrongly && mayShareClients
 	return srv.health == model.StateUp || isOnlyBusy
 }
 

@@ -45,7 +45,7 @@ func (srv *Server) timeToFailTogether() time.Duration {
 		timeout = max(timeout, srv.decl.Checks[i].Timeout)
 	}
 	switch srv.service.FailOpen {
-	case model.FailOpenBesideHealthy, model.FailOpenHealthPages:
+	case model.FailOpenLate, model.FailOpenHealthPages:
 		return toFall + timeout
 	}
 	return max(toFall, togetherTime)

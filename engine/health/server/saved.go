@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
@@ -347,4 +348,19 @@ func (srv *Server) restoreRecovery(saved *model.SavedServer, now time.Time) {
 		isCold:         saved.Cold || heldUntil.After(now),
 	}
 	srv.pruneRecovery()
+}
+
+// Remember calls [monitor.Monitor.Remember] for each check. It does nothing if saved is nil.
+func (srv *Server) Remember(saved *model.SavedServer, keepsDown bool) {
+	if saved == nil {
+		return
+	}
+	for i, m := range srv.checks {
+		m.Remember(srv.savedCheck(i, saved), keepsDown)
+	}
+}
+
+// RestsOnSavedState reports whether [monitor.Monitor.RestsOnSavedState] is true of any check.
+func (srv *Server) RestsOnSavedState() bool {
+	return slices.ContainsFunc(srv.checks, (*monitor.Monitor).RestsOnSavedState)
 }

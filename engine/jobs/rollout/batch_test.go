@@ -105,7 +105,7 @@ func TestRegressionsOfAnUpdatedServer(t *testing.T) {
 		{"up", "operator", "was taken out after its update, by operator (drain)"},
 		{"up", "down", "went down after its update: refused"},
 		{"up", "forcedDead", "went down after its update: refused"},
-		{"up", "suspect", "went down after its update: resets"},
+		{"up", "suspect", ""},
 		{"up", "unknown", wasOut},
 		{"up", "returned", wasOut},
 		{"up", "weightless", "has lost its weight after its update: "},

@@ -38,6 +38,8 @@ func (b baseline) regression(now server) string {
 		return ""
 	case now.AdminState != nil:
 		return "was taken out after its update, by " + now.describeOwners()
+	case now.isBrieflySuspect():
+		return ""
 	case now.Suspect != nil, now.IsForcedButDead(), now.State == model.StateDown && !now.Standby:
 		return "went down after its update: " + now.StateReason()
 	case now.State == model.StateUnknown, now.Returned.After(b.returned):

@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"luavs/engine/model"
@@ -42,7 +43,7 @@ func (r *Roll) reserveOf(service string) reserve {
 // A shortage describes a virtual server that has too few servers at full weight without a batch.
 type shortage struct {
 	reserve
-	full, inSlowStart int
+	full, inSlowStart, suspects int
 }
 
 // shortages ignores a virtual server that is gone, or whose policy has yet to decide after a restart.
@@ -54,12 +55,14 @@ func (u batchUpdate) shortages(snap snapshot) (all []shortage) {
 		}
 		left := shortage{reserve: wanted}
 		for _, s := range serversIn(service) {
-			if u.leaving[s.Key()] || !s.isInRotation() {
-				continue
-			}
-			if s.InSlowStart {
+			switch {
+			case u.leaving[s.Key()]:
+			case s.isBrieflySuspect():
+				left.suspects++
+			case !s.isInRotation():
+			case s.InSlowStart:
 				left.inSlowStart++
-			} else {
+			default:
 				left.full++
 			}
 		}
@@ -70,14 +73,27 @@ func (u batchUpdate) shortages(snap snapshot) (all []shortage) {
 	return all
 }
 
-// needsSlowStart reports whether a shortage will end by itself. For any other, the daemon refuses the drain.
-func (u batchUpdate) needsSlowStart(snap snapshot) bool {
+// mustWait reports whether a shortage may end by itself, because it is due to servers that are in slow start or suspect.
+// For any other, the daemon refuses the drain.
+func (u batchUpdate) mustWait(snap snapshot) bool {
 	for _, left := range u.shortages(snap) {
-		if left.full+left.inSlowStart >= left.keep {
+		if left.full+left.inSlowStart+left.suspects >= left.keep {
 			return true
 		}
 	}
 	return false
+}
+
+// AwaitsSuspect reports whether the roll must wait until a suspect is trusted or has failed, which takes at most
+// [model.LastingSuspicion]. That is so if the roll has updated the suspect, or if the draining batch needs it for keep.
+func (r *Roll) AwaitsSuspect() bool {
+	for k := range r.baselines {
+		if s := r.snapshot.server(k); s.IsListed() && s.isBrieflySuspect() {
+			return true
+		}
+	}
+	mayEnd := func(left shortage) bool { return left.full+left.suspects >= left.keep }
+	return !r.current.isUpdating && slices.ContainsFunc(r.current.shortages(r.snapshot), mayEnd)
 }
 
 func (u batchUpdate) checkKeep(snap snapshot) error {

@@ -74,14 +74,14 @@ func (r *Roll) begin() {
 }
 
 // Next returns the machines whose turn it is, or none if the roll is complete. If they may go, the driver drains them
-// before it calls Observe again. Otherwise, other servers have yet to finish their slow start, and it asks again later.
+// before it calls Observe again. Otherwise, other servers are in slow start or suspect, and it asks again later.
 //
 // Next calls skip once for each machine that it passes over, with the owner that keeps its server out of rotation. That
 // is empty if the server is no longer among the selected ones.
 func (r *Roll) Next(skip func([]history.Subject, model.Owner)) (machines [][]history.Subject, mayGo bool) {
 	batch, remaining := r.firstBatch(r.currentQueue(skip), skip)
 	next := r.newBatchUpdate(batch)
-	if next.needsSlowStart(r.snapshot) {
+	if next.mustWait(r.snapshot) {
 		r.queue = append(batch, remaining...)
 		return subjectsOf(batch), false
 	}

@@ -22,6 +22,11 @@ func (s server) String() string {
 // isInRotation reports whether the server is healthy and gets clients.
 func (s server) isInRotation() bool { return s.Serving && s.State == model.StateUp && !s.Failed }
 
+// isBrieflySuspect reports whether the server has weight 0 only until its checks decide, which one slow response can cause.
+func (s server) isBrieflySuspect() bool {
+	return s.Suspect != nil && !s.Suspect.Lasting && s.State == model.StateUp
+}
+
 func (s server) hasTags(tags map[string]string) bool {
 	// The daemon has validated them.
 	own, _ := model.NewTags(s.Tags)

@@ -28,6 +28,9 @@ type Drain struct {
 
 	// cause is set for a drain from [List.StartGrace], until it gets another reason.
 	cause Cause
+
+	// isFailing is set by [List.SetFailing].
+	isFailing bool
 }
 
 // State returns Draining or Ending.

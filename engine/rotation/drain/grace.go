@@ -34,6 +34,15 @@ func SavedCause(why string) Cause {
 // which neither a failed check nor a removal without a drain time must bring about.
 func (c Cause) IsAnnounced() bool { return c != Failed && c != Removed }
 
+// whyOverdue says why a drain with this cause ends at its deadline. The user has set none for a server that is merely
+// deselected, and so needs to hear of the field that would.
+func (c Cause) whyOverdue() string {
+	if c == Deselected {
+		return "its connections were cut off; set drain to give them more time"
+	}
+	return "deadline reached"
+}
+
 // A Grace is how long a destination keeps its connections although no drain time applies to it.
 type Grace uint8
 
@@ -66,7 +75,15 @@ func (l *List) Graces() []netip.AddrPort {
 	return slices.DeleteFunc(l.addrs(), func(addr netip.AddrPort) bool { return !l.IsGrace(addr) })
 }
 
-// SetGrace brings the end of such a drain forward as far as the grace requires. It never postpones it.
+// SetFailing says whether the server of an ordinary drain had begun to fail when it left, and still does.
+func (l *List) SetFailing(addr netip.AddrPort, isFailing bool) { l.all[addr].isFailing = isFailing }
+
+// Failing returns the addresses of those drains.
+func (l *List) Failing() []netip.AddrPort {
+	return slices.DeleteFunc(l.addrs(), func(addr netip.AddrPort) bool { return !l.all[addr].isFailing })
+}
+
+// SetGrace brings the end of a drain forward as far as the grace requires. It never postpones it.
 func (l *List) SetGrace(addr netip.AddrPort, g Grace, now time.Time) {
 	switch g {
 	case NoGrace:

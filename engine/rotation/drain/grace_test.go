@@ -2,6 +2,7 @@ package drain
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,6 +35,18 @@ func TestAGraceOnlyBringsTheEndOfADrainForward(t *testing.T) {
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s: the running drains end at %v, want %v", tt.name, got, tt.want)
 		}
+	}
+}
+
+func TestTheEndOfTheGraceOfADeselectedServerNamesDrain(t *testing.T) {
+	queue := &schedule.Queue{}
+	l := NewList(queue, func() {})
+	l.Resume(model.Drain{Destination: server, Why: string(Deselected), Until: noon}, model.AdminState{})
+
+	queue.FireDue(noon)
+
+	if ended := l.Finish(nil); len(ended) != 1 || !strings.Contains(ended[0].Reason(), "set drain") {
+		t.Errorf("got the ended drains %+v, want one whose reason names the field drain", ended)
 	}
 }
 

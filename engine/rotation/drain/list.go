@@ -91,7 +91,7 @@ func (l *List) Resume(was model.Drain, adminState model.AdminState) {
 func (l *List) add(was model.Drain) *Drain {
 	d := &Drain{Drain: was}
 	d.due.Run = func(time.Time) {
-		d.end("deadline reached")
+		d.end(d.cause.whyOverdue())
 		l.expired()
 	}
 	l.all[was.Destination.Addr] = d

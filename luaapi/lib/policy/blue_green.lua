@@ -288,7 +288,6 @@ return function(given)
     check = function(vs) return validate(vs, o) end,
     adds = { o.sorry_server or nil },
     every = o.every or nil,
-    keeps_late = true,
     early = type(o.active) == "string" and not o.fall_back, -- otherwise a missing result could select the other group
   }
 end

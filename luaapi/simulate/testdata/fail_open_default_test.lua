@@ -1,6 +1,7 @@
 local ALL, NONE = { "web1", "web2", "web3" }, {}
 local SORRY = "192.168.0.9:80"
 local LATE, ERROR, HEALTHY = { after = "4s" }, { status = 503 }, { status = 200 }
+local REDIRECT = { status = 302 }
 local WITH_SORRY = 'policy = policy.standard { sorry_server = "' .. SORRY .. '" }'
 local RESTART = 'on("down", remedy { function(ev) must(exec.run { "restart", ev.server.name }) end })'
 local RECORD_WEB1 = [[every("1s", function()
@@ -47,7 +48,13 @@ for _, case in ipairs {
   { 'check = check.tcp { expect = "ok" }', LATE, NONE },
   { "fail_open = false", LATE, NONE },
   { "fail_open = false", ERROR, NONE },
-  { "policy = function(vs) return vs:up() end", LATE, NONE },
+  { "policy = function(vs) return vs:up() end", LATE, ALL },
+  { "policy = function(vs) return vs:up() end", ERROR, NONE },
+  { "policy = { keeps_late = false, decide = function(vs) return vs:up() end }", LATE, ALL },
+  { "policy = function(vs) return vs.failing_open and {} or vs:up() end", LATE, NONE },
+  { "policy = nil", REDIRECT, ALL },
+  { 'check = check.http { path = "/healthz" }', REDIRECT, NONE },
+  { WITH_SORRY, REDIRECT, { SORRY } },
   { WITH_SORRY, LATE, { SORRY } },
   { WITH_SORRY, ERROR, { SORRY } },
   { 'sorry_redirect = "https://example.org/"', LATE, { "sorry page" } },
@@ -101,20 +108,20 @@ for field, fail in pairs {
   end)
 end
 
-for fields, keeps_late in pairs {
-  ["policy = nil"] = true,
-  ['sorry_redirect = "https://example.org/"'] = true,
-  [WITH_SORRY] = true,
-  ["policy = policy.weighted(function() return 1 end)"] = true,
-  ['policy = policy.canary { share = "20%" }'] = true,
-  ['policy = policy.blue_green { active = "blue", blue = { tags = { slot = "blue" } }, green = { tags = { slot = "green" } } }'] = true,
-  ["policy = policy.keepalived {}"] = false,
-  ["policy = policy.ldirectord {}"] = false,
-  ["policy = function(vs) return vs:up() end"] = false,
-  ['policy = require("policy.parts").over(policy.standard {}, function(list) return list end)'] = false,
-  ['policy = policy.canary { share = "20%", over = function(vs) return vs:up() end }'] = false,
+for _, fields in ipairs {
+  "policy = nil",
+  'sorry_redirect = "https://example.org/"',
+  WITH_SORRY,
+  "policy = policy.weighted(function() return 1 end)",
+  'policy = policy.canary { share = "20%" }',
+  'policy = policy.blue_green { active = "blue", blue = { tags = { slot = "blue" } }, green = { tags = { slot = "green" } } }',
+  "policy = policy.keepalived {}",
+  "policy = policy.ldirectord {}",
+  "policy = function(vs) return vs:up() end",
+  'policy = require("policy.parts").over(policy.standard {}, function(list) return list end)',
+  'policy = policy.canary { share = "20%", over = function(vs) return vs:up() end }',
 } do
-  test(("a late server stays beside busy ones with %s: %s"):format(fields, tostring(keeps_late)), function(t)
+  test("a late server stays beside busy ones with " .. fields, function(t)
     start(t, fields)
     declare(t, RECORD_WEB1)
     -- The others time out once, which shows that they have no room.
@@ -123,10 +130,67 @@ for fields, keeps_late in pairs {
     each(t, "recovers", { "web2", "web3" })
     answer(t, LATE, { "web1" })
     assert(t:server("web1").state == "down" and t:server("web2").state == "up")
-    assert(t:stored "serves" == keeps_late)
+    assert(t:stored "serves" == true)
 
     t:wait "30s"
     assert(t:stored "serves" == false, "the late server stays although the others have room")
+  end)
+end
+
+for _, kind in ipairs { "postgresql", "mysql", "redis" } do
+  for fields, want in pairs { [""] = { "web1" }, ["port = 81"] = NONE } do
+    test(("%d late servers stay with check.%s { %s }"):format(#want, kind, fields), function(t)
+      start(t, ("check = check.%s { %s }"):format(kind, fields))
+      each(t, "recovers")
+      t:wait "15s"
+      t:expect("web", ALL)
+      each(t, "refuses", { "web2", "web3" })
+      answer(t, LATE, { "web1" })
+      t:expect("web", want)
+    end)
+  end
+end
+
+for _, fields in ipairs {
+  'check = check.mysql {}, policy = policy.standard { backups = { "192.168.0.2:80" } }',
+  "check = check.mysql {}, policy = function(vs) return { vs:up()[1] } end",
+  'check = check.mysql {}, scheduler = "fo"',
+  "check = check.http {}, policy = function(vs) return { vs:up()[1] } end",
+} do
+  test("writes do not return to a frozen server when its successor is late, with " .. fields, function(t)
+    start(t, fields)
+    each(t, "recovers")
+    each(t, "maintenance", { "web3" })
+    t:wait "15s"
+    each(t, "hangs", { "web1" })
+    t:expect("web", { "web2" }, { within = "10s" })
+    answer(t, LATE, { "web2" })
+    assert(t:server("web2").state == "down")
+    t:expect("web", { "web2" }, { within = "1s" })
+  end)
+end
+
+test("a late primary keeps its clients until another server claims the role", function(t)
+  start(t, 'check = check.postgresql { role = "primary" }, policy = policy.primary {}')
+  answer(t, { text = "replica" }, { "web2", "web3" })
+  answer(t, { text = "primary", after = "1500ms" }, { "web1" })
+  assert(t:server("web1").state == "down")
+  t:expect("web", { "web1" })
+  answer(t, { text = "primary" }, { "web2" })
+  t:expect("web", { "web2" })
+end)
+
+local BACKUP = 'drain = "5m", policy = policy.standard { quorum = 2, backups = { "192.168.0.3:80" } }'
+
+for lag, want in pairs { ["2s"] = { "web3" }, ["10s"] = { "web3", web2 = 0 } } do
+  test("only a server that is failing when it is deselected loses its drain time, after " .. lag, function(t)
+    start(t, BACKUP)
+    t:server("web2"):connections(5)
+    t:server("web1"):answers { status = 404 }
+    t:wait(lag)
+    t:server("web2"):answers { status = 404 }
+    t:wait "30s"
+    t:expect("web", want, { within = "1s" })
   end)
 end
 

@@ -45,3 +45,30 @@ test("minimum_up holds", function(t)
   t:wait "300ms"
   t:expect("web", { "web1", "web2" })
 end)
+
+for fields, is_suspect in pairs {
+  [""] = true,
+  ["observe = false,"] = false,
+  ['persistence = "5m",'] = false,
+  ['scheduler = "mh",'] = false,
+  ['scheduler = "fo",'] = false,
+} do
+  test(("a server that refuses is suspect with { %s }: %s"):format(fields, tostring(is_suspect)), function(t)
+    local web1 = start(t)
+    t:edit("observe = true, check = check.http { port = 8080 },", fields .. " check = check.http {},")
+    t:wait "10s"
+    web1:refuses()
+    t:wait "2500ms"
+    assert(web1.state == "up" and web1.suspect == is_suspect)
+  end)
+end
+
+test("by default, the clients' port gets no bare connections", function(t)
+  local web1 = start(t)
+  t:edit("observe = true,", "")
+  t:server("192.168.0.1:8080"):recovers()
+  web1:refuses()
+  web1:fails_clients()
+  t:wait "10s"
+  assert(not web1.suspect)
+end)

@@ -258,3 +258,60 @@ test("the steps of a roll may resume a server, and then update it again", functi
   t:wait "2m"
   t:expect_called("exec.run", WORK, 2)
 end)
+
+---Makes a server suspect, without taking it down.
+local function suspect(t, server)
+  server:refuses()
+  server:fails_clients()
+  t:wait "300ms"
+  assert(server.suspect)
+end
+
+test("a drain waits at its start while keep depends on a suspect", function(t)
+  local web1, web2 = site(t)
+  web1:connections(0)
+  suspect(t, web2)
+  t:run("night", { wait = false })
+  t:wait "1500ms"
+  t:expect("web", { "web1", web2 = 0 })
+  web2:recovers()
+  t:wait "30s"
+  t:expect_called("exec.run", WORK, 1)
+  t:expect_no_problem()
+end)
+
+test("a drain that has waited for a suspect fails when that goes down", function(t)
+  local _, web2 = site(t)
+  suspect(t, web2)
+  start(t, "night")
+  expect_refusal(t, "web2 is down")
+end)
+
+test("after a minute, a drain counts a suspect as failed", function(t)
+  local _, web2 = site(t)
+  t:edit('name = "web", check = check.tcp {},', 'name = "web", observe = true, check = check.tcp { fall = 100 },')
+  t:wait "10s"
+  suspect(t, web2)
+  start(t, "night")
+  t:expect_no_problem "job-failed"
+  t:wait "30s"
+  expect_refusal(t, "web2 gets no clients")
+end)
+
+for recovers, updates in pairs { [true] = 1, [false] = 0 } do
+  test("a roll waits for a suspect that it has updated, which recovers: " .. tostring(recovers), function(t)
+    local web1 = site(t)
+    t:edit('name = "web", check = check.tcp {},', 'name = "web", observe = true, check = check.tcp { fall = 100 },')
+    t:edit("keep = 0, function(rs)", 'keep = 0, delay = "40s", function(rs)')
+    web1:connections(0)
+    t:wait "10s"
+    start(t, "roll")
+    t:expect_called("exec.run", WORK, 1)
+    suspect(t, web1)
+    t:wait "45s"
+    t:expect_no_problem "job-failed"
+    if recovers then web1:recovers() end
+    t:wait "2m"
+    t:expect_called("exec.run", { command = "work web2" }, updates)
+  end)
+end

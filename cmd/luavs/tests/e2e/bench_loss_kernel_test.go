@@ -15,6 +15,34 @@ import (
 
 // The tests in this file are measurements, which `make bench-loss` runs. They print rows of tables.
 
+// TestKernelLossByDefault is the headline. It compares the bare policy with keepalived, both with wlc, which is LuaVS's
+// default scheduler.
+func TestKernelLossByDefault(t *testing.T) {
+	const largestShare = 0.1
+	printRow("Failed requests at 100 a second: median", serverKilled, serverSilent, serverFrozen, "Together")
+	sumOf := func(name string, start func(*lossLab), setup lossSetup) (sum int) {
+		t.Run(name, func(t *testing.T) {
+			l := newLossLab(t, setup)
+			cells := []any{name}
+			for _, how := range []serverFault{serverKilled, serverSilent, serverFrozen} {
+				lost := l.repeat((*lossLab).lost, start, how)
+				if lost == nil {
+					t.Fatalf("a run with a %s server is incomplete", how)
+				}
+				sum += lost[len(lost)/2]
+				cells = append(cells, lost[len(lost)/2])
+			}
+			printRow(append(cells, sum)...)
+		})
+		return sum
+	}
+	peer := sumOf("keepalived", (*lossLab).startKeepalived, lossSetup{forward: "nat", scheduler: "wlc"})
+	own := sumOf("LuaVS with no option", (*lossLab).startLuaVS, lossSetup{forward: "nat", bare: true})
+	if peer > 0 && float64(own) > largestShare*float64(peer) {
+		t.Errorf("LuaVS lost %d requests, want at most a tenth of keepalived's %d", own, peer)
+	}
+}
+
 // TestKernelLossByFault counts failed requests for each balancer and fault.
 func TestKernelLossByFault(t *testing.T) {
 	printRow("Failed requests: median (range)", serverKilled, serverSilent, serverFrozen)
@@ -24,10 +52,11 @@ func TestKernelLossByFault(t *testing.T) {
 		setup lossSetup
 	}{
 		{"keepalived", (*lossLab).startKeepalived, lossSetup{forward: "nat", scheduler: "rr"}},
-		{"defaults", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", defaultTimeout: true}},
-		{"defaults, observe", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", defaultTimeout: true, observe: true}},
-		{"LuaVS", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr"}},
-		{"LuaVS, fail_open", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", failOpen: true}},
+		{"no option, DR", (*lossLab).startLuaVS, lossSetup{forward: "dr", bare: true}},
+		{"no observe", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", defaultTimeout: true}},
+		{"no observe, 1 s", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr"}},
+		{"no observe, 1 s, fail_open", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", failOpen: true}},
+		{"observe, 3 s", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", defaultTimeout: true, observe: true}},
 		{"HAProxy", (*lossLab).startHAProxy, lossSetup{forward: "nat", scheduler: "rr"}},
 		{"observe", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true}},
 		{"observe, fail_open", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true, failOpen: true}},
@@ -40,7 +69,7 @@ func TestKernelLossByFault(t *testing.T) {
 		{"observe, 1000 idle", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true, idleServices: 1000}},
 		{"observe, busy CPU", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true, busyCPU: true}},
 		{"keepalived, busy CPU", (*lossLab).startKeepalived, lossSetup{forward: "nat", scheduler: "rr", busyCPU: true}},
-		{"LuaVS, wlc", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "wlc"}},
+		{"no observe, wlc", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "wlc", defaultTimeout: true}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			l := newLossLab(t, row.setup)
@@ -86,8 +115,17 @@ func (l *lossLab) medianLoss(start func(*lossLab), how serverFault) string {
 // A lossMeasure makes the first server fail at a phase after one of its scheduled checks, and returns the damage.
 type lossMeasure func(l *lossLab, how serverFault, phase time.Duration, seed uint64) int
 
-// medianOf spreads its runs evenly over the check interval, and returns the median and the range.
+// medianOf returns the median and the range of the results of repeat.
 func (l *lossLab) medianOf(measure lossMeasure, start func(*lossLab), how serverFault) string {
+	lost := l.repeat(measure, start, how)
+	if lost == nil {
+		return "incomplete"
+	}
+	return fmt.Sprintf("%d (%d to %d)", lost[len(lost)/2], lost[0], lost[len(lost)-1])
+}
+
+// repeat spreads some runs evenly over the check interval. It returns their sorted results, or nil if one has failed.
+func (l *lossLab) repeat(measure lossMeasure, start func(*lossLab), how serverFault) []int {
 	const runs = 5
 	const step = checkInterval / runs
 	var lost []int
@@ -101,10 +139,10 @@ func (l *lossLab) medianOf(measure lossMeasure, start func(*lossLab), how server
 		})
 	}
 	if len(lost) < runs {
-		return "incomplete"
+		return nil
 	}
 	slices.Sort(lost)
-	return fmt.Sprintf("%d (%d to %d)", lost[runs/2], lost[0], lost[runs-1])
+	return lost
 }
 
 // TestKernelLossWhenHealthy sends the same arrivals to healthy servers, without and with observe.

@@ -27,7 +27,8 @@ var lastLossPort = uint16(2000 + os.Getpid()%8000)
 type lossSetup struct {
 	forward, scheduler string // as in a policy
 	ipv6               bool
-	observe            bool
+	observe            bool // the policy has observe = true, and otherwise observe = false
+	bare               bool // the policy has neither observe nor a scheduler, and its check has only a port
 	handshakes         bool // observe is on, with its handshake probes
 	failOpen           bool
 	defaultTimeout     bool // LuaVS's checks have no timeout of their own
@@ -124,7 +125,7 @@ func (l *lossLab) addrOf(name string) netip.AddrPort {
 // idlePolicy declares virtual servers with three real servers each, on ports that no trial uses.
 const idlePolicy = `for i = 1, %d do
   virtual_server("10.10.31.100:" .. 20000 + i) {
-    check = check.http { port = %d }, observe = %v,
+    check = check.http { port = %d }, observe = %s,
     real_server %q, real_server %q, real_server "%s:%[2]d",
   }
 end
@@ -141,27 +142,38 @@ func (l *lossLab) writePolicy(weight int) string {
 		timeout = "nil"
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "virtual_server %q {\n  forward = %q, scheduler = %q,\n", l.vip(), l.forward, l.scheduler)
-	fmt.Fprintf(&text, "  check = check.http { port = %d, every = %q, timeout = %s, fall = %d },\n", healthPort, every, timeout, fall)
+	fmt.Fprintf(&text, "virtual_server %q {\n  forward = %q,\n", l.vip(), l.forward)
+	if l.bare {
+		fmt.Fprintf(&text, "  check = check.http { port = %d },\n", healthPort)
+	} else {
+		fmt.Fprintf(&text, "  scheduler = %q, observe = %s,\n", l.scheduler, l.observeField())
+		fmt.Fprintf(&text, "  check = check.http { port = %d, every = %q, timeout = %s, fall = %d },\n", healthPort, every, timeout, fall)
+	}
 	if l.scheduler == "mh" {
 		text.WriteString("  scheduler_flags = { 'mh-port', 'mh-fallback' },\n") // all clients have one address
 	}
 	if l.failOpen {
 		text.WriteString("  fail_open = true,\n")
 	}
-	if l.handshakes {
-		text.WriteString("  observe = { handshakes = true },\n")
-	} else if l.observe {
-		text.WriteString("  observe = true,\n")
-	}
 	for _, name := range lossHosts {
 		fmt.Fprintf(&text, "  real_server %q { weight = %d },\n", l.addrOf(name), weight)
 	}
 	text.WriteString("}\n")
 	if l.idleServices > 0 {
-		fmt.Fprintf(&text, idlePolicy, l.idleServices, healthPort, l.observe, l.addrOf("web2"), l.addrOf("web3"), ipOf("web3"))
+		fmt.Fprintf(&text, idlePolicy, l.idleServices, healthPort, l.observeField(), l.addrOf("web2"), l.addrOf("web3"), ipOf("web3"))
 	}
 	return l.policy("loss.lua", text.String())
+}
+
+// observeField returns the value of observe in Lua.
+func (l *lossLab) observeField() string {
+	switch {
+	case l.bare:
+		return "nil"
+	case l.handshakes:
+		return "{ handshakes = true }"
+	}
+	return fmt.Sprint(l.observe)
 }
 
 // weights returns the weights of the virtual server in IPVS, by real server.

@@ -197,8 +197,17 @@ func (w *world) judgeBystanders(d *director) {
 	for _, n := range listedServers {
 		if rotation[n] > 0 {
 			d.kernel.hasServed[n] = true
-		} else if d.kernel.hasServed[n] && !w.isTouched[n] {
+		} else if d.kernel.hasServed[n] && !w.isTouched[n] && !d.maySuspect(n) {
 			w.violate(invisible, "%v takes %v out of rotation, although nothing has happened to it", d, n)
 		}
 	}
+}
+
+// maySuspect reports whether passive health checks have a reason to keep a server in the table at weight 0. They act on
+// one failure that this director has seen, without waiting for fall or for the other directors.
+func (d *director) maySuspect(n server) bool {
+	const longestRetest = 3 * time.Second
+	_, isInTable := d.destinations()[n]
+	wasMisled := time.Since(d.world.machines[n].misleadsUntil) < longestRetest
+	return isInTable && (wasMisled || d.lacksRouteTo(n))
 }

@@ -219,7 +219,7 @@ func (w *world) judgeObeyed(d *director, shown display) {
 		if w.site.policy.isSelective {
 			isBack = shown.servers[n].AdminState == nil
 		}
-		if isDue && !isBack {
+		if isDue && !isBack && !d.maySuspect(n) {
 			w.violate(obeyed, "%v keeps %v out of rotation, although it is healthy and nobody wants that: %s, %s", d, n, shown.servers[n].State, shown.servers[n].Reason)
 		}
 	}
@@ -280,7 +280,8 @@ func (w *world) judgeAgreement(displays map[*director]display) {
 		using := those(having, func(d *director) bool { return d.rotation()[n] > 0 })
 		isGuarded := w.site.policy.keepsDead != nil && !w.canServe(n)
 		cannotKnowPrimary := func(d *director) bool { return w.isPrimaryHidden(d, d.serving()) }
-		mayDiffer := w.excuses(registryAway, w.registry.isAway) || isGuarded || slices.ContainsFunc(having, cannotKnowPrimary)
+		isSuspect := slices.ContainsFunc(having, func(d *director) bool { return d.maySuspect(n) })
+		mayDiffer := w.excuses(registryAway, w.registry.isAway) || isGuarded || isSuspect || slices.ContainsFunc(having, cannotKnowPrimary)
 		if len(using) > 0 && len(using) < len(having) && !mayDiffer {
 			w.violate(obeyed, "of %v, only %v have %v in rotation", having, using, n)
 		}

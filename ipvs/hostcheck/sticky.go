@@ -1,4 +1,4 @@
-package passive
+package hostcheck
 
 import "luavs/ipvs"
 
@@ -13,9 +13,9 @@ const (
 // hashPortFlag is the scheduler flag that ipvsadm calls sh-port or mh-port.
 const hashPortFlag = ipvs.SchedFlag2
 
-// hasStickyClients reports whether it matters to the clients of a service which server they reach. Another server may
+// HasStickyClients reports whether it matters to the clients of a service which server they reach. Another server may
 // lack their sessions, or be a standby.
-func hasStickyClients(s ipvs.Service) bool {
+func HasStickyClients(s ipvs.Service) bool {
 	if s.Persistence > 0 {
 		return true
 	}
