@@ -50,8 +50,7 @@ func poolConfig(size int) config.Config {
 }
 
 func startPool(b *testing.B, size int) runningPool {
-	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
-	e.UseSaver(discardingSaver{})
+	e := New(Options{Kernel: ipvs.NewMemory(), Log: slog.New(slog.DiscardHandler), Services: discardingSaver{}})
 	go e.Run(b.Context())
 	b.Cleanup(func() { <-e.done })
 
@@ -105,7 +104,7 @@ func BenchmarkCommands(b *testing.B) {
 			return errors.Join(drainErr, resumeErr)
 		}},
 		{"DrainAndResumeHalf", func(ctx context.Context, p runningPool) error {
-			half := &map[string]string{"half": "0"}
+			half := map[string]string{"half": "0"}
 			_, drainErr := p.engine.Command(ctx, request.Command{Do: request.DoDrain, Tags: half})
 			_, resumeErr := p.engine.Command(ctx, request.Command{Do: request.DoResume, Tags: half})
 			return errors.Join(drainErr, resumeErr)

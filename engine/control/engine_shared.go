@@ -14,6 +14,7 @@ import (
 	"luavs/engine/pool/override"
 	"luavs/engine/pool/roster"
 	"luavs/engine/rotation/localnode"
+	"luavs/engine/store"
 	"luavs/ipvs"
 )
 
@@ -21,7 +22,7 @@ import (
 // which services this daemon owns, and passes new state to the saver, which writes it to disk. It has nothing to do
 // with the registries of service discovery. Any goroutine may use it.
 type shared struct {
-	// boot is the argument of [Engine.UseBoot], or empty.
+	// boot is [Options.Boot].
 	boot string
 
 	// roles says for which VIPs this director is a backup; see [Engine.FollowVIPs].
@@ -29,6 +30,9 @@ type shared struct {
 	// isHolding is true between [Engine.Hold] and [Engine.Release]. Services that are no longer declared then wait for
 	// another policy.
 	isHolding atomic.Bool
+
+	// activity counts what the loops have handled. While it stands still, their services do not change.
+	activity atomic.Uint64
 
 	// saver is nil if no state is saved.
 	saver     model.Saver
@@ -57,8 +61,9 @@ type shared struct {
 	persisted map[ipvs.ServiceKey]bool
 }
 
-func newShared() *shared {
+func newShared(boot string) *shared {
 	r := &shared{
+		boot:        boot,
 		commands:    override.NewStore(),
 		eventSignal: make(chan struct{}, 1),
 		saved:       map[ipvs.ServiceKey]*model.SavedService{},
@@ -69,23 +74,28 @@ func newShared() *shared {
 	return r
 }
 
-// UseSaver has the engine save its state, and start from what was saved. Call it before Run.
-func (e *Engine) UseSaver(k model.Saver) {
-	e.shared.saver = k
-	for key, saved := range k.Recall() {
-		e.shared.saved[key] = saved
-		e.shared.owned[key] = true
-		e.shared.persisted[key] = true
+// restore starts from what was saved, and saves all later changes. Each argument may be nil; see [Options.Store].
+func (r *shared) restore(disk *store.Store, services model.Saver) {
+	if disk != nil && disk.Lasts() {
+		r.saver = disk
+		r.events.UseSaver(disk.Records("journal"))
+		r.commands.UseSaver(disk.Records("commands"))
+		r.jobs.UseSaver(disk.Records("jobs"))
+		r.problems.UseSaver(disk.Records("problems"))
+		r.departed.UseSaver(disk.Records("departed"))
+	}
+	if services != nil {
+		r.saver = services
+	}
+	if r.saver == nil {
+		return
+	}
+	for key, saved := range r.saver.Recall() {
+		r.saved[key] = saved
+		r.owned[key] = true
+		r.persisted[key] = true
 	}
 }
-
-// UseBoot identifies the present boot of the machine, for a data plane whose table ends with the process. The health
-// that was saved during the same boot then fills the gaps in the first results. Call it before Run.
-func (e *Engine) UseBoot(id string) { e.shared.boot = id }
-
-// UseCommandSaver has the engine save the commands of virtual servers that were removed recently, in case they return
-// after a restart. Those of all others are part of [Engine.UseSaver]. Call it before Run.
-func (e *Engine) UseCommandSaver(k history.Saver) { e.shared.commands.UseSaver(k) }
 
 // owns reports whether we own a service: a policy has activated it since the start, or it was
 // saved as ours.

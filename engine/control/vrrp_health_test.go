@@ -146,9 +146,7 @@ func TestHealthThatOnlyARestartedProxyRemembersMakesNoDirectorEligible(t *testin
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			kernel := ipvs.NewMemory()
-			e := New(kernel, slog.New(slog.DiscardHandler))
-			e.UseSaver(saved)
-			e.UseBoot("the same")
+			e := New(Options{Kernel: kernel, Log: slog.New(slog.DiscardHandler), Services: saved, Boot: "the same"})
 			defer startEngine(t, e)()
 			mustLoad(t, e, start.config)
 			must(t, e.Release(t.Context()))

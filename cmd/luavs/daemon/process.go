@@ -121,8 +121,7 @@ func (p *process) describeDirector(s *status.Status) {
 	s.Dataplane = string(p.config.Dataplane)
 	s.VIPs = p.vips.Status()
 	s.Share = p.group.Status()
-	// The host name is only displayed, so an error may leave it empty.
-	s.Host, _ = os.Hostname()
+	s.Host = p.hostName()
 
 	latest := p.diagnoser.Diagnosis()
 	s.Findings = latest.Findings
@@ -130,6 +129,18 @@ func (p *process) describeDirector(s *status.Status) {
 	s.Silenced = p.config.Silenced
 	s.Diagnosing = p.config.Dataplane == Kernel && !latest.Complete
 	s.Reported = append(p.ownProblems(s.Now), s.Reported...)
+	if p.surroundings.editStatus != nil {
+		p.surroundings.editStatus(s)
+	}
+}
+
+// hostName is only displayed, so an error may leave it empty. A policy test must not depend on the machine that runs it.
+func (p *process) hostName() string {
+	if p.surroundings.Test != nil {
+		return p.config.Director
+	}
+	name, _ := os.Hostname()
+	return name
 }
 
 // status returns the status of the engine, with what the data plane knows of each virtual server. Like

@@ -47,7 +47,7 @@ type sharedChange struct {
 func (c sharedChange) opensProblem() bool { return c.Alert.Kind == kindProblem }
 
 // isFrom reports whether an entry belongs to the notifier in a file, which is given by its [Notifier.policyName].
-// Releases up to 0.18.0 log the base name even of a file that goes by its path.
+// Releases up to 0.18.0 have stored the base name even of a file that goes by its path.
 func (c sharedChange) isFrom(file string) bool {
 	return slices.Contains(c.Files, file) || slices.Contains(c.Files, filepath.Base(file))
 }

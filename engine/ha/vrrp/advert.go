@@ -19,12 +19,12 @@ type advert struct {
 	// hasFailed is true for a resignation with the [failedMark].
 	hasFailed bool
 
-	// hasFault is true for an advert with the [faultMark].
-	hasFault bool
-
-	// standing is what the sender could serve, if hasStanding is true.
+	// standing is what the sender could serve, if hasStanding is true. It comes in a packet of its own.
 	standing    Standing
 	hasStanding bool
+
+	// hasFault is true if the [faultMark] has come in place of the standing.
+	hasFault bool
 
 	// isImpaired is true if the standing has the [impairedMark].
 	isImpaired bool
@@ -49,7 +49,12 @@ func (s Spec) encodeFarewell(from, to netip.Addr) packet {
 
 // encodeBarred returns the sign of life of a director that must not take the VIPs.
 func (s Spec) encodeBarred(from, to netip.Addr) packet {
-	trailer := append([]byte(barredMark), s.ID)
+	return s.encodePrivate(from, to, barredMark)
+}
+
+// encodePrivate returns a packet that only LuaVS reads; see [noID].
+func (s Spec) encodePrivate(from, to netip.Addr, markAndData string) packet {
+	trailer := append([]byte(markAndData), s.ID)
 	s.ID = noID
 	return s.encodeWith(from, to, noPriority, string(trailer))
 }
@@ -101,7 +106,7 @@ func (s Spec) decode(p packet) (advert, error) {
 		return advert{}, err
 	}
 	a := advert{from: p.from, priority: p.body[priorityAt], every: p.interval(), hasFailed: p.hasMark(failedMark)}
-	a.hasFault = p.hasMark(faultMark)
+	a.hasFault = p.hasFault()
 	a.standing, a.hasStanding = p.standing()
 	a.isImpaired = a.hasStanding && p.isImpaired()
 	return a, nil

@@ -36,8 +36,8 @@ type Scheduler struct {
 	// These number the jobs of every and cron.
 	ids, names, titles numbering
 
-	// unnamed has the jobs of every and cron that the file declares without a name.
-	unnamed []*Job
+	// declared has the jobs of every and cron that the file declares. It does not change after the load.
+	declared []*Job
 
 	watches watchList
 
@@ -87,8 +87,11 @@ type Job struct {
 	numbered  string // the name, made unique among the jobs of one line
 	isNamed   bool
 	isOnce    bool
-	identity  *identity.Declaration // only for those in Scheduler.unnamed
-	timeout   time.Duration         // zero: none
+	identity  *identity.Declaration // only for those in Scheduler.declared that have no name
+	function  *lua.LFunction
+	codeHash  identity.CodeHash // only for those in Scheduler.declared
+	isDeleted atomic.Bool       // no job of the next version continues it
+	timeout   time.Duration     // zero: none
 	freeNames func()
 }
 
@@ -277,6 +280,10 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		defer cancel()
 	}
 	err := s.env.VM.Do(ctx, func(L *lua.LState) error {
+		if j.isDeleted.Load() {
+			// The run was due just before the reload, which could not cancel it yet.
+			return vm.ErrClosed
+		}
 		if j.canceled.Load() {
 			// Another task has cancelled the job while it waited for the VM lock.
 			return nil
@@ -296,6 +303,7 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		err = cause // unlike other cancellations, this is a failure
 	}
 	if j.tracking != nil {
+		err = cmp.Or(err, misuse.LastDropped(ctx))
 		s.env.LogResult(j.title, err) // the job's record keeps the result across a reload
 		s.env.Work.NoteResult(ctx, err)
 	} else {
@@ -305,7 +313,10 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {
 		return interruption{cause: cause, at: last.WaitsAt}
 	}
-	return err
+	if err != nil {
+		return model.JobFailure{Err: err, Output: item.Output()}
+	}
+	return nil
 }
 
 func (s *Scheduler) register(ctx context.Context, j *Job) (context.Context, *work.Item) {

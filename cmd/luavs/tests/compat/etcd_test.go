@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/etcd"
+	"luavs/engine/ha/etcdclient"
 	"luavs/internal/testkit/etcdtest"
 	"luavs/internal/testkit/servertest"
 )
@@ -42,9 +44,9 @@ func TestEtcdGetsTheSameKeys(t *testing.T) {
 	servertest.Installed(t, "etcd-server")
 	dir := lastReleaseDir()
 	recordSiteOnce(t, dir)
-	// The last release writes a summary of marks when that is missing, and takes its commands from the keys of owners.
-	isSummary := func(line string) bool { return strings.Contains(line, `"summary":true`) }
-	recorded := etcdFields(t, slices.DeleteFunc(readLines(t, filepath.Join(dir, "etcd.txt")), isSummary))
+	// The last release writes this field only for the one before it, and never reads it.
+	isUnread := func(field string) bool { return strings.Contains(field, ".reports_drains ") }
+	recorded := slices.DeleteFunc(etcdFields(t, readLines(t, filepath.Join(dir, "etcd.txt"))), isUnread)
 	t.Run("from new orders", func(t *testing.T) {
 		cluster := startEtcd(t)
 		d := start(t, dir, t.TempDir(), cluster.flags("old")...)
@@ -93,13 +95,13 @@ func etcdFields(t *testing.T, dump []string) (all []string) {
 type etcdCluster struct {
 	t      *testing.T
 	url    string
-	client *etcd.Client
+	client cluster.Store
 }
 
 func startEtcd(t *testing.T) *etcdCluster {
 	c := &etcdCluster{t: t, url: etcdtest.Etcd(t, "http", "")}
 	servertest.Await(t, func() (err error) {
-		c.client, err = etcd.Dial(t.Context(), etcd.Config{Endpoints: []string{c.url}, Prefix: "/luavs/"})
+		c.client, err = etcdclient.Dial(t.Context(), cluster.Connection{Endpoints: []string{c.url}, Prefix: "/luavs/"})
 		return err
 	})
 	t.Cleanup(func() { c.client.Close() })

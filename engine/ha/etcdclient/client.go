@@ -1,0 +1,166 @@
+package etcdclient
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/metadata"
+
+	"luavs/checks/credential"
+	"luavs/engine/ha/cluster"
+)
+
+// Config says how to reach a cluster.
+type Config struct {
+	// Endpoints has at least one URL such as "https://10.0.0.5:2379".
+	Endpoints []string
+	TLS       *tls.Config
+
+	// User is empty if etcd needs no login, or takes the name from the certificate.
+	User, Password string
+
+	// Prefix is that of all keys. It ends with "/".
+	Prefix string
+
+	// PasswordFile takes the place of Password. It is read for each login.
+	PasswordFile credential.SecretFile
+}
+
+// A Client is a connection to one member. Any goroutine may use it. Its keys lack the prefix.
+type Client struct {
+	config   Config
+	endpoint string
+	etcd     *clientv3.Client
+	token    atomic.Pointer[string]
+}
+
+// dialStagger is how long a member has the lead over the next one.
+const dialStagger = 200 * time.Millisecond
+
+// Dial is [cluster.Options.Dial] for a real etcd.
+func Dial(ctx context.Context, c cluster.Connection) (cluster.Store, error) {
+	config, err := c.TLS.Config()
+	if err != nil {
+		return nil, err
+	}
+	// Health checks allow old cipher suites and renegotiation, but HTTP/2 does not.
+	config.CipherSuites = nil
+	config.Renegotiation = tls.RenegotiateNever
+	return dialFirst(ctx, Config{
+		Endpoints:    c.Endpoints,
+		TLS:          config,
+		User:         c.User,
+		Password:     c.Password,
+		PasswordFile: c.PasswordFile,
+		Prefix:       c.Prefix,
+	})
+}
+
+// dialFirst returns a client of the first member that is part of a working cluster and lets the user read. Its
+// error says what went wrong with each.
+func dialFirst(ctx context.Context, config Config) (*Client, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var first atomic.Pointer[Client]
+	var dialing sync.WaitGroup
+	errs := make([]error, len(config.Endpoints))
+	for i, endpoint := range config.Endpoints {
+		dialing.Go(func() {
+			select {
+			case <-time.After(time.Duration(i) * dialStagger):
+			case <-ctx.Done():
+			}
+			c := &Client{config: config, endpoint: endpoint}
+			if err := c.connect(ctx); err != nil {
+				errs[i] = c.withAdvice(c.failure("connect", err))
+				return
+			}
+			isFirst := first.CompareAndSwap(nil, c)
+			if isFirst {
+				stop()
+			} else {
+				c.Close()
+			}
+		})
+	}
+	dialing.Wait()
+	if first.Load() == nil {
+		return nil, errors.Join(errs...)
+	}
+	return first.Load(), nil
+}
+
+// connect opens the connection, and closes it again unless the user can read through it.
+func (c *Client) connect(ctx context.Context) (err error) {
+	c.etcd, err = newConnection(c.endpoint, c.config.TLS)
+	if err != nil {
+		return err
+	}
+	if err := c.checkAccess(ctx); err != nil {
+		c.Close()
+		return err
+	}
+	return nil
+}
+
+func (c *Client) checkAccess(ctx context.Context) error {
+	if err := c.login(ctx); err != nil {
+		return err
+	}
+	_, err := c.readFrom(ctx, "", clientv3.WithLimit(1))
+	return err
+}
+
+// login gets a token. The library is not given the password: it would log in again for every renewal of a
+// lease, which costs etcd a bcrypt hash, and it would not report an etcd that has authentication disabled.
+func (c *Client) login(ctx context.Context) error {
+	if c.config.User == "" {
+		return nil
+	}
+	password, err := c.config.PasswordFile.Or(c.config.Password)
+	if err != nil {
+		return err
+	}
+	response, err := c.etcd.Authenticate(clientv3.WithRequireLeader(ctx), c.config.User, password)
+	if err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	c.token.Store(&response.Token)
+	return nil
+}
+
+// call makes a request. If the token is no longer valid, it logs in and makes the request once more.
+func (c *Client) call(ctx context.Context, request func(context.Context) error) error {
+	err := c.callOnce(ctx, request)
+	if !errors.Is(err, rpctypes.ErrInvalidAuthToken) && !errors.Is(err, rpctypes.ErrAuthOldRevision) {
+		return err
+	}
+	if err := c.login(ctx); err != nil {
+		return err
+	}
+	return c.callOnce(ctx, request)
+}
+
+// callOnce makes a request with the current token, and then closes any stream that the request has opened.
+func (c *Client) callOnce(ctx context.Context, request func(context.Context) error) error {
+	// Unless a leader is required, a member that has lost its cluster keeps a watch open and reports nothing.
+	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
+	defer cancel()
+	if token := c.token.Load(); token != nil {
+		ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, *token)
+	}
+	if err := request(ctx); err != nil {
+		return cmp.Or(context.Cause(ctx), rpctypes.Error(err))
+	}
+	return nil
+}
+
+// Close ends the connection and all calls.
+func (c *Client) Close() error { return c.etcd.Close() }
