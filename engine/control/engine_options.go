@@ -33,6 +33,10 @@ type Options struct {
 	// Services takes the place of Store for the state of the virtual servers.
 	Services model.Saver
 
+	// Boot identifies the present boot of the machine, for a data plane whose table ends with the process. The health
+	// that was saved during the same boot then fills the gaps in the first results.
+	Boot string
+
 	// FWMarks is the range of firewall marks for the private services that data-path checks use. The default is
 	// [datapath.DefaultFWMarks].
 	FWMarks datapath.FWMarkRange
@@ -68,7 +72,7 @@ func New(o Options) *Engine {
 		stalls:           stall.NewDetector(o.Log),
 		traffic:          passive.NewWatcher(o.Kernel),
 		poller:           poller.NewPoller(),
-		shared:           newShared(),
+		shared:           newShared(o.Boot),
 		files:            monitor.NewOpenFiles(),
 		pages:            newPageServer(o),
 		log:              o.Log,

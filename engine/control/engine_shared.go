@@ -22,6 +22,9 @@ import (
 // which services this daemon owns, and passes new state to the saver, which writes it to disk. It has nothing to do
 // with the registries of service discovery. Any goroutine may use it.
 type shared struct {
+	// boot is [Options.Boot].
+	boot string
+
 	// roles says for which VIPs this director is a backup; see [Engine.FollowVIPs].
 	roles atomic.Pointer[localnode.Roles]
 	// isHolding is true between [Engine.Hold] and [Engine.Release]. Services that are no longer declared then wait for
@@ -58,8 +61,9 @@ type shared struct {
 	persisted map[ipvs.ServiceKey]bool
 }
 
-func newShared() *shared {
+func newShared(boot string) *shared {
 	r := &shared{
+		boot:        boot,
 		commands:    override.NewStore(),
 		eventSignal: make(chan struct{}, 1),
 		saved:       map[ipvs.ServiceKey]*model.SavedService{},

@@ -136,7 +136,7 @@ func expectTable(t *testing.T, k *ipvs.Memory, want string) {
 func idleLoop(ctx context.Context) *loop {
 	kernel, log := ipvs.NewMemory(), slog.New(slog.DiscardHandler)
 	l := newLoop(ctx, "test", kernel, datapath.NewPaths(kernel, log, datapath.DefaultFWMarks), stall.NewDetector(log),
-		passive.NewWatcher(kernel), newShared(), log)
+		passive.NewWatcher(kernel), newShared(""), log)
 	l.monitors.Cancel(ctx)
 	return l
 }

@@ -56,6 +56,7 @@ type scenario struct {
 	// These fields survive the command restart.
 	kernel *faultyKernel
 	saved  *memorySaver
+	boot   string
 	pages  pagePorts
 	log    servertest.LogText
 
@@ -129,7 +130,7 @@ func (s *scenario) run() {
 // start starts an engine with the saved state.
 func (s *scenario) start() {
 	output := io.MultiWriter(&s.log, s.t.Output())
-	s.engine = New(Options{Kernel: s.kernel, Log: slog.New(slog.NewTextHandler(output, nil)), Services: s.saved})
+	s.engine = New(Options{Kernel: s.kernel, Log: slog.New(slog.NewTextHandler(output, nil)), Services: s.saved, Boot: s.boot})
 	s.engine.machine = machineWith("")
 	s.engine.pages.Listen = s.pages.listen
 	s.stopEngine = startEngine(s.t, s.engine)

@@ -13,6 +13,7 @@ import (
 	"luavs/engine/control"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/health/monitor"
 	"luavs/internal/metrics"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/bind/host"
@@ -178,6 +179,7 @@ func (p *process) newEngine(kernel host.Kernel, inherited handOverState) *contro
 	if p.proxy != nil {
 		p.services = newServiceSaver(p.store, inherited.Services)
 		options.Services = p.services
+		options.Boot = monitor.BootID()
 	}
 	e := control.New(options)
 	if p.store.Lasts() {

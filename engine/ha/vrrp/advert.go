@@ -23,6 +23,9 @@ type advert struct {
 	standing    Standing
 	hasStanding bool
 
+	// hasFault is true if the [faultMark] has come in place of the standing.
+	hasFault bool
+
 	// isImpaired is true if the standing has the [impairedMark].
 	isImpaired bool
 }
@@ -103,6 +106,7 @@ func (s Spec) decode(p packet) (advert, error) {
 		return advert{}, err
 	}
 	a := advert{from: p.from, priority: p.body[priorityAt], every: p.interval(), hasFailed: p.hasMark(failedMark)}
+	a.hasFault = p.hasFault()
 	a.standing, a.hasStanding = p.standing()
 	a.isImpaired = a.hasStanding && p.isImpaired()
 	return a, nil

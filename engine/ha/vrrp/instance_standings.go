@@ -20,6 +20,7 @@ type standingWatch map[netip.Addr]otherStanding
 type otherStanding struct {
 	Standing
 	isImpaired bool
+	hasFault   bool
 	heard      time.Time
 
 	// betterSince is zero unless it outdoes this director's own.
@@ -42,6 +43,7 @@ func (w standingWatch) hear(now time.Time, a advert, own eligibility) {
 	}
 	other.Standing = a.standing
 	other.isImpaired = a.isImpaired
+	other.hasFault = a.hasFault
 	other.heard = now
 	if !other.isBetterThan(own) {
 		other.betterSince = time.Time{}
@@ -55,6 +57,7 @@ func (w standingWatch) hear(now time.Time, a advert, own eligibility) {
 func (w standingWatch) withStanding(a advert) advert {
 	other, isKnown := w[a.from]
 	a.standing, a.hasStanding, a.isImpaired = other.Standing, isKnown, other.isImpaired
+	a.hasFault = other.hasFault
 	return a
 }
 
@@ -90,6 +93,9 @@ func (in *instance) sayStanding() {
 	}
 	self := in.site.self
 	standing := markOfStanding(in.groupEligibility.Impaired) + string(in.offer())
+	if in.machine.role == master && in.groupEligibility.HasFault && !in.isCandidate {
+		standing = faultMark
+	}
 	in.socket.sendTo(in.Spec, self, func(to netip.Addr) packet { return in.Spec.encodePrivate(self, to, standing) })
 }
 

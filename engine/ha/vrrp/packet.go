@@ -79,6 +79,10 @@ const (
 	// impairedMark replaces the standingMark while a tracked check with a weight is down. A greeting has no priority that
 	// could show this.
 	impairedMark = "weak"
+
+	// faultMark replaces the empty standing of a master that cannot serve. Its priority is the same as after a yield, but
+	// only a fault lets a backup that has yielded take over.
+	faultMark = "sick"
 )
 
 var (
@@ -126,7 +130,7 @@ func (p packet) isBarred() bool { return string(p.private()) == barredMark }
 
 // isStanding reports whether the packet has the mark of a standing, which need not be valid.
 func (p packet) isStanding() bool {
-	return p.isImpaired() || bytes.HasPrefix(p.private(), []byte(standingMark))
+	return p.isImpaired() || p.hasFault() || bytes.HasPrefix(p.private(), []byte(standingMark))
 }
 
 func (p packet) version() uint8 { return p.body[versionAndTypeAt] >> typeBits }
@@ -167,6 +171,8 @@ func (p packet) hasMark(mark string) bool { return string(p.trailer()) == mark }
 
 func (p packet) isImpaired() bool { return bytes.HasPrefix(p.private(), []byte(impairedMark)) }
 
+func (p packet) hasFault() bool { return string(p.private()) == faultMark }
+
 func markOfStanding(isImpaired bool) string {
 	if isImpaired {
 		return impairedMark
@@ -176,6 +182,9 @@ func markOfStanding(isImpaired bool) string {
 
 // standing returns the standing in a packet, if it has a valid one.
 func (p packet) standing() (s Standing, isValid bool) {
+	if p.hasFault() {
+		return "", true
+	}
 	data, hasMark := bytes.CutPrefix(p.private(), []byte(markOfStanding(p.isImpaired())))
 	if !hasMark {
 		return "", false
