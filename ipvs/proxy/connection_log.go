@@ -22,6 +22,10 @@ type connectionLog struct {
 	secondBegan time.Time
 	taken       int // lines since secondBegan
 	leftOut     int // lines since the last report
+
+	// last has the lines of a stop that are above the limit. There is at most one for each open connection.
+	last       []*record
+	isStopping bool
 }
 
 func startConnectionLog(to *slog.Logger) *connectionLog {
@@ -52,16 +56,29 @@ func (l *connectionLog) add(r *record, why ending) {
 		l.waiting <- r
 		return
 	}
+	if l.isStopping && (r.why == endStopped || r.why == endVIPLost) {
+		l.last = append(l.last, r)
+		return
+	}
 	l.leftOut++
 	if l.leftOut == 1 {
 		l.report.Reset(time.Second)
 	}
 }
 
+func (l *connectionLog) beginStop() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.isStopping = true
+}
+
 // close returns when all lines are written or reported. Nothing may be added any more.
 func (l *connectionLog) close() {
 	close(l.waiting)
 	<-l.done
+	for _, r := range l.last {
+		l.write(r)
+	}
 }
 
 func (l *connectionLog) run() {

@@ -269,3 +269,29 @@ func TestALoggerThatHangsBlocksNoWorker(t *testing.T) {
 		logged.expectCount(t, 1, "left out", " lines=400 ")
 	})
 }
+
+func TestAStopLogsEveryConnectionThatItEnds(t *testing.T) {
+	const connections = 2*maxLinesPerSecond + 1
+	for why, stop := range map[ending]func(*lab){
+		endStopped: func(*lab) {},
+		endVIPLost: func(l *lab) {
+			l.proxy.BeginStop()
+			l.proxy.Disconnect(l.spec.Addr.Addr())
+			l.proxy.list()
+		},
+	} {
+		t.Run(string(why), func(t *testing.T) {
+			l, logged := newLoggingLab(t, ipvs.TCP)
+			l.serve(1, func(c net.Conn) { io.Copy(c, c) })
+			for range connections {
+				dialEcho(t, l.spec.Addr)
+			}
+
+			stop(l)
+			l.proxy.Finish(0)
+
+			logged.expectCount(t, connections, "end="+string(why))
+			logged.expectCount(t, connections)
+		})
+	}
+}

@@ -24,7 +24,7 @@ func (s Sockets) Close() {
 }
 
 // Sockets returns copies of the sockets, for the [Options] of the process that takes over. This one serves
-// them, too, until [Proxy.Finish].
+// them, too, until [Proxy.Pass] or [Proxy.Close].
 func (p *Proxy) Sockets() (Sockets, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,7 +54,7 @@ func nameOfSecondSocket(key ipvs.ServiceKey, standIn *listener) ipvs.ServiceKey 
 
 // TakeOver accepts clients at the sockets in the options. A service that [Proxy.Restore] has not added accepts
 // them as soon as it has a destination, and TakeOver waits for that until ctx ends. After it, the process that served
-// them can finish.
+// them can pass on its connections.
 func (p *Proxy) TakeOver(ctx context.Context) {
 	for !p.hasTakenOver() && ctx.Err() == nil {
 		select {
@@ -127,9 +127,12 @@ func (p *Proxy) serve(s *service) (err error) {
 
 func (p *Proxy) serveAt(l *listener) (err error) {
 	workers := p.workers
-	if l.datagrams { // a flow belongs to one worker, and so do all datagrams of its client
-		i := int(l.tag) % len(workers)
-		workers = workers[i : i+1]
+	if l.datagrams && p.options.AwaitsConnections {
+		p.postponed = append(p.postponed, l)
+		return nil
+	}
+	if l.datagrams {
+		workers = []*worker{p.workerOf(l)}
 	}
 	for _, w := range workers {
 		err = errors.Join(err, w.listen(l))
@@ -137,22 +140,25 @@ func (p *Proxy) serveAt(l *listener) (err error) {
 	return err
 }
 
+// workerOf returns the worker of a UDP listener. A flow belongs to one worker, and so do all datagrams of its client.
+func (p *Proxy) workerOf(l *listener) *worker { return p.workers[int(l.tag)%len(p.workers)] }
+
+// BeginStop makes the connection log keep the lines of all connections that the stop ends, however many they are. Close
+// does that too, so it is needed only before a [Proxy.Disconnect] that is part of the stop.
+func (p *Proxy) BeginStop() { p.log.beginStop() }
+
 // Close accepts no more clients. It gives open TCP connections a second to finish, resets the others, and
 // returns when the workers have ended.
 func (p *Proxy) Close() error { return p.Finish(time.Second) }
 
-// Finish is as Close, with another limit for open connections. They have at least a second if another
-// process takes over: that may be the time in which servers answer datagrams.
+// Finish is as Close, with another limit for open connections.
 func (p *Proxy) Finish(limit time.Duration) error {
 	p.stopListening()
 	began := time.Now()
-	isBusy := func() bool {
-		mayGetReplies := p.handsOver && time.Since(began) < time.Second
-		return p.active() > 0 || mayGetReplies
-	}
-	for time.Since(began) < limit && isBusy() {
+	for time.Since(began) < limit && p.active() > 0 {
 		time.Sleep(10 * time.Millisecond)
 	}
+	p.BeginStop()
 	err := p.Flush()
 	p.end.Do(func() {
 		for _, w := range p.workers {

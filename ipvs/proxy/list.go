@@ -8,9 +8,6 @@ import (
 	"luavs/ipvs"
 )
 
-// A listing receives the connections of one worker. It has room for them, so that the worker never waits.
-type listing chan []ipvs.Connection
-
 // Connections yields the open TCP connections, the UDP flows, and the sticky clients as templates. Expires is zero for
 // TCP connections.
 func (p *Proxy) Connections(f ipvs.ConnectionFilter) iter.Seq2[ipvs.Connection, error] {
@@ -35,24 +32,12 @@ func (p *Proxy) list() (all []ipvs.Connection) {
 		return nil
 	}
 	for _, w := range p.workers {
-		result := make(listing, 1)
-		w.listings <- result
-		w.wakeUp()
-		all = append(all, <-result...)
+		w.call(func() { all = append(all, w.list()...) })
 	}
 	for _, s := range p.services {
 		all = append(all, s.templates(p.second())...)
 	}
 	return all
-}
-
-// answerListing lists the connections if the proxy waits for that.
-func (w *worker) answerListing() {
-	select {
-	case result := <-w.listings:
-		result <- w.list()
-	default:
-	}
 }
 
 func (w *worker) list() (all []ipvs.Connection) {

@@ -32,6 +32,9 @@ type destinationSnapshot struct {
 
 	// Clients says for how many more seconds each sticky client returns to the destination.
 	Clients map[netip.Addr]int64
+
+	// Active is the number of open connections or flows.
+	Active uint32
 }
 
 // Snapshot returns the current state, for [Proxy.Restore] in the process that takes over.
@@ -56,7 +59,7 @@ func (s *service) snapshot(now int64) serviceSnapshot {
 	clients := map[*destination]map[netip.Addr]int64{}
 	for _, d := range s.destinations {
 		clients[d] = map[netip.Addr]int64{}
-		saved.Destinations = append(saved.Destinations, destinationSnapshot{d.Destination, clients[d]})
+		saved.Destinations = append(saved.Destinations, destinationSnapshot{d.Destination, clients[d], d.active})
 	}
 	for client, v := range s.known {
 		if v.until > now && !v.to.gone.Load() {
@@ -85,7 +88,27 @@ func (p *Proxy) Restore(from Snapshot) error {
 	}
 	errs := ipvs.ApplyEach(changes, p.change)
 	p.restored, p.unserved = p.unserved, nil
+	if p.options.AwaitsConnections {
+		for _, s := range p.restored {
+			s.setAwaited(from[s.key].Destinations)
+		}
+	}
 	return errors.Join(errs...)
+}
+
+// setAwaited makes the table show the connections that are still with the earlier process, or none of them for nil. The
+// engine would otherwise delete a draining destination as finished. Each destination shows at least one, because that
+// process still accepts clients.
+func (s *service) setAwaited(saved []destinationSnapshot) {
+	awaited := map[netip.AddrPort]uint32{}
+	for _, d := range saved {
+		awaited[d.Addr] = max(d.Active, 1)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, d := range s.destinations {
+		d.awaited = awaited[d.Addr]
+	}
 }
 
 // RestoreClients sends the sticky clients of a snapshot to their destinations, as far as the table still has those.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,7 +16,7 @@ const (
 	// burst of lines does not hold on to memory.
 	maxReusedBuffer = 64 << 10
 
-	// logFlushTimeout is how long close waits for the last lines.
+	// logFlushTimeout is how long close waits for the last lines, and how long a patient Write waits for room.
 	logFlushTimeout = time.Second
 )
 
@@ -34,6 +35,12 @@ type asyncWriter struct {
 	// done is closed when the goroutine has written all lines.
 	done chan struct{}
 
+	// taken receives a value when the goroutine has emptied the buffer.
+	taken chan struct{}
+
+	// isPatient is set by bePatient.
+	isPatient atomic.Bool
+
 	// mu guards the fields below.
 	mu      sync.Mutex
 	waiting []byte
@@ -44,13 +51,37 @@ type asyncWriter struct {
 }
 
 func newAsyncWriter(to io.Writer, reportLost func(lines int) error) *asyncWriter {
-	w := &asyncWriter{to: to, reportLost: reportLost, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	w := &asyncWriter{
+		to: to, reportLost: reportLost, wake: make(chan struct{}, 1), taken: make(chan struct{}, 1), done: make(chan struct{}),
+	}
 	go w.run()
 	return w
 }
 
-// Write implements [io.Writer] for complete lines. It never waits, and never fails.
+// bePatient makes Write wait for the output instead of dropping lines, until the output hangs. It is for the end of a
+// stop, when the proxy logs all its connections and no client can be delayed any more.
+func (w *asyncWriter) bePatient() { w.isPatient.Store(true) }
+
+// awaitRoom keeps the waiting lines so few that close can still write them.
+func (w *asyncWriter) awaitRoom() {
+	w.mu.Lock()
+	hasRoom := len(w.waiting) < maxReusedBuffer
+	w.mu.Unlock()
+	if hasRoom {
+		return
+	}
+	select {
+	case <-w.taken:
+	case <-time.After(logFlushTimeout):
+		w.isPatient.Store(false)
+	}
+}
+
+// Write implements [io.Writer] for complete lines. It never fails, and waits only after bePatient.
 func (w *asyncWriter) Write(lines []byte) (int, error) {
+	if w.isPatient.Load() {
+		w.awaitRoom()
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
@@ -100,6 +131,10 @@ func (w *asyncWriter) take(spare []byte) (text []byte, lost int) {
 	defer w.mu.Unlock()
 	text, lost = w.waiting, w.lost
 	w.waiting, w.lost = spare, 0
+	select {
+	case w.taken <- struct{}{}:
+	default:
+	}
 	return text, lost
 }
 

@@ -164,3 +164,46 @@ func TestClosingTheLogDoesNotWaitForEver(t *testing.T) {
 		w.close()
 	})
 }
+
+// A slowOutput takes 100 kB a second.
+type slowOutput struct{ fakeOutput }
+
+func (o *slowOutput) Write(text []byte) (int, error) {
+	time.Sleep(time.Duration(len(text)) * 10 * time.Microsecond)
+	return o.fakeOutput.Write(text)
+}
+
+func TestAPatientLogDropsNothingForASlowOutput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const total = 3 * maxWaitingLog / lineSize
+		output := &slowOutput{}
+		w := newAsyncWriter(output, func(int) error { return nil })
+
+		w.bePatient()
+		writeLines(w, 1, total)
+		w.close()
+		<-w.done
+
+		if got := linesIn(output.written.Bytes()); got != total {
+			t.Errorf("got %d lines, want %d", got, total)
+		}
+	})
+}
+
+func TestAPatientLogWaitsOnlyOnceForAnOutputThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		output := &fakeOutput{}
+		w := newWriterTo(output)
+		defer w.close()
+		unblock := output.block()
+		defer unblock()
+		start := time.Now()
+
+		w.bePatient()
+		writeLines(w, 1, 50_000)
+
+		if got := time.Since(start); got != logFlushTimeout {
+			t.Errorf("the lines took %v, want %v", got, logFlushTimeout)
+		}
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -21,12 +22,13 @@ import (
 
 // With --dataplane proxy, SIGUSR2 upgrades the daemon without dropping connections. The old daemon stops its policies,
 // but keeps forwarding, and so keeps its VIPs. It starts the installed program as its successor, with the same
-// arguments and copies of its listening sockets, and offers it a handOverState. Once the successor accepts clients and
-// has adopted the VIPs, the old daemon stops accepting, and lets its open connections finish. The successor's side is
-// in take_over.go.
+// arguments and copies of its listening sockets, and offers it a handOverState. Once the successor accepts clients, it
+// requests the open connections, and then adopts the VIPs. If it fails before the end, the old daemon goes on with the
+// connections that it still has, and passes them to a new process of its own version. The successor's side is in
+// take_over.go.
 
 const (
-	// startTimeout is how long the successor may take until it serves clients.
+	// startTimeout is how long the successor may take until it serves clients, not counting the open connections.
 	startTimeout = time.Minute
 
 	// startWatchdogInterval is how often the old daemon feeds the service manager's watchdog in that time.
@@ -39,8 +41,8 @@ const (
 	// adoptInterval is how often the successor looks whether it can open the saved state, or has adopted the VIPs.
 	adoptInterval = 10 * time.Millisecond
 
-	// finishTimeout is how long open connections may take before the old daemon resets them.
-	finishTimeout = time.Minute
+	// messageTimeout is how long each process waits for each message while the open connections move.
+	messageTimeout = 10 * time.Second
 
 	// maxPendingSignals is how many signals may wait to be forwarded to the successor.
 	maxPendingSignals = 8
@@ -48,8 +50,11 @@ const (
 
 // These constants are the protocol between two versions of the program, so they must not change.
 const (
-	// readyFD is the pipe on which the successor writes one byte once it serves clients.
-	readyFD = 3
+	// readyFD is the socket on which the successor writes wantsConnections, gets them, and then writes servesClients.
+	// With 0.19.0 on either side, there is only the last step, and that release offers a pipe instead.
+	readyFD          = 3
+	servesClients    = 1
+	wantsConnections = 2
 
 	// socketsVariable lists the virtual servers whose sockets the successor inherits, in the order of their file
 	// descriptors, which begin at firstSocketFD.
@@ -59,6 +64,9 @@ const (
 	// stateSocket stands in that list for the socket of the handOverState. Releases that do not know it skip it.
 	stateSocket = "state"
 )
+
+// refusalStatus begins the status by which the package's script knows that it need not wait for a successor.
+const refusalStatus = "upgrade refused at "
 
 var (
 	// errHandOver stops the tasks of the daemon so that a successor can take over.
@@ -86,8 +94,10 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 			if err != nil {
 				p.log.Error("not handing over to another version, because policies have mistakes",
 					"fix", "correct the policies, and send SIGUSR2 again")
+				p.supervisor.notify("STATUS=" + refusalStatus + time.Now().Format(time.DateTime) + "; see luavs status")
 				continue
 			}
+			p.notifyStatus(ctx)
 			wasInterrupted := p.finishWork(ctx, model.BeforeExit)
 			if !wasInterrupted && !p.isStopping.Load() {
 				p.vips.Seal()
@@ -120,28 +130,24 @@ func (p *process) handOver(ctx context.Context, stopVIPs func(cause error)) erro
 		return fmt.Errorf("hand over: %w", err)
 	}
 
-	p.log.Info("another process serves new clients; open connections may finish",
-		"pid", successor.Process.Pid, "limit", finishTimeout)
+	p.log.Info("another process serves new clients", "pid", successor.Process.Pid)
 	p.supervisor.notify(fmt.Sprintf("MAINPID=%d", successor.Process.Pid))
 	stopVIPs(vrrp.ErrDetach)
-	return finishConnections(p.proxy, successor, p.supervisor, signals)
+	return retire(p.proxy, successor, p.supervisor, signals)
 }
 
-// finishConnections lets the open connections finish, and forwards signals to the successor. Under a service manager,
-// which now tracks the successor, it returns when the last connection has closed. Otherwise whoever started the daemon
-// knows only this process, so it stays until the successor exits.
-func finishConnections(p *proxy.Proxy, successor *exec.Cmd, manager *supervisor, signals <-chan os.Signal) error {
+// retire closes the proxy, and forwards signals to the successor. Under a service manager, which now tracks the
+// successor, it returns when the proxy is closed. Otherwise whoever started the daemon knows only this process, so it
+// stays until the successor exits.
+func retire(p *proxy.Proxy, successor *exec.Cmd, manager *supervisor, signals <-chan os.Signal) error {
 	exited := make(chan error, 1)
 	go func() { exited <- successor.Wait() }()
 	finished := make(chan error, 1)
-	go func() { finished <- p.Finish(finishTimeout) }()
+	go func() { finished <- p.Close() }()
 	for {
 		select {
 		case sig := <-signals:
 			successor.Process.Signal(sig)
-			if manager.isPresent() && sig == syscall.SIGTERM {
-				return nil
-			}
 		case err := <-finished:
 			if err != nil || manager.isPresent() {
 				return err
@@ -167,34 +173,71 @@ func (p *process) startSuccessor(program string, signals <-chan os.Signal) (*exe
 		return nil, err
 	}
 	defer stopOffering()
-	readyReader, readyWriter, err := os.Pipe()
+	ours, theirs, err := newReadySocket()
 	if err != nil {
 		return nil, err
 	}
-	defer readyReader.Close()
+	defer ours.Close()
 
-	successor := successorCommand(program, sockets, state, readyWriter, p.supervisor)
+	successor := successorCommand(program, sockets, state, theirs, p.supervisor)
 	err = successor.Start()
-	// With this copy closed, the reader sees the end of the pipe if the successor exits.
-	readyWriter.Close()
+	// With this copy closed, this process sees the end of the socket if the successor exits.
+	theirs.Close()
 	if err != nil {
 		return nil, err
 	}
-	if err := awaitReady(successor, readyReader, p.supervisor, signals); err != nil {
+	ready := make(chan error, 1)
+	go func() { ready <- p.passClients(ours) }()
+	if err := awaitReady(successor, ready, p.supervisor, signals); err != nil {
 		return nil, err
 	}
 	return successor, nil
 }
 
+// newReadySocket returns both ends of the socket for readyFD.
+func newReadySocket() (ours *net.UnixConn, theirs *os.File, err error) {
+	file, theirs, err := socketPair("hand-over")
+	if err != nil {
+		return nil, nil, err
+	}
+	defer file.Close()
+	conn, err := net.FileConn(file)
+	if err != nil {
+		theirs.Close()
+		return nil, nil, err
+	}
+	return conn.(*net.UnixConn), theirs, nil
+}
+
+// passClients gives the successor the open connections when it requests them, and returns once it serves clients.
+func (p *process) passClients(successor *net.UnixConn) error {
+	message := make([]byte, 1)
+	for {
+		successor.SetReadDeadline(time.Now().Add(startTimeout))
+		if _, err := io.ReadFull(successor, message); err != nil {
+			return errors.New("it exited or timed out; see its log")
+		}
+		if message[0] != wantsConnections {
+			return nil
+		}
+		began := time.Now()
+		count, err := p.proxy.Pass(proxy.Channel{Conn: successor, Timeout: messageTimeout})
+		if err != nil {
+			return fmt.Errorf("%w; the %d that it had taken are lost", err, count)
+		}
+		p.log.Info("passed on the open connections", "count", count, "took", time.Since(began).Round(time.Millisecond))
+	}
+}
+
 // successorCommand returns a command that inherits the arguments, the standard streams and the sockets of this process.
-func successorCommand(binary string, sockets proxy.Sockets, state, readyPipe *os.File, manager *supervisor) *exec.Cmd {
+func successorCommand(binary string, sockets proxy.Sockets, state, ready *os.File, manager *supervisor) *exec.Cmd {
 	cmd := exec.Command(binary)
 	cmd.Args = os.Args
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: program.InheritableCapabilities()}
 
 	// The first extra file becomes readyFD, and the others follow from firstSocketFD.
-	cmd.ExtraFiles = []*os.File{readyPipe, state}
+	cmd.ExtraFiles = []*os.File{ready, state}
 	names := []string{stateSocket}
 	for key, socket := range sockets {
 		names = append(names, key.String())
@@ -209,24 +252,18 @@ func successorCommand(binary string, sockets proxy.Sockets, state, readyPipe *os
 //
 // A signal to stop is forwarded immediately. Others wait until the successor is ready, because they would kill it
 // before it handles them.
-func awaitReady(successor *exec.Cmd, readyPipe *os.File, manager *supervisor, signals <-chan os.Signal) error {
-	ready := make(chan error, 1)
-	go func() {
-		readyPipe.SetReadDeadline(time.Now().Add(startTimeout))
-		_, err := io.ReadFull(readyPipe, make([]byte, 1))
-		ready <- err
-	}()
+func awaitReady(successor *exec.Cmd, ready <-chan error, manager *supervisor, signals <-chan os.Signal) error {
 	watchdog := time.NewTicker(startWatchdogInterval)
 	defer watchdog.Stop()
 
-	reason := errors.New("it exited or timed out; see its log")
+	var stop error
 	postponed := map[os.Signal]bool{}
 	for {
 		select {
 		case sig := <-signals:
 			if sig == syscall.SIGTERM || sig == os.Interrupt {
 				successor.Process.Signal(sig)
-				reason = errStopped
+				stop = errStopped
 			} else {
 				postponed[sig] = true
 			}
@@ -241,7 +278,7 @@ func awaitReady(successor *exec.Cmd, readyPipe *os.File, manager *supervisor, si
 			}
 			successor.Process.Kill()
 			exitErr := successor.Wait()
-			return errors.Join(reason, exitErr)
+			return errors.Join(stop, err, exitErr)
 		}
 	}
 }

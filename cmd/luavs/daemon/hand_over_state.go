@@ -41,11 +41,10 @@ func (p *process) handOverState() handOverState {
 
 // offerState returns a socket for the successor, on which it responds to requests until stop is called.
 func offerState(current func() handOverState) (socket *os.File, stop func(), err error) {
-	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	ours, theirs, err := socketPair(stateSocket)
 	if err != nil {
-		return nil, nil, fmt.Errorf("create the socket for the state: %w", err)
+		return nil, nil, err
 	}
-	ours, theirs := os.NewFile(uintptr(fds[0]), stateSocket), os.NewFile(uintptr(fds[1]), stateSocket)
 	go func() {
 		// The successor reports a missing response.
 		defer ours.Close()
@@ -63,6 +62,14 @@ func offerState(current func() handOverState) (socket *os.File, stop func(), err
 		theirs.Close()
 	}
 	return theirs, stop, nil
+}
+
+func socketPair(name string) (ours, theirs *os.File, err error) {
+	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		return nil, nil, fmt.Errorf("create the %s socket: %w", name, err)
+	}
+	return os.NewFile(uintptr(fds[0]), name), os.NewFile(uintptr(fds[1]), name), nil
 }
 
 func requestState(socket *os.File) (handOverState, error) {

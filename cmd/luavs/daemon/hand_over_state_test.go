@@ -43,7 +43,7 @@ func newSuccessor(t *testing.T, states ...string) *process {
 		log:         discardLog,
 		proxy:       dataplane,
 		vips:        vrrp.NewSet(vrrp.Options{Saver: store.Volatile().Records("yield")}),
-		predecessor: predecessor{readyPipe: ready, stateSocket: socket, isRelieved: make(chan struct{})},
+		predecessor: predecessor{readyFile: ready, stateSocket: socket, isRelieved: make(chan struct{})},
 	}
 }
 

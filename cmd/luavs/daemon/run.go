@@ -39,11 +39,13 @@ func Run(ctx context.Context, c Config) error {
 	old := findPredecessor()
 	options := proxyOptions(c, log)
 	options.Sockets = old.sockets
+	options.AwaitsConnections = old.connections != nil
 	kernel, closeKernel, err := c.Dataplane.Open(c.OpenKernel, options)
 	if err != nil {
 		return err
 	}
 	defer closeKernel()
+	defer out.bePatient()
 	if err := prepareSimulation(kernel); err != nil {
 		return err
 	}

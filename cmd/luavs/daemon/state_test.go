@@ -71,7 +71,7 @@ func TestABusyDiskNeverEndsASuccessor(t *testing.T) {
 			if err := stranger.openState(t.Context()); err == nil {
 				t.Errorf("a write of %v: a second daemon starts", writeTime)
 			}
-			successor := &process{config: config, log: discardLog, predecessor: predecessor{readyPipe: new(os.File)}}
+			successor := &process{config: config, log: discardLog, predecessor: predecessor{readyFile: new(os.File)}}
 			must(t, successor.openState(t.Context()))
 			defer startSaving(successor.store, discardLog)()
 

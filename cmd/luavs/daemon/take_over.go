@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"log/slog"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -18,12 +19,15 @@ import (
 // A predecessor is the daemon that is handing its clients over to this one. It is zero after a normal start.
 type predecessor struct {
 	sockets   proxy.Sockets
-	readyPipe *os.File
+	readyFile *os.File
+
+	// connections is the socket of readyFile. It is nil if the predecessor is 0.19.0, which passes no connections.
+	connections *net.UnixConn
 
 	// stateSocket is nil after a normal start, and once a request for the state has failed.
 	stateSocket *os.File
 
-	// isRelieved is closed once this daemon accepts the clients.
+	// isRelieved is closed once this daemon has the clients.
 	isRelieved chan struct{}
 }
 
@@ -39,7 +43,9 @@ func findPredecessor() predecessor {
 		return os.NewFile(uintptr(fd), name)
 	}
 
-	old := predecessor{sockets: proxy.Sockets{}, readyPipe: inherit(readyFD, "hand-over"), isRelieved: make(chan struct{})}
+	old := predecessor{sockets: proxy.Sockets{}, readyFile: inherit(readyFD, "hand-over"), isRelieved: make(chan struct{})}
+	conn, _ := net.FileConn(old.readyFile) // It fails for a pipe.
+	old.connections, _ = conn.(*net.UnixConn)
 	for i, name := range strings.Split(names, ",") {
 		key, err := ipvs.ParseServiceKey(name)
 		if err == nil {
@@ -51,7 +57,7 @@ func findPredecessor() predecessor {
 	return old
 }
 
-func (old *predecessor) exists() bool { return old.readyPipe != nil }
+func (old *predecessor) exists() bool { return old.readyFile != nil }
 
 // state returns the current state of the predecessor, or the zero state if there is none to be had.
 func (old *predecessor) state(log *slog.Logger) handOverState {
@@ -89,27 +95,43 @@ func (p *process) inheritClientsAndRoles(s handOverState) {
 	p.vips.Inherit(s.VIPs)
 }
 
-// takeOver starts to accept clients on the inherited sockets, and then notifies the old daemon. After a normal start it
-// does nothing.
+// takeOver starts to accept clients on the inherited sockets, takes the open connections, and then notifies the old
+// daemon. After a normal start it does nothing.
 func (p *process) takeOver(ctx context.Context) error {
 	old := &p.predecessor
 	if !old.exists() {
 		return nil
 	}
-	defer old.readyPipe.Close()
+	defer old.readyFile.Close()
 	defer old.stateSocket.Close()
 	p.inheritClientsAndRoles(old.state(p.log))
 
 	socketCtx, cancel := context.WithTimeout(ctx, adoptTimeout)
 	defer cancel()
 	p.proxy.TakeOver(socketCtx)
+	if err := p.takeConnections(); err != nil {
+		return err
+	}
 	close(old.isRelieved)
 	p.awaitVIPs(ctx)
-	_, err := old.readyPipe.Write([]byte{1})
+	_, err := old.readyFile.Write([]byte{servesClients})
 	return err
 }
 
-// awaitTakeOver keeps a successor out of VRRP until it accepts clients. The old daemon speaks for the director until
+// takeConnections comes before the VIPs, so that a failure here causes no failover.
+func (p *process) takeConnections() error {
+	conn := p.predecessor.connections
+	if conn == nil {
+		return nil
+	}
+	defer conn.Close()
+	if _, err := conn.Write([]byte{wantsConnections}); err != nil {
+		return err
+	}
+	return p.proxy.Receive(proxy.Channel{Conn: conn, Timeout: messageTimeout})
+}
+
+// awaitTakeOver keeps a successor out of VRRP until it has the clients. The old daemon speaks for the director until
 // then, and the two must not contradict each other. A successor that fails before also leaves the VIPs alone.
 func (p *process) awaitTakeOver(ctx context.Context) {
 	if !p.predecessor.exists() {

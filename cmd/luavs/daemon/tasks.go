@@ -48,6 +48,9 @@ func (p *process) run(ctx context.Context) error {
 			p.isStopping.Store(true)
 			wasInterrupted := p.finishWork(vipCtx, model.BeforeFailover)
 			isOrderly.Store(!wasInterrupted)
+			if p.proxy != nil {
+				p.proxy.BeginStop()
+			}
 			releaseVIPs(context.Cause(ctx))
 		case <-vipCtx.Done():
 		}

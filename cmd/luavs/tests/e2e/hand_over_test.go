@@ -2,10 +2,12 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +16,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"luavs/engine/control/request"
+	"luavs/internal/testkit/servertest"
 )
 
 // webClients make requests until they are stopped.
@@ -139,6 +144,65 @@ func TestProxyFailsNoRequest(t *testing.T) {
 	}
 	if _, err := daemon.Status(t.Context()); err == nil {
 		t.Error("a daemon is left")
+	}
+}
+
+// The session is on a drained server, which the successor must not take for finished.
+func TestASessionOutlastsAnUpgradeAndThenObeysThePolicy(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, script := range map[string]string{
+		"the new version works":     fmt.Sprintf(`exec %s "$@"`, self),
+		"it exits at once":          "exit 1",
+		"it exits in the transfer":  `printf '\002' >&3; until head -c 1 <&3; do :; done >/dev/null 2>&1`,
+		"it sends something absurd": `printf '\002?' >&3; exec sleep 3600`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := httptest.NewServer(http.NotFoundHandler())
+			defer server.Close()
+			policy, installed := filepath.Join(t.TempDir(), "web.lua"), filepath.Join(t.TempDir(), "luavs")
+			text := fmt.Sprintf(`virtual_server "127.77.0.1:7195" { log_connections = true, real_server %q { name = "a" }, real_server %q }`,
+				server.Listener.Addr(), servertest.Port(t))
+			err := errors.Join(os.WriteFile(policy, []byte(text), 0o644), os.WriteFile(installed, []byte("#!/bin/sh\n"+script), 0o755))
+			if err != nil {
+				t.Fatal(err)
+			}
+			daemon, process, logFile := startInstalledProxy(t, installed, policy, 2)
+			defer process.Wait()
+			defer process.Process.Signal(syscall.SIGTERM)
+			awaitLog := func(text string) {
+				t.Helper()
+				until(t, func() bool {
+					log, _ := os.ReadFile(logFile)
+					return strings.Contains(string(log), text)
+				}, logFile)
+			}
+			order := func(verb string) {
+				t.Helper()
+				if _, err := daemon.Command(t.Context(), request.Command{Do: verb, Server: "a"}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			session := &http.Client{Transport: &http.Transport{}}
+			ask := func() {
+				t.Helper()
+				if _, err := session.Head("http://127.77.0.1:7195/"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			awaitLog("msg=serving")
+			ask()
+			order("drain")
+
+			process.Process.Signal(syscall.SIGUSR2)
+			awaitLog("another process serves")
+
+			ask() // A new connection would fail, because the other server is dead.
+			order("maintenance")
+			awaitLog("end=server-removed")
+		})
 	}
 }
 

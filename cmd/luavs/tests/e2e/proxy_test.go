@@ -85,6 +85,12 @@ func adminSocketOf(daemon *exec.Cmd) string {
 // startProxy runs the daemon until the first virtual server has as many members.
 func startProxy(t *testing.T, policy string, members int, flags ...string) (daemon *api.Client, process *exec.Cmd, logFile string) {
 	t.Helper()
+	return startInstalledProxy(t, os.Args[0], policy, members, flags...)
+}
+
+// startInstalledProxy starts a proxy whose successor is the program at the path installed.
+func startInstalledProxy(t *testing.T, installed, policy string, members int, flags ...string) (*api.Client, *exec.Cmd, string) {
+	t.Helper()
 	socket, logFile := filepath.Join(t.TempDir(), "d.sock"), filepath.Join(t.TempDir(), "log")
 	log, err := os.Create(logFile)
 	if err != nil {
@@ -94,14 +100,15 @@ func startProxy(t *testing.T, policy string, members int, flags ...string) (daem
 	if !slices.Contains(flags, "--state") {
 		flags = append(flags, "--state", "none")
 	}
-	process = exec.Command(os.Args[0], append([]string{"run", "--dataplane", "proxy", "--listen", socket, policy}, flags...)...)
+	process := exec.Command(os.Args[0], append([]string{"run", "--dataplane", "proxy", "--listen", socket, policy}, flags...)...)
+	process.Args[0] = installed
 	process.Env = append(os.Environ(), "LUAVS_TEST_MAIN=1")
 	process.Stderr = log
 	if err := process.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { process.Process.Kill(); process.Wait() })
-	daemon = api.NewClient(socket)
+	daemon := api.NewClient(socket)
 	until(t, func() bool {
 		status, err := daemon.Status(t.Context())
 		return err == nil && len(status.Policies) == 1 && len(status.Policies[0].Services[0].Members) == members
