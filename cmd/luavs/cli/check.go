@@ -34,8 +34,9 @@ type checkOptions struct {
 	absent    []string // directories and users of the flags that this machine lacks
 }
 
-func checkCommand() command {
-	o := &checkOptions{}
+func checkCommand() command { return new(checkOptions).command() }
+
+func (o *checkOptions) command() command {
 	return command{
 		name:       "check",
 		operands:   policyPaths,

@@ -16,6 +16,11 @@ func daemonFlagsFor(c command, file string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %v", file, err) // not wrapped: the command line is right
 	}
+	return sharedFlags(c, words)
+}
+
+// sharedFlags returns those flags among the words of luavs run that a command has too, each as --name=value.
+func sharedFlags(c command, words []string) ([]string, error) {
 	var shared []string
 	var recorder command
 	for _, flag := range runCommand().flags {
@@ -25,7 +30,7 @@ func daemonFlagsFor(c command, file string) ([]string, error) {
 			}
 		}))
 	}
-	_, err = recorder.parse(words)
+	_, err := recorder.parse(words)
 	return shared, err
 }
 

@@ -68,6 +68,10 @@ func Main(args []string, env Env) int {
 		return exitCode(daemon.RunWorker(env.In, env.Out), io.Discard) // the daemon logs that its worker has exited
 	}
 	defer program.AwaitCleanups()
+	if len(args) == 2 && args[0] == checkUpgradeCommand {
+		env.Err = terminal.Writer{Writer: env.Err}
+		return exitCode(checkUpgrade(args[1], env), env.Err)
+	}
 	env.output = &checkedOutput{target: env.Out}
 	env.Out = env.output
 	err := dispatch(args, env)

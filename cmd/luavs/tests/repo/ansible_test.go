@@ -37,7 +37,8 @@ func TestExtendedAnsible(t *testing.T) {
 		"NEWER="+makePackage(t, "deb", "VERSION=99.0.0"),
 		"LUAVS_KERNEL_TIMEOUT=3000",
 	)
-	for script, launcher := range map[string]string{"changes": "env", "upgrade": "../../../../ipvs/testdata/kernelexec"} {
+	launchers := map[string]string{"changes": "env", "proxies": "env", "upgrade": "../../../../ipvs/testdata/kernelexec"}
+	for script, launcher := range launchers {
 		t.Run(script, func(t *testing.T) {
 			t.Parallel()
 			run := exec.CommandContext(t.Context(), launcher, "unshare", "--mount", "--net", "bash", "testdata/ansible/"+script+".sh")

@@ -35,7 +35,8 @@ upgrade_under_traffic() {
 	pid=$(systemctl show -P MainPID luavs)
 	while ! test -e upgraded; do (ask) || echo failed >>failures; done >answers &
 	install_package "$1"
-	wait_for eval 'test "$(systemctl show -P MainPID luavs)" != "$pid"'
+	test "$(systemctl show -P MainPID luavs)" != "$pid"
+	not readlink "/proc/$pid/exe" # needrestart would restart the service for it
 	touch upgraded
 	wait $!
 	not test -e failures
@@ -91,13 +92,14 @@ not systemctl reload luavs
 rm /etc/luavs/broken.lua
 systemctl reload luavs
 
-: a user for programs, and a variable without which a policy does not load
+: flags in a drop-in, a user for programs, and a variable without which a policy does not load
 useradd --system --no-create-home luavs-programs
-printf 'SITE=shop\nLUAVS_FLAGS="%s"\n' "$flags --exec-user luavs-programs --allow-env SITE" >/etc/default/luavs
+echo SITE=shop >/etc/default/luavs
 echo 'assert(env.get "SITE" == "shop")' >>/etc/luavs/programs.lua
 mkdir /etc/systemd/system/luavs.service.d
 cp user.conf /etc/systemd/system/luavs.service.d/
 printf '[Service]\nStandardError=append:/mnt/log\n' >/etc/systemd/system/luavs.service.d/log.conf
+printf '[Service]\nEnvironment="LUAVS_FLAGS=%s"\n' "$flags --exec-user luavs-programs --allow-env SITE" >/etc/systemd/system/luavs.service.d/flags.conf
 systemctl daemon-reload
 systemctl restart luavs
 wait_for shows 'exit code 0: luavs-programs$'
@@ -108,21 +110,41 @@ echo 'broken {' >/etc/luavs/rejected.lua
 install_package newer >refusal 2>&1 && exit 1
 grep rejected.lua refusal
 grep 'previous version is still running' refusal
+wait_for systemctl is-failed luavs-upgrade
 test "$(systemctl show -P MainPID luavs)" = "$pid"
 (ask)
 rm /etc/luavs/rejected.lua
 
+: so does one that only the running proxy rejects, or whose program cannot start
+if test "$DATAPLANE" = proxy; then
+	install -m 600 /dev/stdin /etc/luavs/unreadable.lua <<<'virtual_server "10.10.31.100:82" { real_server "192.168.31.101:80" }'
+	install_package newer >refusal 2>&1 && exit 1
+	grep 'running proxy has errors' refusal
+	rm /etc/luavs/unreadable.lua
+
+	cp /usr/bin/umount .
+	nsenter --target "$pid" --mount --root mount -t tmpfs tmpfs /usr/bin
+	install_package newer >refusal 2>&1 && exit 1
+	grep 'new version has failed to start' refusal
+	nsenter --target "$(systemctl show -P MainPID luavs)" --mount --root /mnt/umount /usr/bin
+	(ask)
+fi
+
 : an upgrade to a newer version
 luavs maintenance 192.168.31.102
 wait_for shows maintenance
+exec 4<>/dev/tcp/10.10.31.100/80
 upgrade_under_traffic newer
+printf 'GET / HTTP/1.0\r\n\r\n' >&4
+grep web <&4
+exec 4>&-
+not systemctl is-failed luavs-upgrade
 luavs version | grep "luavs 99.0.0"
 wait_for shows maintenance
 wait_for shows 'exit code 0: luavs-programs$'
-grep exec-user /etc/default/luavs
+grep SITE /etc/default/luavs
 
 : the upgraded daemon stops gracefully
-wait_for test ! -e "/proc/$pid"
 : >log
 systemctl stop luavs
 grep 'msg="stopped;' log

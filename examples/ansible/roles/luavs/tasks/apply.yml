@@ -50,10 +50,11 @@
     luavs_root: ""
     luavs_readers: luavs
 
-# The package restarts a running daemon, which must find the files that were checked for its version.
+# The package replaces a running daemon, which must find the files that were checked for its version. After an
+# interrupted run, a proxy needs the package again for that.
 - name: Upgrade LuaVS
   ansible.builtin.include_tasks: package.yml
-  when: luavs_differs.package and not luavs_differs.stopped
+  when: (luavs_differs.package and not luavs_differs.stopped) or luavs_hands_over
 
 - name: Run the daemon
   ansible.builtin.systemd:
@@ -61,12 +62,11 @@
     enabled: true
     state: "{{ 'restarted' if luavs_restarts and not luavs_package_sufficed else 'started' }}"
   vars:
-    # In proxy mode, the package replaces the program and keeps the flags.
-    luavs_package_sufficed: "{{ luavs_differs.package and not luavs_differs.running_flags }}"
+    luavs_package_sufficed: "{{ luavs_hands_over or (luavs_differs.package and not luavs_differs.running_flags) }}"
   when: not (ansible_check_mode and luavs_differs.package) # The unit may not exist yet.
 
-# The package only asks the proxy to hand over. Until that is done, commands reach the old version or none.
-- name: Wait until the installed version of the proxy has taken over
+# rpm succeeds even if the package has refused the upgrade, and the package of 0.19.0 does not wait for the proxy.
+- name: Wait until the installed version runs
   ansible.builtin.shell: cmp /usr/bin/luavs "/proc/$(systemctl show --property MainPID --value luavs.service)/exe"
   register: luavs_comparison
   until: luavs_comparison.rc == 0
@@ -74,8 +74,7 @@
   delay: "{{ luavs_poll_seconds }}"
   changed_when: false
   when:
-    - luavs_differs.package
-    - luavs_flag_line is search('--dataplane[= ]proxy')
+    - luavs_restarts
     - not ansible_check_mode
 
 - name: Reload the policies

@@ -10,4 +10,7 @@
 
 - name: Install the package
   ansible.builtin.command: "{{ luavs_installers[luavs_format] }} /var/cache/luavs-ansible{{ luavs_format }}"
+  environment:
+    # The package would check the new policies with the old flags.
+    LUAVS_KEEP_RUNNING: "{{ 'yes' if luavs_differs.running_flags else '' }}"
   changed_when: true

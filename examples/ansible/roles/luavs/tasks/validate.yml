@@ -83,6 +83,10 @@
     luavs_starts: "{{ luavs_differs.stopped }}"
     luavs_reloads: "{{ not luavs_differs.stopped and luavs_differs.files }}"
     luavs_restarts: "{{ not luavs_differs.stopped and (luavs_differs.running_program or luavs_differs.running_flags) }}"
+    # A proxy passes its connections to the new program, but also its flags.
+    luavs_hands_over: >-
+      {{ not luavs_differs.stopped and luavs_status.dataplane == 'proxy'
+         and luavs_differs.running_program and not luavs_differs.running_flags }}
 
 # any_errors_fatal would miss a failure in the block above.
 - name: Stop if another director has failed

@@ -9,9 +9,10 @@
   ansible.builtin.import_tasks: status.yml
 
 # Backups yield too, so that a preferred director does not preempt before it is verified. The yield of an operator stays
-# theirs, and a director without a peer keeps its VIPs.
+# theirs, and a director without a peer keeps its VIPs. So does a proxy that hands over, since a failover would cut its
+# connections.
 - name: Yield
-  when: luavs_require_health | bool
+  when: luavs_require_health | bool and not luavs_hands_over
   block:
     - name: Yield the VIPs
       ansible.builtin.command:
