@@ -18,6 +18,10 @@ const checkUpgradeCommand = "check-upgrade"
 // those from. It prints the daemon's data plane, which decides how the daemon is replaced.
 func checkUpgrade(pid string, env Env) error {
 	process := filepath.Join("/proc", pid)
+	// A sandbox may hide the directory. That matters only for relative paths, which the check then reports.
+	dir, _ := os.Readlink(filepath.Join(process, "cwd"))
+	os.Chdir(dir)
+
 	words, paths, err := readCommandLine(process)
 	if err != nil {
 		return fmt.Errorf("the flags of process %s: %v", pid, err) // not wrapped: the command line is right
@@ -40,7 +44,7 @@ func checkUpgrade(pid string, env Env) error {
 			return err
 		}
 	}
-	if err := imitate(process, o.allowed.Env); err != nil {
+	if err := copyVariables(process, o.allowed.Env); err != nil {
 		return err
 	}
 	fmt.Fprintln(env.Out, dataplane)
@@ -65,8 +69,8 @@ func readCommandLine(process string) (words, paths []string, err error) {
 	return words, paths, err
 }
 
-// imitate gives this process the working directory of another, and some of its variables.
-func imitate(process string, variables []string) error {
+// copyVariables gives this process some of the environment variables of another.
+func copyVariables(process string, variables []string) error {
 	environment, err := readStrings(filepath.Join(process, "environ"))
 	if err != nil {
 		return err
@@ -77,11 +81,7 @@ func imitate(process string, variables []string) error {
 			os.Setenv(name, value)
 		}
 	}
-	dir, err := os.Readlink(filepath.Join(process, "cwd"))
-	if err != nil {
-		return err
-	}
-	return os.Chdir(dir)
+	return nil
 }
 
 // readStrings reads a file of /proc in which each string ends with a zero byte.
