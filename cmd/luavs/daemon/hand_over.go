@@ -65,7 +65,7 @@ const (
 	stateSocket = "state"
 )
 
-// refusalStatus begins the status by which the package's script knows that it need not wait for a successor.
+// refusalStatus begins the part of the status by which the package's script knows that it need not wait for a successor.
 const refusalStatus = "upgrade refused at "
 
 var (
@@ -94,10 +94,10 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 			if err != nil {
 				p.log.Error("not handing over to another version, because policies have mistakes",
 					"fix", "correct the policies, and send SIGUSR2 again")
-				p.supervisor.notify("STATUS=" + refusalStatus + time.Now().Format(time.DateTime) + "; see luavs status")
+				p.showRefusal(ctx, refusalStatus+time.Now().Format(time.StampMilli))
 				continue
 			}
-			p.notifyStatus(ctx)
+			p.showRefusal(ctx, "")
 			wasInterrupted := p.finishWork(ctx, model.BeforeExit)
 			if !wasInterrupted && !p.isStopping.Load() {
 				p.vips.Seal()
@@ -105,6 +105,14 @@ func (p *process) awaitHandOver(ctx context.Context) error {
 			}
 		}
 	}
+}
+
+// showRefusal keeps a text at the end of the service manager's status, until the next call.
+func (p *process) showRefusal(ctx context.Context, text string) {
+	p.statusLine.Lock()
+	p.statusLine.refusal = text
+	p.statusLine.Unlock()
+	p.notifyStatus(ctx)
 }
 
 // handOver starts the installed version of the program. If that fails to serve clients, it starts the running version

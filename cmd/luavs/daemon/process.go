@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"sync"
 	"sync/atomic"
 
 	"luavs/cmd/luavs/api"
@@ -79,6 +80,12 @@ type process struct {
 
 	predecessor predecessor
 
+	// statusLine is locked while a status is made and sent, so that an older one cannot replace a newer one.
+	statusLine struct {
+		sync.Mutex
+		refusal string
+	}
+
 	// unlock releases the instance lock.
 	unlock func()
 
@@ -95,7 +102,9 @@ func (p *process) notifyStatus(ctx context.Context, assignments ...string) {
 	if !p.supervisor.isPresent() {
 		return
 	}
-	assignments = append(assignments, "STATUS="+p.summary(ctx))
+	p.statusLine.Lock()
+	defer p.statusLine.Unlock()
+	assignments = append(assignments, "STATUS="+phrase.JoinNonEmpty("; ", p.summary(ctx), p.statusLine.refusal))
 	p.supervisor.notify(assignments...)
 }
 
