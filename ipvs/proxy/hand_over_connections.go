@@ -14,8 +14,8 @@ import (
 // and move while neither process reads datagrams, because a datagram that missed its flow would begin another one.
 
 // Pass gives all clients to the process that calls [Proxy.Receive], and returns how many connections and flows it has
-// passed. After an error, this proxy has the others, and accepts clients again. Nothing else may change the proxy
-// meanwhile.
+// passed. After an error, this proxy still has the others. Either way, new clients wait in their sockets until
+// [Proxy.Resume]. Nothing else may change the proxy meanwhile.
 func (p *Proxy) Pass(to Channel) (passed int, err error) {
 	t := transfer{from: p, to: to}
 	err = t.passConnections()
@@ -26,7 +26,7 @@ func (p *Proxy) Pass(to Channel) (passed int, err error) {
 		err = to.give(batch{IsLast: true})
 	}
 	if err != nil {
-		return t.passed, errors.Join(fmt.Errorf("pass on the open connections: %w", err), p.servePostponed())
+		return t.passed, fmt.Errorf("pass on the open connections: %w", err)
 	}
 	return t.passed, nil
 }
@@ -83,7 +83,7 @@ func (t *transfer) give(b batch) error {
 	return nil
 }
 
-// postpone leaves the new clients of a protocol in their sockets, until [Proxy.servePostponed].
+// postpone leaves the new clients of a protocol in their sockets, until [Proxy.Resume].
 func (p *Proxy) postpone(protocol ipvs.Protocol) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,7 +96,8 @@ func (p *Proxy) postpone(protocol ipvs.Protocol) {
 	}
 }
 
-func (p *Proxy) servePostponed() (err error) {
+// Resume accepts clients again after [Proxy.Pass], for when the successor has failed.
+func (p *Proxy) Resume() (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, l := range p.postponed {
@@ -119,7 +120,7 @@ func (p *Proxy) Receive(from Channel) error {
 		p.attach(b, p.workers[turn%len(p.workers)])
 		if b.IsLast {
 			p.stopAwaiting()
-			return p.servePostponed()
+			return p.Resume()
 		}
 	}
 }
@@ -128,9 +129,30 @@ func (p *Proxy) stopAwaiting() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.options.AwaitsConnections = false
-	for _, s := range p.services {
-		s.setAwaited(nil)
+	p.await(nil)
+}
+
+// await makes room for the connections of a snapshot, instead of those of an earlier one. The caller holds the lock.
+func (p *Proxy) await(from Snapshot) {
+	for key, s := range p.services {
+		s.setAwaited(from[key].Destinations)
 	}
+	var connections int64
+	for key, saved := range from {
+		for _, d := range saved.Destinations {
+			if key.Protocol == ipvs.TCP {
+				connections += int64(d.Active)
+			}
+		}
+	}
+	p.reserveFiles(connections)
+}
+
+// reserveFiles keeps new clients from using the file descriptors of so many connections, which could not arrive
+// without them. The caller holds the lock.
+func (p *Proxy) reserveFiles(connections int64) {
+	p.files.connections.Add((p.reserved - connections) * filesOfConnection)
+	p.reserved = connections
 }
 
 // attach gives the connections of a batch to a worker, and its flows to the workers of their listeners. Those whose
@@ -163,6 +185,7 @@ func (p *Proxy) attach(b batch, w *worker) {
 			}
 		})
 	}
+	p.reserveFiles(max(0, p.reserved-int64(len(b.Connections))))
 }
 
 func (p *Proxy) serviceOf(r passedRoute) *service {

@@ -54,6 +54,7 @@ func newSuccessor(t testing.TB, old *Proxy, logged *logLines) *Proxy {
 	if err := next.Restore(old.Snapshot()); err != nil {
 		t.Fatal(err)
 	}
+	next.RestoreClients(old.Snapshot())
 	next.TakeOver(t.Context())
 	return next
 }
@@ -223,6 +224,40 @@ func TestASuccessorCountsTheConnectionsBeforeAndAfterTheyArrive(t *testing.T) {
 	expect(2, 1)
 	passAll(t, old, l.proxy)
 	expect(2, 0)
+}
+
+// A proxy at its limit has a queue of clients, which must not get the descriptors that the open connections need.
+func TestASuccessorReservesTheFilesOfTheOpenConnections(t *testing.T) {
+	l, logged := newLoggingLab(t, ipvs.TCP)
+	_, connect := l.serveByHand()
+	connect()
+	connect()
+	old, want := l.proxy, newFileBudgets(maxFiles()).connections.Load()-2*filesOfConnection
+
+	next := newSuccessor(t, old, logged)
+	before := next.files.connections.Load()
+	passAll(t, old, next)
+	after := next.files.connections.Load()
+
+	if before != want || after != want {
+		t.Errorf("new clients have %d descriptors before the transfer, and %d after it, want %d", before, after, want)
+	}
+}
+
+func TestTheOldProxyServesAgainAfterACompleteTransfer(t *testing.T) {
+	l := newDatagramLab(t, "127.77.0.1:7410", false)
+	l.answerDatagrams("a")
+	to, from := newChannel(t)
+	go from.take()
+
+	_, err := l.proxy.Pass(to)
+	if err := errors.Join(err, l.proxy.Resume()); err != nil {
+		t.Fatal(err)
+	}
+
+	if got := l.exchange(l.client(), "1"); got != "a1" {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestWhatTheSuccessorHasDeletedIsResetAndLogged(t *testing.T) {
@@ -408,6 +443,9 @@ func failAfter(t *testing.T, batches int, lastStep func(Channel), hangs bool) (h
 	if err := <-failed; err == nil || passed != connections+flows {
 		t.Errorf("got %d and the error %v, want %d and an error", passed, err, connections+flows)
 	}
+	if err := tcp.proxy.Resume(); err != nil {
+		t.Fatal(err)
+	}
 	expectRest := func() {
 		t.Helper()
 		if got := countEchoes(clients); got != len(clients)-connections {
@@ -459,8 +497,8 @@ func TestEachMessageHasItsOwnTimeLimit(t *testing.T) {
 	}
 }
 
-// BenchmarkPass measures a whole transfer, and so the longest time that a connection can stand still.
-func BenchmarkPass(b *testing.B) {
+// BenchmarkPassConnections measures a whole transfer, and so the longest time that a connection can stand still.
+func BenchmarkPassConnections(b *testing.B) {
 	connections := min(10_000, int(maxFiles())/5) // This process has all four sockets of each.
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -485,13 +523,33 @@ func BenchmarkPass(b *testing.B) {
 		}
 		defer accepted.Close()
 	}
+	benchmarkPass(b, p)
+}
 
+// BenchmarkPassFlows measures for how long datagrams wait.
+func BenchmarkPassFlows(b *testing.B) {
+	p, err := New(Options{})
+	if err != nil {
+		b.Fatal(err)
+	}
+	spec, to := otherService(ipvs.UDP), ipvs.Destination{Addr: netip.MustParseAddrPort("127.77.0.1:7412"), Weight: 1}
+	p.Apply([]ipvs.Change{{Op: ipvs.AddService, Service: spec}, {Op: ipvs.AddDestination, Service: spec, Destination: to}})
+	l := p.services[spec.ServiceKey].firstListener()
+	w := p.workerOf(l)
+	w.call(func() {
+		for port := range uint16(10_000) {
+			w.flowOf(l, replyPath{client: netip.AddrPortFrom(spec.Addr.Addr(), port)})
+		}
+	})
+	benchmarkPass(b, p)
+}
+
+func benchmarkPass(b *testing.B, p *Proxy) {
+	passed := 0
 	for b.Loop() {
 		next := newSuccessor(b, p, &logLines{})
-		if passed := passAll(b, p, next); passed != connections {
-			b.Fatalf("passed %d", passed)
-		}
+		passed = passAll(b, p, next)
 		p = next
 	}
-	b.ReportMetric(float64(connections), "connections")
+	b.ReportMetric(float64(passed), "passed/op") // ulimit -n may allow fewer than 10,000.
 }

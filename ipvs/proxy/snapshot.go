@@ -88,11 +88,6 @@ func (p *Proxy) Restore(from Snapshot) error {
 	}
 	errs := ipvs.ApplyEach(changes, p.change)
 	p.restored, p.unserved = p.unserved, nil
-	if p.options.AwaitsConnections {
-		for _, s := range p.restored {
-			s.setAwaited(from[s.key].Destinations)
-		}
-	}
 	return errors.Join(errs...)
 }
 
@@ -119,6 +114,9 @@ func (p *Proxy) RestoreClients(from Snapshot) {
 		for _, d := range from[key].Destinations {
 			s.restoreClients(d, p.second())
 		}
+	}
+	if p.options.AwaitsConnections {
+		p.await(from)
 	}
 }
 

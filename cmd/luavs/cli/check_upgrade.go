@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,75 +18,102 @@ const checkUpgradeCommand = "check-upgrade"
 // checkUpgrade is luavs check with the flags, policies and variables of a running daemon, wherever systemd has got
 // those from. It prints the daemon's data plane, which decides how the daemon is replaced.
 func checkUpgrade(pid string, env Env) error {
-	process := filepath.Join("/proc", pid)
-	// A sandbox may hide the directory. That matters only for relative paths, which the check then reports.
-	dir, _ := os.Readlink(filepath.Join(process, "cwd"))
-	os.Chdir(dir)
-
-	words, paths, err := readCommandLine(process)
+	running, err := readRunningDaemon(pid)
 	if err != nil {
-		return fmt.Errorf("the flags of process %s: %v", pid, err) // not wrapped: the command line is right
+		return fmt.Errorf("read the flags of the daemon: %w", err)
+	}
+	// A sandbox may hide the directory. That matters only for relative paths, which the check then reports.
+	os.Chdir(running.dir)
+
+	words, err := running.nextWords(env.DaemonFlagsFile)
+	if err != nil {
+		return fmt.Errorf("%s: %w", env.DaemonFlagsFile, err)
+	}
+	paths, err := runCommand().read(words, "")
+	if err != nil {
+		return err
 	}
 	o := &checkOptions{}
-	check := o.command()
-	flags, err := sharedFlags(check, words)
+	flags, err := sharedFlags(o.command(), words)
 	if err != nil {
 		return err
 	}
-	if _, err := check.parse(flags); err != nil {
+	if _, err := o.command().parse(flags); err != nil {
 		return err
 	}
-
-	// A proxy passes its flags on. Any other daemon is restarted, and then gets the changes of the file too.
-	dataplane := o.dataplane
-	if dataplane != daemon.Proxy {
-		o = &checkOptions{}
-		if _, err := o.command().read(slices.Concat(flags, paths), env.DaemonFlagsFile); err != nil {
-			return err
+	for _, name := range o.allowed.Env {
+		if value, isSet := running.variables[name]; isSet {
+			os.Setenv(name, value)
 		}
 	}
-	if err := copyVariables(process, o.allowed.Env); err != nil {
-		return err
-	}
-	fmt.Fprintln(env.Out, dataplane)
+	fmt.Fprintln(env.Out, running.dataplane())
 	env.Out = io.Discard
 	return o.run(paths, env)
 }
 
-// readCommandLine returns the words after "luavs run", and the policies among them. It fails if this version would
-// refuse them.
-func readCommandLine(process string) (words, paths []string, err error) {
-	args, err := readStrings(filepath.Join(process, "cmdline"))
-	if err != nil {
-		return nil, nil, err
-	}
-	run := runCommand()
-	start := slices.Index(args, run.name)
-	if start < 0 {
-		return nil, nil, fmt.Errorf("%q is not luavs run", args)
-	}
-	words = args[start+1:]
-	paths, err = run.read(words, "")
-	return words, paths, err
+// A runningDaemon is how a daemon of any version was started.
+type runningDaemon struct {
+	words     []string // after "luavs run"
+	variables map[string]string
+	dir       string
 }
 
-// copyVariables gives this process some of the environment variables of another.
-func copyVariables(process string, variables []string) error {
+func readRunningDaemon(pid string) (runningDaemon, error) {
+	process := filepath.Join("/proc", pid)
+	args, err := readStrings(filepath.Join(process, "cmdline"))
+	if err != nil {
+		return runningDaemon{}, err
+	}
+	start := slices.Index(args, runCommand().name)
+	if start < 0 {
+		return runningDaemon{}, fmt.Errorf("process %s is %q, and not luavs run", pid, args)
+	}
 	environment, err := readStrings(filepath.Join(process, "environ"))
 	if err != nil {
-		return err
+		return runningDaemon{}, err
 	}
+	d := runningDaemon{words: args[start+1:], variables: map[string]string{}}
 	for _, assignment := range environment {
 		name, value, _ := strings.Cut(assignment, "=")
-		if slices.Contains(variables, name) {
-			os.Setenv(name, value)
-		}
+		d.variables[name] = value
 	}
-	return nil
+	d.dir, err = os.Readlink(filepath.Join(process, "cwd"))
+	return d, err
 }
 
 // readStrings reads a file of /proc in which each string ends with a zero byte.
 func readStrings(file string) ([]string, error) {
 	text, err := os.ReadFile(file)
 	return strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00"), err
+}
+
+var dataplaneWords = regexp.MustCompile(`(?:^| )--?dataplane[= ](\w+)`)
+
+// dataplane does not use the parser, which would refuse a flag that this version has dropped.
+func (d runningDaemon) dataplane() daemon.Dataplane {
+	found := dataplaneWords.FindAllStringSubmatch(strings.Join(d.words, " "), -1)
+	if len(found) == 0 {
+		return daemon.Kernel
+	}
+	return daemon.Dataplane(found[len(found)-1][1])
+}
+
+// nextWords returns the words of the new version. A proxy passes on its own. Any other daemon is restarted, and then
+// has the present LUAVS_FLAGS of the file in place of the former ones.
+func (d runningDaemon) nextWords(file string) ([]string, error) {
+	if d.dataplane() == daemon.Proxy {
+		return d.words, nil
+	}
+	present, err := readDaemonFlags(file)
+	if present == nil || err != nil { // A drop-in may set the variable instead.
+		return d.words, err
+	}
+	former := strings.Fields(d.variables["LUAVS_FLAGS"])
+	for end := len(d.words); end >= len(former); end-- {
+		start := end - len(former)
+		if slices.Equal(d.words[start:end], former) {
+			return slices.Concat(d.words[:start], present, d.words[end:]), nil
+		}
+	}
+	return d.words, nil // The unit does not use the variable.
 }

@@ -14,25 +14,29 @@ import (
 func TestTheCheckOfAnUpgradeHasTheFlagsOfTheRunningDaemon(t *testing.T) {
 	const policy = `assert(env.get "SITE" == "a shop")
 		virtual_server "10.0.0.1:80" { check = check.exec { "true" }, real_server "192.168.0.1:80" }`
-	for name, tt := range map[string]struct{ running, file, want string }{
-		"a proxy":                 {"--allow-env SITE --allow-exec --dataplane proxy", "--nothing", "proxy\n"},
-		"the last flag counts":    {"--allow-env=SITE --allow-exec --dataplane=proxy -dataplane kernel", "", "kernel\n"},
-		"a proxy ignores a file":  {"--allow-env SITE --dataplane proxy", "--allow-exec", "exit status 1"},
-		"a restart reads a file":  {"--allow-env SITE", "--allow-exec", "kernel\n"},
-		"a restart would fail":    {"--allow-env SITE --allow-exec", "--nothing", "not defined: --nothing"},
-		"a flag has been removed": {"--allow-env SITE --allow-exec --former --dataplane proxy", "", "not defined: --former"},
+	const both = "--allow-env SITE --allow-exec"
+	// The daemon has got the former flags from LUAVS_FLAGS, and the file now has the present ones.
+	for name, tt := range map[string]struct{ unit, former, present, want string }{
+		"a proxy":                       {both + " --dataplane proxy", "", "--nothing", "proxy\n"},
+		"the last flag counts":          {both + " --dataplane=proxy", "-dataplane kernel", "-dataplane kernel", "kernel\n"},
+		"a proxy keeps its flags":       {"--allow-env SITE --dataplane proxy", "", "--allow-exec", "exit status 1"},
+		"a proxy has a dropped flag":    {both + " --dataplane proxy", "--former", "", "not defined: --former"},
+		"a restart adds a flag":         {"--allow-env SITE", "", "--allow-exec", "kernel\n"},
+		"a restart loses a flag":        {"", both, "--allow-env SITE", "exit status 1"},
+		"a restart loses a dropped one": {"", both + " --former", both, "kernel\n"},
+		"a restart would fail":          {both, "", "--nothing", "not defined: --nothing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			// The shell stands for a daemon of another version. It runs the script named run, which waits for input.
-			files := map[string]string{"run": "echo >started; read -r _", "web.lua": policy, "flags": fmt.Sprintf("LUAVS_FLAGS=%q", tt.file)}
+			files := map[string]string{"run": "echo >started; read -r _", "web.lua": policy, "flags": fmt.Sprintf("LUAVS_FLAGS=%q", tt.present)}
 			for name, text := range files {
 				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 					t.Fatal(err)
 				}
 			}
-			daemon := exec.Command("sh", strings.Fields("run "+tt.running+" web.lua")...)
-			daemon.Dir, daemon.Env = dir, []string{"SITE=a shop"}
+			daemon := exec.Command("sh", strings.Fields("run "+tt.unit+" "+tt.former+" web.lua")...)
+			daemon.Dir, daemon.Env = dir, []string{"SITE=a shop", "LUAVS_FLAGS=" + tt.former}
 			input, _ := daemon.StdinPipe()
 			if err := daemon.Start(); err != nil {
 				t.Fatal(err)

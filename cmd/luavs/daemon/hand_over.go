@@ -44,6 +44,9 @@ const (
 	// messageTimeout is how long each process waits for each message while the open connections move.
 	messageTimeout = 10 * time.Second
 
+	// exitTimeout is how long a successor that has given up may take to exit.
+	exitTimeout = 3 * ShutdownTimeout
+
 	// maxPendingSignals is how many signals may wait to be forwarded to the successor.
 	maxPendingSignals = 8
 )
@@ -195,7 +198,13 @@ func (p *process) startSuccessor(program string, signals <-chan os.Signal) (*exe
 		return nil, err
 	}
 	ready := make(chan error, 1)
-	go func() { ready <- p.passClients(ours) }()
+	go func() {
+		err := p.passClients(ours)
+		if err != nil {
+			err = errors.Join(err, p.proxy.Resume())
+		}
+		ready <- err
+	}()
 	if err := awaitReady(successor, ready, p.supervisor, signals); err != nil {
 		return nil, err
 	}
@@ -223,7 +232,7 @@ func (p *process) passClients(successor *net.UnixConn) error {
 	for {
 		successor.SetReadDeadline(time.Now().Add(startTimeout))
 		if _, err := io.ReadFull(successor, message); err != nil {
-			return errors.New("it exited or timed out; see its log")
+			return fmt.Errorf("it exited or timed out; see its log: %w", err)
 		}
 		if message[0] != wantsConnections {
 			return nil
@@ -284,9 +293,19 @@ func awaitReady(successor *exec.Cmd, ready <-chan error, manager *supervisor, si
 				}
 				return nil
 			}
-			successor.Process.Kill()
-			exitErr := successor.Wait()
+			exitErr := dismiss(successor, err)
 			return errors.Join(stop, err, exitErr)
 		}
 	}
+}
+
+// dismiss kills a successor that has failed. Unless it hangs, it first gets the time to exit and say why.
+func dismiss(successor *exec.Cmd, failure error) error {
+	grace := exitTimeout
+	if errors.Is(failure, os.ErrDeadlineExceeded) {
+		grace = 0
+	}
+	kill := time.AfterFunc(grace, func() { successor.Process.Kill() })
+	defer kill.Stop()
+	return successor.Wait()
 }

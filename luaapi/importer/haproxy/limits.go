@@ -18,7 +18,7 @@ var lostLimits = []lostLimit{
 	{"maxconn fullconn maxsslconn", noQueue},
 	{"maxconnrate maxsessrate maxsslrate", "LuaVS does not limit the rate of connections; use the firewall"},
 	{"backlog", "IPVS has no backlog, and the built-in proxy has a fixed one"},
-	{"hard-stop-after", "a reload leaves connections open; an upgrade of the built-in proxy resets them after a minute"},
+	{"hard-stop-after", "reloads and upgrades leave connections open"},
 	{"timeout_connect contimeout", "with IPVS, the client decides how long to wait; the built-in proxy waits 7 seconds for each server"},
 	{"timeout_queue", "LuaVS has no queue, so a client that no server can take is refused immediately"},
 	{"timeout_client-fin", "the wait for a client to close its side no longer has this limit"},

@@ -157,7 +157,7 @@ func TestASessionOutlastsAnUpgradeAndThenObeysThePolicy(t *testing.T) {
 		"the new version works":     fmt.Sprintf(`exec %s "$@"`, self),
 		"it exits at once":          "exit 1",
 		"it exits in the transfer":  `printf '\002' >&3; until head -c 1 <&3; do :; done >/dev/null 2>&1`,
-		"it sends something absurd": `printf '\002?' >&3; exec sleep 3600`,
+		"it sends something absurd": `printf '\002?' >&3; exec sleep 1h`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := httptest.NewServer(http.NotFoundHandler())
