@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -8,6 +9,7 @@ import (
 	"luavs/engine/ha/simnet"
 	"luavs/engine/status"
 	"luavs/engine/store"
+	"luavs/luaapi/policy"
 	"luavs/luaapi/reload"
 )
 
@@ -76,7 +78,10 @@ func (d *director) applyFiles(policies ...string) error {
 }
 
 func (d *director) noteLoad(err error) error {
-	if err != nil {
+	// The rest of the error says which version still runs, which differs between scenarios with the same fault.
+	if mistakes, hasMistakes := errors.AsType[*policy.LoadErrors](err); hasMistakes {
+		d.observer.noteLoadError(mistakes)
+	} else if err != nil {
 		d.observer.noteLoadError(err)
 	}
 	return err
@@ -182,8 +187,8 @@ func (d *director) services() (all []status.ServiceStatus) {
 		return nil
 	}
 	status, _ := p.Engine.Status(p.ctx) // it runs
-	for _, policy := range status.Policies {
-		all = append(all, policy.Services...)
+	for _, active := range status.Policies {
+		all = append(all, active.Services...)
 	}
 	return all
 }

@@ -92,6 +92,14 @@ func (p *process) start() error {
 	return p.err
 }
 
+func (p *process) runStopHandlers() {
+	ctx, cancel := context.WithTimeout(p.ctx, time.Second)
+	defer cancel()
+	for _, active := range p.policies() {
+		active.Stop(ctx)
+	}
+}
+
 // kill does nothing for a nil process, and neither does awaitExit.
 func (p *process) kill() {
 	if p != nil {

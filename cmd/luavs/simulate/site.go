@@ -69,8 +69,12 @@ func (s *site) begin(at time.Time) {
 	s.began = at
 }
 
-// end stops all daemons as a power loss does, so that nothing more is recorded.
+// end stops all daemons as a power loss does, so that nothing more is recorded. A lone director first runs its handlers of
+// stop, so that every test finds their errors.
 func (s *site) end() {
+	if p := s.directors[0].running(); p != nil && s.pair == nil {
+		p.runStopHandlers()
+	}
 	for _, d := range s.directors {
 		d.process.Load().kill()
 	}
