@@ -32,7 +32,9 @@ func TestAFaultThatNeedsTheWaitForAMasterFailsTheSearch(t *testing.T) {
 func TestAJobThatFailsOnlyBeforeTheElectionIsNoFault(t *testing.T) {
 	const code = `every("1s", function() local master = vip.state == "master" and {} print(master.n) end)`
 
-	wantExemplary(t, policyWithTests(t, "web", pairedSite+code, ""))
+	// The job does fail on a backup, so a third director keeps the search from playing a pair.
+	site := strings.Replace(pairedSite, "id = 51,", `id = 51, peers = { "10.0.0.2", "10.0.0.3", "10.0.0.4" },`, 1)
+	wantExemplary(t, policyWithTests(t, "web", site+code, ""))
 }
 
 func TestAnErrorThatNeedsTheWaitForAMasterFailsAnOutage(t *testing.T) {
