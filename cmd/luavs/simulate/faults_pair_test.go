@@ -45,7 +45,7 @@ func textsOf(hints []faults.PairHint) string {
 func TestPairSearchNoticesAChangeThatIsMissedDuringATakeover(t *testing.T) {
 	wantPairHints(t, pairSite+`on("down", function(ev) if web.in_charge then exec.run { "dns", ev.server.name } end end)`,
 		`web.lua:3 makes 0 successful calls \(exec.run dns web1\) instead of 1 if .* lb. loses power a second before.*every\("1m"`,
-		`web.lua:3 makes 2 successful calls .*store.set`)
+		`web.lua:3 makes 2 successful calls .*local name, state = .*must\(.*store.set\(name, state\)`)
 }
 
 func TestExtendedPairSearchAcceptsAJobThatAppliesThePresentState(t *testing.T) {

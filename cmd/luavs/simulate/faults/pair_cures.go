@@ -6,7 +6,7 @@ const (
 	cureByRetry = `-- LuaVS does not repeat a failed call in a handler. Retry it, if it is safe to run twice. Repeat any test of in_charge in the loop:
 for _ = 1, 5 do
   if OUTDATED then return end -- a late retry must not undo what has happened since
-  local result = CALL { ... }
+  local result = CALL(...)
   if result and result.ok then return end
   sleep "5s"
 end
@@ -27,10 +27,12 @@ cron("*/5 3 * * *", { once = true }, function()
   store.set("done", today)
 end)`
 
-	cureByMemory = `-- Each director has its own events, so a failover can repeat one. Act only in charge, and note in the store what is done:
-if not ev.service.in_charge or store.get(ev.server.name) == ev.server.state then return end
-... -- the call
-store.set(ev.server.name, ev.server.state)`
+	cureByMemory = `-- Each director has its own events, so a failover can repeat one. If the call is safe to repeat, change nothing.
+-- Otherwise act only in charge, and note in the store what is done:
+local name, state = ev.server.name, ev.server.state -- the state can change during the call
+if not ev.service.in_charge or store.get(name) == state then return end
+must(...) -- the call; a failed one must not count as done
+store.set(name, state)`
 
 	cureByPatience = `-- A new master has none of the old one's variables, and its counters begin at zero. Keep values in the store, and wait:
 local master_since = os.time()
@@ -60,7 +62,8 @@ func cureForFewer(a Action, disturbance step, problems []string) string {
 	case a.Origin == InJob:
 		return cureByRecord
 	case len(problems) > 0:
-		return "-- There is no short cure. These problems tell the operator, who must finish the work: " + strings.Join(problems, ", ")
+		return "-- There is no short cure. These problems tell the operator, who must finish the work: " + strings.Join(problems, ", ") +
+			"\n-- A director that has died reports them only when it returns."
 	}
 	return "-- There is no short cure, and no problem tells the operator. Let a job look whether the work is done."
 }
