@@ -36,17 +36,17 @@ type reply struct {
 	err     error
 }
 
-// exchange makes an attempt with one server after another until one responds, and returns the records of its
+// exchange asks one server after another until one responds, and returns the records of its
 // answer section. There are none for a name that does not exist. The next attempt starts when the
 // latest has failed or used its share of the time that ctx leaves, but a late response still counts.
 // The error is that of the last attempt.
-func (r Resolver) exchange(ctx context.Context, q Query, turns []netip.AddrPort) ([]Record, error) {
+func (r Resolver) exchange(ctx context.Context, q Query) ([]Record, error) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	total := len(turns)
+	total := attempts * len(r.Servers)
 	replies := make(chan reply, total)
 	var started, failed int
 	var shareUsed <-chan time.Time
@@ -56,7 +56,7 @@ func (r Resolver) exchange(ctx context.Context, q Query, turns []netip.AddrPort)
 			return
 		}
 		attempt := started
-		running.Go(func() { replies <- r.attempt(ctx, attempt, turns[attempt], q) })
+		running.Go(func() { replies <- r.attempt(ctx, attempt, q) })
 		shareUsed = afterShare(ctx, total-started)
 		started++
 	}
@@ -91,8 +91,9 @@ func afterShare(ctx context.Context, n int) <-chan time.Time {
 	return time.After(time.Until(deadline) / time.Duration(n))
 }
 
-// attempt makes the attempt with a number.
-func (r Resolver) attempt(ctx context.Context, n int, to netip.AddrPort, q Query) reply {
+// attempt makes the attempt with a number. The servers take turns.
+func (r Resolver) attempt(ctx context.Context, n int, q Query) reply {
+	to := r.Servers[n%len(r.Servers)]
 	records, err := r.askServer(ctx, to, q)
 	if err != nil {
 		err = fmt.Errorf("resolver %v: %w", to, err)

@@ -3,7 +3,6 @@ package dns
 import (
 	"context"
 	"net/netip"
-	"slices"
 	"time"
 
 	miekg "github.com/miekg/dns"
@@ -18,10 +17,6 @@ type Resolver struct {
 	// Whole is for answers that must have all records. Some servers send a part over UDP and do not say so;
 	// an answer that may be one is requested again over TCP, and is an error if it is cut there too.
 	Whole bool
-
-	// InOrder is for names that the servers may know differently, as a private and a public server do. A server is then
-	// not overruled by the next one until it has failed, even if the lookup ends without an answer meanwhile.
-	InOrder bool
 }
 
 // An Answer is the result of a lookup.
@@ -30,11 +25,11 @@ type Answer struct {
 	TTL     time.Duration // the shortest time to live of Records and of the CNAME records that lead to them
 }
 
-// Lookup returns the records of a complete name. It repeats a query that may be lost, and
+// Lookup returns the records of a complete name. It asks each server up to twice, and
 // ends with ctx, which should have a deadline. The error names the server that was
 // asked last; it wraps [ErrSilent] if that did not respond.
 func (r Resolver) Lookup(ctx context.Context, name Name, kind Type) (Answer, error) {
-	all, err := r.ask(ctx, NewQuery(name, kind))
+	all, err := r.exchange(ctx, NewQuery(name, kind))
 	a := Answer{}
 	for i, record := range all {
 		if i == 0 || record.TTL < a.TTL {
@@ -45,13 +40,6 @@ func (r Resolver) Lookup(ctx context.Context, name Name, kind Type) (Answer, err
 		}
 	}
 	return a, err
-}
-
-func (r Resolver) ask(ctx context.Context, q Query) ([]Record, error) {
-	if r.InOrder && len(r.Servers) > 1 {
-		return r.askInOrder(ctx, q)
-	}
-	return r.exchange(ctx, q, slices.Repeat(r.Servers, attempts))
 }
 
 // Find returns the records of a name as people write it. Without a last dot it is also

@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -122,9 +121,6 @@ func readAddArguments(L *lua.LState, rt *runtime) discovery.Entry {
 	return entry
 }
 
-// addLookupTime lets the lookup of vs:add, which no poll repeats, outlast two dead name servers.
-const addLookupTime = 30 * time.Second
-
 // resolve returns the servers that an entry stands for, looking up its host name if it has one. It returns at least one
 // server, or an error.
 func (vs *virtualServer) resolve(ctx context.Context, entry discovery.Entry) ([]model.DynamicServer, error) {
@@ -135,8 +131,6 @@ func (vs *virtualServer) resolve(ctx context.Context, entry discovery.Entry) ([]
 		return nil, fmt.Errorf("%s: tests resolve no names; add an address", entry.Host)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, addLookupTime)
-	defer cancel()
 	entries := discovery.Entries{List: []discovery.Entry{entry}, Names: discovery.Names{Family: vs.key.Family}}
 	listing := entries.Resolve(ctx)
 	if len(listing.Members) == 0 {

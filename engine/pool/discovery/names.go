@@ -44,7 +44,7 @@ func (n Names) resolver() (r dns.Resolver, err error) {
 	} else {
 		r, err = dns.System()
 	}
-	r.Whole, r.InOrder = true, true
+	r.Whole = true
 	return r, err
 }
 
