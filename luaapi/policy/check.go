@@ -106,10 +106,14 @@ func isHealthPage(check *model.Check, rs *realServer) bool {
 	return isHTTP && check.Rules == "" && check.Target(rs.dest.Addr) == rs.dest.Addr
 }
 
+// loginKinds lacks check.mysql, because MariaDB and MySQL block the host of clients that give up during their login. A
+// short freeze would then become a lasting outage.
+var loginKinds = []string{"check.postgresql", "check.redis"}
+
 // isLogin returns the value of [model.Check.IsLogin] for a server.
 func (c *checkObject) isLogin(check *model.Check, rs *realServer) bool {
 	addr := rs.dest.Addr
-	return slices.Contains(kindsWithRole, c.kind) && check.Rules == "" && c.Route.Asks(addr) == addr
+	return slices.Contains(loginKinds, c.kind) && check.Rules == "" && c.Route.Asks(addr) == addr
 }
 
 // A checkCollector implements the Lua module check. It keeps the checks that a policy creates, and knows which of them

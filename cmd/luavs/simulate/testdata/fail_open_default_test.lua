@@ -137,8 +137,9 @@ for _, fields in ipairs {
   end)
 end
 
-for _, kind in ipairs { "postgresql", "mysql", "redis" } do
-  for fields, want in pairs { [""] = { "web1" }, ["port = 81"] = NONE } do
+-- MySQL would block the clients that give up during their login.
+for kind, late in pairs { postgresql = { "web1" }, redis = { "web1" }, mysql = NONE } do
+  for fields, want in pairs { [""] = late, ["port = 81"] = NONE } do
     test(("%d late servers stay with check.%s { %s }"):format(#want, kind, fields), function(t)
       start(t, ("check = check.%s { %s }"):format(kind, fields))
       each(t, "recovers")
@@ -152,9 +153,9 @@ for _, kind in ipairs { "postgresql", "mysql", "redis" } do
 end
 
 for _, fields in ipairs {
-  'check = check.mysql {}, policy = policy.standard { backups = { "192.168.0.2:80" } }',
-  "check = check.mysql {}, policy = function(vs) return { vs:up()[1] } end",
-  'check = check.mysql {}, scheduler = "fo"',
+  'check = check.postgresql {}, policy = policy.standard { backups = { "192.168.0.2:80" } }',
+  "check = check.postgresql {}, policy = function(vs) return { vs:up()[1] } end",
+  'check = check.postgresql {}, scheduler = "fo"',
   "check = check.http {}, policy = function(vs) return { vs:up()[1] } end",
 } do
   test("writes do not return to a frozen server when its successor is late, with " .. fields, function(t)
