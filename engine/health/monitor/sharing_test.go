@@ -60,6 +60,7 @@ var notInSharingKey = map[string]string{
 	"Port":            "It follows from the ID.",
 	"ConnectTimeout":  "It follows from the ID.",
 	"IsHealthPage":    "It is read from the declaration of each server.",
+	"IsLogin":         "It is read from the declaration of each server.",
 	"RunsLua":         "It follows from the ID.",
 	"OnDemand":        "It follows from the ID and the schedule.",
 }
