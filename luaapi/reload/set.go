@@ -69,6 +69,9 @@ type runState struct {
 	// snapshot stands in for the disk unless it is nil; see [Set.IgnoreChanges].
 	snapshot *scan
 
+	// requested has the files that a test has asked for, during [Set.ReloadChanged].
+	requested []string
+
 	// isStarting is true during Start.
 	isStarting bool
 

@@ -19,10 +19,13 @@ type SimulatedFiles interface {
 // Call it before Start.
 func (s *Set) Simulate(files SimulatedFiles) { s.simulated = files }
 
-// ReloadChanged does immediately what a set that watches its files does after a change, and returns the errors.
-func (s *Set) ReloadChanged(ctx context.Context) error {
+// ReloadChanged does immediately what a set that watches its files does after a change, and returns the errors. The
+// new versions of the requested files count as an operator's, so they may empty a virtual server.
+func (s *Set) ReloadChanged(ctx context.Context, requested ...string) error {
 	err := s.do(ctx, func(ctx context.Context) error {
 		s.snapshot = nil
+		s.requested = requested
+		defer func() { s.requested = nil }()
 		return s.reload(ctx, changedFiles)
 	})
 	return s.finishSlowLoads(ctx, err)

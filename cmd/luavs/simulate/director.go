@@ -60,7 +60,12 @@ func (d *director) running() *process {
 // applyFiles makes the present files active, and starts the daemon if it does not run. It fails only if that has not
 // replaced the given policies, because the test has already had the errors of others. A director without power reads the
 // files when it returns.
-func (d *director) applyFiles(policies ...string) error {
+func (d *director) applyFiles(policies ...string) error { return d.reload(policies, nil) }
+
+// requestReload is like applyFiles, but counts as luavs reload for the policies, which confirms an emptied list.
+func (d *director) requestReload(policies ...string) error { return d.reload(policies, policies) }
+
+func (d *director) reload(policies, requested []string) error {
 	p := d.running()
 	if p == nil && d.lacksPower.Load() {
 		return nil
@@ -69,7 +74,7 @@ func (d *director) applyFiles(policies ...string) error {
 		return d.start()
 	}
 	before := d.policies()
-	err := p.Policies.ReloadChanged(p.ctx)
+	err := p.Policies.ReloadChanged(p.ctx, requested...)
 	pass(0)
 	if slices.ContainsFunc(policies, func(path string) bool { return d.policies()[path] == before[path] }) {
 		return d.noteLoad(err)

@@ -160,7 +160,7 @@ func loadPolicy(L *lua.LState, t *test) int {
 	text, err := readText(t.policy)
 	raise(L, what, err)
 	raise(L, "t:store", t.passOnStored())
-	t.save(L, what, func([]byte) []byte { return text })
+	t.save(L, what, (*director).applyFiles, func([]byte) []byte { return text })
 	t.recorder.noteData(t.lb(), t.policy)
 	return 0
 }
@@ -168,11 +168,11 @@ func loadPolicy(L *lua.LState, t *test) int {
 func reloadPolicy(L *lua.LState, t *test) int {
 	const what = "t:reload"
 	if L.Get(2) == lua.LNil {
-		return t.save(L, what, func(text []byte) []byte { return text })
+		return t.save(L, what, (*director).requestReload, func(text []byte) []byte { return text })
 	}
 	next, err := readText(t.argPath(L, what))
 	raise(L, what, err)
-	return t.save(L, what, func([]byte) []byte { return next })
+	return t.save(L, what, (*director).requestReload, func([]byte) []byte { return next })
 }
 
 func editPolicy(L *lua.LState, t *test) int {
@@ -183,13 +183,13 @@ func editPolicy(L *lua.LState, t *test) int {
 			L.RaiseError("%s: the policy has %q %d times, want once", what, old, n)
 		}
 	}
-	return t.save(L, what, func(text []byte) []byte { return bytes.Replace(text, old, next, 1) })
+	return t.save(L, what, (*director).applyFiles, func(text []byte) []byte { return bytes.Replace(text, old, next, 1) })
 }
 
 var errNoPolicy = errors.New(`load a policy first: t:load "web.lua"`)
 
 // save changes the text of the policy, and applies it.
-func (t *test) save(L *lua.LState, what string, edit func(text []byte) []byte) int {
+func (t *test) save(L *lua.LState, what string, apply func(*director, ...string) error, edit func(text []byte) []byte) int {
 	return t.do(L, what, func() (err error) {
 		if t.policy == "" {
 			return errNoPolicy
@@ -201,7 +201,7 @@ func (t *test) save(L *lua.LState, what string, edit func(text []byte) []byte) i
 			return t.startPair()
 		}
 		for _, d := range t.reached() {
-			err = cmp.Or(err, d.applyFiles(t.policy))
+			err = cmp.Or(err, apply(d, t.policy))
 		}
 		return err
 	})
