@@ -190,7 +190,8 @@ func (s *service) cutOffIfDue(srv *server.Server, now time.Time) {
 // the director follows, whereas a command or a window may rely on the connections being gone.
 func (s *service) isInListedMaintenance(srv *server.Server) bool {
 	isOtherMaintenance := func(m model.AdminState) bool { return m.Kind == model.AdminMaintenance && m.Owner != model.OwnerSource }
-	isListed := srv.AdminState().Kind == model.AdminMaintenance && srv.Origin() != model.OriginAdded
+	inEffect := srv.AdminState()
+	isListed := inEffect.Kind == model.AdminMaintenance && inEffect.Owner == model.OwnerSource && srv.Origin() != model.OriginAdded
 	return isListed && !slices.ContainsFunc(s.adminStates[srv.Addr()], isOtherMaintenance)
 }
 
