@@ -3,6 +3,7 @@ package faults
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -169,7 +170,9 @@ func (s *Search) examine(sc scenario) {
 		s.drains = append(s.drains, s.newDrains(sc, out)...)
 	}
 	if sc.hasStep(interruption) && out.LoadErr != nil {
-		s.note("a reload or restart can fail, and what follows was not tested: %v", out.LoadErr)
+		// The further lines of a failed reload only say that the old version runs on, and would make a second note.
+		cause, _, _ := strings.Cut(out.LoadErr.Error(), "\n")
+		s.note("a reload or restart can fail, and what follows was not tested: %s", cause)
 	}
 	s.noteExposed(sc, out)
 	for _, f := range out.Faults {
