@@ -102,6 +102,9 @@ test("a full primary survives one timeout, but not its death", function(t)
     t:wait "12s"
     t:expect("writes", { "pg1" })
   end
+  t:wait "30s"
+  t:expect_logged "quorum lost"
+  t:server("pg1"):refuses()
   t:expect("writes", {}, { within = "30s" })
 end)
 
