@@ -87,8 +87,11 @@ func (s *service) needsTrafficWatched() bool {
 	if !s.isObserved() {
 		return false
 	}
+	if s.decl.Observe.IsRequested() {
+		return true
+	}
 	servers := s.roster.Listed()
-	return s.decl.Observe.IsRequested() || len(servers) > 1 && slices.ContainsFunc(servers, passive.HasCheckToRepeat)
+	return len(servers) > 1 && slices.ContainsFunc(servers, passive.HasCheckToRepeat)
 }
 
 // declare adapts the passive health checks to a newly loaded configuration.

@@ -56,7 +56,8 @@ func (l *connectionLog) add(r *record, why ending) {
 		l.waiting <- r
 		return
 	}
-	if l.isStopping && (r.why == endStopped || r.why == endVIPLost) {
+	mayBeOfStop := r.why == endStopped || r.why == endVIPLost
+	if l.isStopping && mayBeOfStop {
 		l.last = append(l.last, r)
 		return
 	}

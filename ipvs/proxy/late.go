@@ -80,7 +80,8 @@ func (w *worker) moveLate() {
 	w.handshakes = nil
 	for _, h := range all {
 		c, age := h.connection, now.Sub(h.began)
-		isAbandoned := c.server.tag != h.tag || c.to == nil || c.ended && c.server.connecting
+		endedWaiting := c.ended && c.server.connecting
+		isAbandoned := c.server.tag != h.tag || c.to == nil || endedWaiting
 		isLate := h.patience > 0 && age > h.patience
 		switch {
 		case isAbandoned:

@@ -85,7 +85,8 @@ func (c call) peer() string {
 
 // matches reports whether c has the pattern's name, and contains each of its strings in the same field or header.
 func (c call) matches(pattern call) bool {
-	if pattern.director != nil && (c.by == nil || c.by.director != pattern.director) {
+	isByOther := c.by == nil || c.by.director != pattern.director
+	if pattern.director != nil && isByOther {
 		return false
 	}
 	for field, part := range pattern.fields {

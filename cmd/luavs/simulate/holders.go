@@ -155,7 +155,8 @@ func (d *director) getsClients(key ipvs.ServiceKey) bool {
 		return true
 	}
 	h, hasVIP := d.holdingFor(key)
-	return d.isReachable() && d.holdings.Load() != nil && (h.isHeld() || !hasVIP)
+	getsClients := h.isHeld() || !hasVIP
+	return d.isReachable() && d.holdings.Load() != nil && getsClients
 }
 
 // serving returns the directors that get the clients of a virtual server.

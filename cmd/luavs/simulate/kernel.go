@@ -70,9 +70,11 @@ func (k *kernel) Apply(changes []ipvs.Change) []error {
 // change makes one change, whoever asks for it.
 func (k *kernel) change(c ipvs.Change) error {
 	err := errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
-	if err == nil && (c.Op == ipvs.DelService || c.Op == ipvs.DelDestination) {
+	isDeletion := c.Op == ipvs.DelService || c.Op == ipvs.DelDestination
+	if err == nil && isDeletion {
 		k.forget(func(p place) bool {
-			return p.service == c.Service.ServiceKey && (c.Op == ipvs.DelService || p.addr == c.Destination.Addr)
+			coversServer := c.Op == ipvs.DelService || p.addr == c.Destination.Addr
+			return p.service == c.Service.ServiceKey && coversServer
 		})
 	}
 	return err

@@ -33,7 +33,8 @@ func (o *observer) pairTime() time.Duration { return o.offset(time.Now()) - faul
 
 // noteAction records a call if it is a [faults.Action], and returns a function for the end of the wait for its reply.
 func (o *observer) noteAction(ctx context.Context, c call, reply check.Reply) (noteEnd func(error)) {
-	isWrite := c.name == "exec.run" || strings.HasPrefix(c.name, "http.") && !slices.Contains(readingCalls, c.name)
+	isHTTPWrite := strings.HasPrefix(c.name, "http.") && !slices.Contains(readingCalls, c.name)
+	isWrite := c.name == "exec.run" || isHTTPWrite
 	if o == nil || !isWrite || c.by == nil || c.by.isKilled() || isCheck(ctx) || notify.IsDelivery(ctx) {
 		return func(error) {}
 	}
@@ -122,7 +123,8 @@ func (t *test) risksConnections(server place) (service string, isAtRisk bool) {
 	}
 	declared, isDeclared := t.declared(server.service)
 	setsDrain := slices.ContainsFunc(declared.Servers, func(s model.Server) bool {
-		return s.Destination.Addr == server.addr && (s.Drain > 0 || s.NoDrain)
+		hasOwnDrain := s.Drain > 0 || s.NoDrain
+		return s.Destination.Addr == server.addr && hasOwnDrain
 	})
 	_, isSorryServer := plan.Find(declared.SorryServers, server.addr)
 	hasNoSessions := isSorryServer || !model.Drains(declared.Spec)

@@ -176,7 +176,8 @@ func (m *Monitor) Remember(saved []model.SavedCheck, keepsDown bool) {
 func (s *Set) continueAfterError(m *Monitor, result check.Result) {
 	kept, wasUp := s.upBeforeStart[m]
 	isError := result.Outcome == check.Unknown
-	if !wasUp || isError && m.hasResult {
+	isLaterError := isError && m.hasResult
+	if !wasUp || isLaterError {
 		return
 	}
 	selectsOne := func(srv Server) bool { return srv.Service().DeciderTraits.SelectsOne }

@@ -39,7 +39,8 @@ func (r *Roll) newBatchUpdate(batch []machine) batchUpdate {
 		if r.mustReturn(s) {
 			u.expected = append(u.expected, s.Subject())
 		}
-		if (s.isInRotation() || s.isBrieflySuspect()) && !u.hadClientsIn(s.Service.Service) {
+		hasClients := s.isInRotation() || s.isBrieflySuspect()
+		if hasClients && !u.hadClientsIn(s.Service.Service) {
 			u.reserves = append(u.reserves, r.reserveOf(s.Service.Service))
 		}
 	}

@@ -43,7 +43,8 @@ func (s *Search) stories() (all []story) {
 		add(s.calm().with(yield), warmUp).isFailover = true
 	}
 	for _, service := range s.declared.Services[:min(len(s.declared.Services), maxServices)] {
-		if len(service.Servers) == 0 || !service.HasChecks || !s.hasActions && !service.HasFunction {
+		reacts := s.hasActions || service.HasFunction
+		if len(service.Servers) == 0 || !service.HasChecks || !reacts {
 			continue
 		}
 		lasts := s.detectionTime(service)
