@@ -1,15 +1,16 @@
 package proxy
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -91,52 +92,65 @@ func (l *lab) serveByHand() (ipvs.Destination, func() (client, server *net.TCPCo
 	return to, func() (*net.TCPConn, *net.TCPConn) { return l.dial(), <-servers }
 }
 
-// holds reports whether a side of a connection is in some state.
-func (l *lab) holds(is func(*side) bool) (found bool) {
+// holdsBack reports whether the proxy has bytes that a reader cannot take, in a pipe or else in memory. It fills the pipe
+// itself, because the sizes of the last reads decide whether the proxy uses one, and those depend on the machine.
+func (l *lab) holdsBack(inPipe bool) (found bool) {
 	for _, w := range l.proxy.workers {
 		w.call(func() {
-			found = found || slices.ContainsFunc(w.sides, func(s *side) bool { return s != nil && is(s) })
+			for _, s := range w.sides {
+				if s == nil || s.held == nil || s.other().writable {
+					continue
+				}
+				if !inPipe {
+					found = len(s.held.bytes) > 0
+					continue
+				}
+				if w.takePipe(s) && s.held.pipe.bytes == 0 {
+					w.fillPipe(s)
+				}
+				found = s.held.pipe != nil && s.held.pipe.bytes > 0
+			}
 		})
 	}
 	return found
 }
 
 func TestUpgradesKeepWhatASlowReaderHasYetToGet(t *testing.T) {
-	for name, tt := range map[string]struct {
-		pipes  int64
-		isHeld func(*side) bool
-	}{
-		"in a pipe": {64, func(s *side) bool { return s.held != nil && s.held.pipe != nil && s.held.pipe.bytes > 0 }},
-		"in memory": {0, func(s *side) bool { return s.held != nil && len(s.held.bytes) > 0 }},
-	} {
+	for name, pipes := range map[string]int64{"in a pipe": filesOfPipe, "in memory": 0} {
 		t.Run(name, func(t *testing.T) {
 			l, logged := newLoggingLab(t, ipvs.TCP)
-			l.proxy.files.pipes.Store(tt.pipes)
+			l.proxy.files.pipes.Store(pipes)
 			_, connect := l.serveByHand()
 			client, server := connect()
-			download := make([]byte, 24<<20)
-			rand.NewChaCha8([32]byte{}).Read(download)
+			// The download lasts until the upgrades are over, because the kernel's buffers may take any fixed size.
+			var isUpgraded atomic.Bool
+			sent, got := crc32.NewIEEE(), crc32.NewIEEE()
+			size := make(chan int64, 1)
 			go func() {
-				server.Write(download)
-				server.CloseWrite()
-			}()
-			var got bytes.Buffer
-			servertest.Await(t, func() error {
-				if l.holds(func(s *side) bool { return tt.isHeld(s) && !s.other().writable }) {
-					return nil
+				var total int64
+				random := io.TeeReader(rand.NewChaCha8([32]byte{}), sent)
+				for !isUpgraded.Load() && t.Context().Err() == nil {
+					n, _ := io.CopyN(server, random, pipeSize)
+					total += n
 				}
-				io.CopyN(&got, client, copySize) // After short reads, the proxy needs long ones to take a pipe.
-				return errors.New("the proxy holds nothing")
-			})
+				server.CloseWrite()
+				size <- total
+			}()
+			servertest.Await(t, func() error { return servertest.Want(l.holdsBack(pipes > 0), "the proxy holds nothing") })
 
 			l.upgrade(logged)
 			l.upgrade(logged)
+			isUpgraded.Store(true)
 
-			if _, err := io.Copy(&got, client); err != nil || !bytes.Equal(got.Bytes(), download) {
-				t.Errorf("got %d bytes that differ from the %d sent, or the error %v", got.Len(), len(download), err)
+			if _, err := io.Copy(got, client); err != nil {
+				t.Fatal(err)
+			}
+			total := <-size
+			if got.Sum32() != sent.Sum32() {
+				t.Errorf("the client got other bytes than the %d that were sent", total)
 			}
 			client.Close()
-			logged.await(t, fmt.Sprintf("bytes_in=0 bytes_out=%d end=closed", len(download)))
+			logged.await(t, fmt.Sprintf("bytes_in=0 bytes_out=%d end=closed", total))
 		})
 	}
 }
