@@ -19,12 +19,8 @@ VULNDB       := https://vuln.go.dev
 DIST_GO := 1.27
 DIST_TOOLCHAIN = go$(shell PATH='$(PATH)' go -C / list -m -f '{{.Version}}' go@$(DIST_GO))
 
-# $(call tagged,TAG) lists the test files with a build tag, and $(call matching,REGEXP,FILES) the files with a match.
-# $(call packages,FILES) lists the packages of files, and $(call tests,FILES,PREFIX) is a pattern for their tests.
-tagged   = $(shell grep -rlE --include='*_test.go' '^//go:build (.*[^![:alnum:]])?$(1)' .)
-matching = $(shell grep -lE '$(1)' $(2))
-packages = $(sort $(patsubst %/,%,$(dir $(1))))
-tests    = ^($(shell grep -hoP '^func \K$(2)\w+' $(1) | paste -sd '|'))$$
+# $(call all_but,PATTERNS) is a command substitution that lists all other packages.
+all_but = $$(go list -e ./... | grep -vxF "$$(go list -e $(1))")
 
 # Tests whose names begin with TestExtended run only with ALL=1, which make test-all sets. Kernel tests are left out by
 # their names, and the others skip themselves.
@@ -75,16 +71,18 @@ help:
 run: build ## show LuaVS at work on this machine, with two web servers
 	@examples/quickstart/run.sh
 
-# The simulations have a step of their own. They would take the CPUs from the tests that wait for real timers.
+# Tests with a real clock have steps of their own, so that nothing takes the CPUs from them.
+STEPS := 'virtual-time lint' race real-time kernel
+
 test: root setup ## install what is missing, then lint and test (as root on Debian or Ubuntu)
-	@.ci/stages 'race lint unit kernel' simulations
+	@.ci/stages $(STEPS)
 	@echo "make test passed. Before a release, also run make test-all and make test-release."
 
 # These packages check the repository and the promises to users of the last release, so they are left to make test.
-NOT_QUICK := luavs/cmd/luavs/tests/compat luavs/cmd/luavs/tests/repo
+NOT_QUICK := ./cmd/luavs/tests/compat ./cmd/luavs/tests/repo
 
 test-quick: go-found ## the tests that need neither root nor servers
-	LUAVS_TEST_ALL= $(GO_TEST) -short $$(go list -e ./... | grep -vxF $(NOT_QUICK:%=-e %))
+	LUAVS_TEST_ALL= $(GO_TEST) -short $(call all_but,$(NOT_QUICK))
 	@echo "The quick tests passed. Left out: long simulations and other slow tests, tests that need root"
 	@echo "or an installed program, the checks of the repository and of compatibility with the last release,"
 	@echo "lint, the race detector and kernel tests. make test runs them."
@@ -202,7 +200,7 @@ dist: go-found ## make both packages and a static binary for amd64 and arm64 in 
 	@cd $(DIST) && sha256sum luavs[-_]* >SHA256SUMS
 
 ##@ Single stages of make test, make test-all and make test-release
-.PHONY: root setup lint cross vulnerabilities race unit simulations kernel race-all builds fuzz
+.PHONY: root setup lint cross vulnerabilities virtual-time real-time race kernel race-all builds fuzz
 
 root:
 	@test "$$(id -u)" = 0 || { echo "test: as root, because it installs packages and opens privileged sockets"; exit 1; }
@@ -213,12 +211,10 @@ setup: ## install what the tests use and this machine lacks: Debian packages and
 
 # With fewer garbage collections, the analysis takes a fifth less time.
 lint: export GOGC := 300
-lint: ## formatting, vet, staticcheck, our rules of style, shell scripts, Lua
+lint: ## formatting, vet, staticcheck, shell scripts, Lua
 	@files=$$(gofmt -l .) || exit; test -z "$$files" || { echo "lint: gofmt -w $$files"; exit 1; }
-	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
-	go vet -tags kernel,soak,editor,nftables,lint ./...
-	go run $(STATICCHECK) -tags kernel,soak,editor,nftables,lint ./...
-	go test -vet=off -tags lint -run Style ./cmd/luavs/tests/repo
+	go vet -tags kernel,soak ./...
+	go run $(STATICCHECK) -tags kernel,soak ./...
 	shellcheck .ci/run .ci/unprivileged .ci/stages .ci/setup .ci/registries .ci/drill .ci/fuzz .ci/mutate .ci/vulnerabilities ipvs/testdata/kernelexec internal/testkit/hosttest/*.sh checks/bench/*.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
 
@@ -228,22 +224,22 @@ cross: ## build the system calls that differ by processor for arm64
 vulnerabilities: ## look for calls of functions with known vulnerabilities
 	@GOTOOLCHAIN=$(DIST_TOOLCHAIN) .ci/vulnerabilities -db=$(VULNDB) ./...
 
-# Each test runs in one stage: in make race if its package starts goroutines or guards against them. The tests in
-# BUILDING mostly run a luavs that they build without the detector, and would compile it at the same time as make lint.
-BUILDING   = ./cmd/luavs/tests/compat ./cmd/luavs/tests/repo ./examples
-GOROUTINES = ^\s*go [[:alnum:].]+[(]|\.Go[(]|AfterFunc|Mutex|atomic\.|policytest\.
-TESTED     = $(shell PATH='$(PATH)' go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}' ./...)
-RACED      = $(filter-out $(BUILDING),$(call packages,$(call matching,$(GOROUTINES),$(TESTED:=/*.go)) $(UNRACED)))
-PLAIN      = $(filter-out $(RACED),$(TESTED))
+# The folder of a test decides its stage. The tests of these packages wait for real servers, programs or sockets.
+REAL_TIME := ./checks/... ./ipvs/... ./internal/... ./examples/... ./engine/ha/etcdclient ./engine/ha/gossip ./engine/pool/discovery \
+	./luaapi/modules/stdlib ./luaapi/tests/checks ./cmd/luavs/api ./cmd/luavs/cli ./cmd/luavs/doctor/firewall \
+	./cmd/luavs/tests/compat ./cmd/luavs/tests/repo ./cmd/luavs/tests/e2e
 
-# Test files that the detector would make wrong have the build constraint !race; those that it would make very slow
-# have !race || extended. They count as simulations, unless they wait for a real server or daemon.
-UNRACED     = $(filter-out $(call tagged,soak),$(call tagged,!race))
-REAL_CLOCK  = $(call matching,servertest\.(Installed|AsRoot|Await|Patience|Port)|recorded\.[A-Z],$(UNRACED))
-SIMULATIONS = $(filter-out $(REAL_CLOCK),$(UNRACED))
+# These have tests with the build tag kernel, besides those in E2E.
+KERNEL := ./checks ./ipvs ./ipvs/proxy ./internal/testkit/ipvstest ./luaapi/modules/ipvslib ./cmd/luavs/daemon ./cmd/luavs/doctor
 
-# These files have the other extended tests of the raced packages, which run without the detector too.
-EXTENDED = $(filter-out $(UNRACED) $(call tagged,kernel),$(call matching,^func TestExtended,$(RACED:=/*_test.go)))
+# Here the most goroutines share data, and the daemon's tests run all other parts together.
+CONCURRENT := ./checks/poller ./ipvs/proxy ./engine/control ./cmd/luavs/daemon
+
+# These tests mostly run a luavs that they build without the race detector.
+BUILDING := ./cmd/luavs/tests/compat ./cmd/luavs/tests/repo ./examples
+
+# These searches would take hours under the race detector.
+SEARCHES := ./cmd/luavs/tests/failover ./cmd/luavs/tests/simulation
 
 # These extended tests take many minutes each, so only make test-release runs them. They compile LuaVS anew, with another
 # Go, from the commit of a release, or into the packages that Ansible installs.
@@ -252,28 +248,26 @@ BUILDS = ^TestExtended(Dist|.*ARealRelease|Ansible$$)
 # Without this GORACE, each luavs that a test starts would wait for a second at its end.
 RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race
 
-race: ## the tests of the packages with goroutines, under the race detector
-	@$(RACE_TEST) -skip ^TestExtended $(RACED)
+virtual-time: ## the tests in virtual time or without a clock (ALL=1: with the extended ones)
+	@$(GO_TEST) $(call all_but,$(REAL_TIME))
 
-unit: ## the tests that make race and make simulations leave out (ALL=1: with the extended ones)
-	@$(GO_TEST) -skip '$(BUILDS)' $(PLAIN); status=$$?; \
-	$(GO_TEST) -run '$(call tests,$(REAL_CLOCK),Test)$(if $(ALL),|$(call tests,$(EXTENDED),TestExtended))' \
-		$(call packages,$(REAL_CLOCK) $(if $(ALL),$(EXTENDED))) && exit $$status
+real-time: ## the tests with real servers, programs and a browser (ALL=1: with the extended ones)
+	@$(GO_TEST) -skip '$(BUILDS)' $(REAL_TIME)
 
-simulations: ## the long tests in virtual time (ALL=1: with the extended ones)
-	@$(GO_TEST) -run '$(call tests,$(SIMULATIONS),Test)' $(call packages,$(SIMULATIONS))
+race: ## the quick tests of the packages with the most goroutines, under the race detector (ALL=1: of all packages)
+	@LUAVS_TEST_ALL= LUAVS_TEST_EXTENDED= $(RACE_TEST) -short $(if $(ALL),$(call all_but,$(BUILDING) $(SEARCHES)),$(CONCURRENT))
 
 # The limit is by the clock of a guest, which skips idle time. By that clock, all tests together take over an hour.
 KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=10800 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
 
 kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
-	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(filter-out $(E2E),$(call packages,$(call tagged,kernel))); status=$$?; \
+	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(KERNEL); status=$$?; \
 	LUAVS_KERNELS=$$(nproc) $(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(E2E) && exit $$status
 
 race-all builds: export ALL := 1
 
-race-all: ## the race detector on the other packages too, on the simulations and on the extended tests
-	@$(RACE_TEST) -tags extended $(filter-out $(BUILDING),$(TESTED))
+race-all: ## the race detector on the slow and the extended tests too
+	@$(RACE_TEST) $(call all_but,$(BUILDING) $(SEARCHES))
 
 builds: ## the tests that run make dist or Ansible, or compile the last release
 	@$(GO_TEST) -run '$(BUILDS)' $(BUILDING)
@@ -287,7 +281,7 @@ fuzz: ## each fuzz target with FUZZ_AMOUNT inputs (or a time: FUZZ_AMOUNT=10m)
 test-all test-release: export ALL := 1
 
 test-all: root setup ## make test with the extended tests: packaging, more real programs, variations on the kernel
-	@.ci/stages 'race lint unit kernel' 'simulations cross'
+	@.ci/stages $(STEPS) cross
 	@.ci/registries report
 
 test-release: root setup ## what a release needs after make test-all: the full race run, make dist, Ansible, the last release, vulnerabilities, fuzzing
@@ -301,14 +295,14 @@ test-boot: root ## install the Debian package on Linux 6.12 with systemd in QEMU
 
 test-nftables: root ## luavs doctor with nftables, firewalld and ufw on Linux 6.12 in QEMU (as root on Debian; ALL=1: with variations)
 	@.ci/setup nftables
-	cd $(E2E) && go test -vet=off -v -count=1 -timeout 1h -tags kernel,nftables -run KernelDoctor -skip 'Advice|GlobalSettings$(SKIP:%=|%)' \
+	cd $(E2E) && go test -vet=off -v -count=1 -timeout 1h -tags kernel,soak -run KernelDoctor -skip 'Advice|GlobalSettings$(SKIP:%=|%)' \
 		-exec '"$(CURDIR)/cmd/luavs/packaging/boottest/exec" "$(CURDIR)/build/kernel" "$(CURDIR)/build/firewalls"'
 
 lua51: ## 40,000 random programs of each kind here and in lua5.1 or luajit, which must do the same (make test-all: 2,000)
 	LUAVS_TEST_EXTENDED=1 go test -count=1 -timeout 30m -run MoreRandomProgramsDoWhatLua51Does ./luaapi/lua/compile -programs 40000
 
 editor: ## what editors show and mark in policies (needs lua-language-server in PATH, which Debian does not have)
-	go test -count=1 -tags editor -run Editor $(E2E)
+	go test -count=1 -tags soak -run Editor $(E2E)
 
 # These packages decide where clients go, who is notified and what may run.
 MUTATE := engine/rotation ipvs/plan engine/health/server engine/health/evidence engine/model \

@@ -1,5 +1,3 @@
-//go:build linux
-
 // Bench times our IPVS client beside its peers on the same work: moby/ipvs,
 // cloudflare/ipvs and ipvsadm. It is a module of its own, so that the peers are
 // no requirement of LuaVS. From the top folder, as root:

@@ -1,4 +1,4 @@
-//go:build (!race || extended) && !mutate
+//go:build !mutate
 
 package reload
 
@@ -8,8 +8,6 @@ import (
 
 	"luavs/internal/testkit/servertest"
 )
-
-// These tests simulate an hour, which is slow under the race detector.
 
 // untilDeletionsAreForgotten is a little more than the time for which directors remember a deleted record.
 const untilDeletionsAreForgotten = 61 * time.Minute

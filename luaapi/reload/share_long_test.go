@@ -1,4 +1,4 @@
-//go:build (!race || extended) && !mutate
+//go:build !mutate
 
 package reload
 
@@ -10,8 +10,7 @@ import (
 	"luavs/internal/testkit/servertest"
 )
 
-// These tests simulate up to an hour, which is slow under the race detector. Shorter tests of drains,
-// restored snapshots and absent directors run under it.
+// These tests simulate up to an hour.
 
 func TestShareDrainIsUnknownAfterADirectorHasLeft(t *testing.T) {
 	servertest.Slow(t)

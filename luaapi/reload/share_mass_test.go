@@ -1,4 +1,4 @@
-//go:build (!race || extended) && !mutate
+//go:build !mutate
 
 package reload
 

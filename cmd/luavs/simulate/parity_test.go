@@ -131,7 +131,8 @@ func TestMockedProgramsAndFilesAgreeWithRealOnes(t *testing.T) {
 	})
 }
 
-func TestMockedDNSAgreesWithARealServer(t *testing.T) {
+func TestExtendedMockedDNSAgreesWithARealServer(t *testing.T) {
+	servertest.Extended(t)
 	servertest.Installed(t, "nsd")
 	calls := []mockedCall{
 		{`dns.lookup("none.example.", { server = ns })`, `t:answer("dns.lookup", {}, { text = "NXDOMAIN" })`},

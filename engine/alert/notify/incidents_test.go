@@ -1,4 +1,4 @@
-//go:build !mutate && !race
+//go:build !race && !mutate
 
 package notify
 

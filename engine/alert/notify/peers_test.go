@@ -1,5 +1,3 @@
-//go:build !race || extended
-
 package notify
 
 import (
@@ -16,8 +14,6 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 )
-
-// The peers in these tests gossip for hours of virtual time in total, which is slow under the race detector.
 
 func TestOneOtherDirectorDeliversWhatTheMasterCannot(t *testing.T) {
 	for name, respond := range map[string]func(context.Context, Notification) error{

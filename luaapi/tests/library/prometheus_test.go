@@ -74,7 +74,8 @@ func promQLOfExample(t *testing.T, example string) string {
 
 // On a busy machine a scrape can time out, which marks its series as stale. The queries use last_over_time, which
 // still finds such series.
-func TestPrometheusQueryWithTheRealServer(t *testing.T) {
+func TestExtendedPrometheusQueryWithTheRealServer(t *testing.T) {
+	servertest.Extended(t)
 	servertest.Installed(t, "prometheus")
 	// The trailing slash is deliberate: users copy URLs with one.
 	url := startPrometheus(t) + "/"

@@ -1,5 +1,3 @@
-//go:build !race || extended
-
 package library_test
 
 import (
@@ -16,8 +14,6 @@ import (
 
 // This file tests the Lua function roll. Its job updates the servers of a virtual server one at a time: it drains a
 // server, calls a function, resumes the server, and waits until it is healthy again.
-//
-// The tests simulate hours, which is slow under the race detector. The build constraint leaves that to make race-all.
 
 // hourlyRollPolicy returns a policy that rolls the three servers of web at each full hour. The first two machines also
 // serve the virtual server secure. The fields are added to the roll.

@@ -1,5 +1,3 @@
-//go:build !race || extended
-
 package watch
 
 import (

@@ -1,4 +1,4 @@
-//go:build kernel && nftables
+//go:build kernel && soak
 
 package e2e
 

@@ -1,4 +1,4 @@
-//go:build editor
+//go:build soak
 
 package e2e
 

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -89,6 +90,68 @@ func TestAStageThatCannotRunSaysSkip(t *testing.T) {
 	for _, want := range []string{`first: +passed in`, `third: +SKIP in`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("got\n%s\nwant a match for %s", out, want)
+		}
+	}
+}
+
+// foldersOf returns a function that reports whether a file is in one of the packages that a variable of the Makefile lists.
+func foldersOf(t *testing.T, variable string) func(path string) bool {
+	t.Helper()
+	makefile, err := os.ReadFile("../../../../Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := regexp.MustCompile(`(?m)^` + variable + ` +:=((?:.*\\\n)*.*)`).FindSubmatch(makefile)
+	if found == nil {
+		t.Fatalf("the Makefile has no variable %s", variable)
+	}
+	return func(path string) bool {
+		folder := "./" + strings.TrimPrefix(filepath.Dir(path), "../../../../")
+		return slices.ContainsFunc(strings.Fields(string(found[1])), func(pattern string) bool {
+			parent, hasChildren := strings.CutSuffix(pattern, "/...")
+			return folder == parent || hasChildren && strings.HasPrefix(folder, parent+"/")
+		})
+	}
+}
+
+// make kernel selects by folder and by name, and would leave out any other kernel test in silence.
+func TestMakeKernelFindsEveryKernelTest(t *testing.T) {
+	isListed, isE2E := foldersOf(t, "KERNEL"), foldersOf(t, "E2E")
+	testName := regexp.MustCompile(`(?m)^func (Test\w+)\(t `)
+	for _, path := range goFiles(t) {
+		source, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.HasPrefix(string(source), "//go:build kernel") {
+			continue
+		}
+		for _, found := range testName.FindAllStringSubmatch(string(source), -1) {
+			if !strings.Contains(found[1], "Kernel") {
+				t.Errorf("%s: %s needs Kernel in its name", path, found[1])
+			}
+			if !isListed(path) && !isE2E(path) {
+				t.Errorf("%s: add the folder of %s to KERNEL in the Makefile", path, found[1])
+			}
+		}
+	}
+}
+
+// In the other folders, a real server would compete for the CPUs with the simulations and with make lint.
+func TestRealServersRunInTheStageForRealTime(t *testing.T) {
+	isRealTime := foldersOf(t, "REAL_TIME")
+	test := regexp.MustCompile(`(?ms)^func (Test\w+)\(t .*?^\}`)
+	for _, path := range slices.DeleteFunc(goFiles(t), isRealTime) {
+		source, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, found := range test.FindAllStringSubmatch(string(source), -1) {
+			body, name := found[0], found[1]
+			isElsewhere := strings.HasPrefix(name, "TestExtended") || strings.Contains(name, "Kernel")
+			if strings.Contains(body, "servertest.Installed(") && !isElsewhere {
+				t.Errorf("%s: move %s to a folder of REAL_TIME in the Makefile, or make it an extended test", path, name)
+			}
 		}
 	}
 }
