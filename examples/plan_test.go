@@ -19,6 +19,7 @@ import (
 	"luavs/engine/health/datapath"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 	"luavs/ipvs/hostcheck"
 	"luavs/ipvs/plan"
@@ -118,6 +119,7 @@ func (d director) expectAgreement(when string) {
 }
 
 func TestThePlanAgreesWithTheDaemon(t *testing.T) {
+	servertest.Slow(t)
 	for _, file := range policyFiles(t) {
 		t.Run(filepath.Dir(file), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -3,9 +3,12 @@ package simulate
 import (
 	"fmt"
 	"testing"
+
+	"luavs/internal/testkit/servertest"
 )
 
 func TestHowLongAProgramMayRunByDefault(t *testing.T) {
+	servertest.Slow(t)
 	const policy = droppedSite + `local function act()
 		if store.get "began" then return end
 		store.set("began", true)
@@ -41,6 +44,7 @@ func TestHowLongAProgramMayRunByDefault(t *testing.T) {
 }
 
 func TestAJobThatHoldsAServerOutForAnHourNeedsToHaveSaidSo(t *testing.T) {
+	servertest.Slow(t)
 	const policy = droppedSite + `cron("10 0 * * *", { %s }, function()
 		web.servers[1]:drain { %s }
 		exec.run { "backup", %s }

@@ -3,6 +3,8 @@ package simulate
 import (
 	"fmt"
 	"testing"
+
+	"luavs/internal/testkit/servertest"
 )
 
 func TestAHandlerFinishesAtAReloadAndARestartWithReloadGrace(t *testing.T) {
@@ -23,6 +25,7 @@ t:expect("web", { a = 5 }, { within = "1m" })`)
 }
 
 func TestWhatOutlastsAReloadByDefault(t *testing.T) {
+	servertest.Slow(t)
 	const policy = droppedSite + `local function work()
 		store.set("begun", store.get("begun", 0) + 1)
 		sleep "10m"

@@ -3,6 +3,8 @@ package simulate
 import (
 	"fmt"
 	"testing"
+
+	"luavs/internal/testkit/servertest"
 )
 
 // remedySite is the format of a policy with the servers web1 to web4. It takes the fields of the remedy, and those of
@@ -25,6 +27,7 @@ const leakyStory = `
 	end `
 
 func TestMaxLimitsTheRateOfRepairsThatHelp(t *testing.T) {
+	servertest.Slow(t)
 	for _, disturbance := range []string{``, `t:reload()`, `t:restart()`} {
 		runStory(t, fmt.Sprintf(remedySite, ``, ``), leakyStory+disturbance+`
 			t:wait "40m"
@@ -45,6 +48,7 @@ func TestWithSettleRepairsThatHelpAreNotLimited(t *testing.T) {
 }
 
 func TestAHigherMaxRevivesARemedyThatHasGivenUp(t *testing.T) {
+	servertest.Slow(t)
 	runStory(t, fmt.Sprintf(remedySite, `max = tonumber(data.load("max.json")[1]),`, ``), `
 		t:answer("exec.run", {}, { code = 0 })
 		t:file("max.json", "[2]")
@@ -113,6 +117,7 @@ func TestAClockThatIsSetBackRestartsTheBackoff(t *testing.T) {
 }
 
 func TestAHigherMaxAddsOnlyTheDifferenceLongAfterGivingUp(t *testing.T) {
+	servertest.Slow(t)
 	runStory(t, fmt.Sprintf(remedySite, `max = tonumber(data.load("max.json")[1]), within = "10m",`, ``), `
 		t:answer("exec.run", {}, { code = 0 })
 		t:file("max.json", "[2]")

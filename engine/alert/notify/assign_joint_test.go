@@ -9,6 +9,7 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
+	"luavs/internal/testkit/servertest"
 )
 
 func sourceFailed() problem.Problem {
@@ -247,6 +248,7 @@ var jointScripts = map[string]func(*site){
 }
 
 func TestAPairReportsAJointProblemOnce(t *testing.T) {
+	servertest.Slow(t)
 	for rule, script := range jointScripts {
 		t.Run(rule, func(t *testing.T) { withPeers(t, 2, "", script) })
 	}
@@ -264,6 +266,7 @@ func TestWithoutShareABackupReportsAJointProblemItself(t *testing.T) {
 
 // These problems name no virtual server, so nothing else would tell two sites with the same file apart.
 func TestPairsWithDifferentVIPsHaveDifferentKeysForTheSameProblem(t *testing.T) {
+	servertest.Slow(t)
 	firing := func() problem.Problem { return problem.New(problem.AlertFiring, "half is down").About("farm") }
 	for _, open := range []func() problem.Problem{jobFailed, firing} {
 		name := string(open().Name)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"luavs/internal/testkit/servertest"
 )
 
 // afterSilence is the time that a director takes to notice that its peer has gone, and to deliver in its place.
@@ -45,6 +47,7 @@ func (s *site) expectNotes(period time.Duration, want ...string) {
 }
 
 func TestTheSurvivorRelaysWaitingNotes(t *testing.T) {
+	servertest.Slow(t)
 	for rule, test := range map[string]func(*site){
 		"the master drops a relayed note when it returns, and can send it anew": func(s *site) {
 			s.leaveNotes("hello")

@@ -10,6 +10,7 @@ import (
 
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model/problem"
+	"luavs/internal/testkit/servertest"
 )
 
 var withoutLink = vrrp.Status{ID: 1, State: vrrp.Backup, Offline: true}
@@ -236,6 +237,7 @@ var offlineScripts = map[string]func(*site){
 }
 
 func TestADirectorWithoutALinkPagesUnlessAMasterWasInCharge(t *testing.T) {
+	servertest.Slow(t)
 	for name, script := range offlineScripts {
 		t.Run(name, func(t *testing.T) { withPeers(t, 2, "batch = 1", script) })
 	}

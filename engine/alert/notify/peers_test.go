@@ -13,9 +13,11 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
+	"luavs/internal/testkit/servertest"
 )
 
 func TestOneOtherDirectorDeliversWhatTheMasterCannot(t *testing.T) {
+	servertest.Slow(t)
 	for name, respond := range map[string]func(context.Context, Notification) error{
 		"refused": func(context.Context, Notification) error { return errUnreachable },
 		"dropped": func(ctx context.Context, _ Notification) error { <-ctx.Done(); return ctx.Err() },
@@ -264,6 +266,7 @@ func (s *site) cutOffBackup(adjust func(*vrrp.Status)) {
 }
 
 func TestAPairThatShares(t *testing.T) {
+	servertest.Slow(t)
 	for rule, script := range peerScripts {
 		t.Run(rule, func(t *testing.T) { withPeers(t, 2, "", script) })
 	}
@@ -283,6 +286,7 @@ func TestRefreshesAreRelayedBeforeAnAlertExpires(t *testing.T) {
 }
 
 func TestMoreAlertsThanFitIntoOneWriteAreEachRelayedOnce(t *testing.T) {
+	servertest.Slow(t)
 	const count = 2*maxSharedChanges + 1
 	withPeers(t, 2, "batch = 100", func(s *site) {
 		s.lb[0].failWith(errUnreachable)

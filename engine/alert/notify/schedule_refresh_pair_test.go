@@ -4,10 +4,13 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"luavs/internal/testkit/servertest"
 )
 
 // A director can request only maxSharedChanges relays, and the backup shares the master's limit at the pager.
 func TestInAPairNewsGoesBeforeTheRestOfARefresh(t *testing.T) {
+	servertest.Slow(t)
 	for name, isMasterMute := range map[string]bool{"both reach the pager": false, "only the backup does": true} {
 		t.Run(name, func(t *testing.T) {
 			withPeers(t, 2, `refresh = "6m", batch = 1`, func(s *site) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"luavs/internal/testkit/registrytest"
+	"luavs/internal/testkit/servertest"
 )
 
 type scenario struct {
@@ -18,6 +19,7 @@ type scenario struct {
 }
 
 func TestSourceConsul(t *testing.T) {
+	servertest.Slow(t)
 	play(t, registrytest.Consul, scenario{"weights and tags", weightsAndTags}, scenario{"many sources", manySources})
 }
 

@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"luavs/internal/testkit/servertest"
 )
 
 // describeDecoded shows all that Lua code can see of a result, including the order of pairs and the sign of zero.
@@ -91,6 +93,7 @@ func mutateJSON(random *rand.Rand, text []byte) []byte {
 }
 
 func TestDecodingGivesTheValuesAndErrorsOfTheReference(t *testing.T) {
+	servertest.Slow(t)
 	const seed, texts = 1, 30_000
 	L := lua.NewState()
 	defer L.Close()

@@ -278,6 +278,7 @@ func describeChecks(l *policytest.Live) string {
 }
 
 func TestNoCheckTakesTheResultOfAnotherFunction(t *testing.T) {
+	servertest.Slow(t)
 	daily := func(results string) string {
 		return `check.udp { every = "24h", rise = 1, fall = 1, function(_, rs) return ` + results + ` end }`
 	}

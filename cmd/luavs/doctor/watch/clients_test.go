@@ -10,6 +10,7 @@ import (
 	"luavs/cmd/luavs/doctor"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 )
 
@@ -58,6 +59,7 @@ func scanners(every int) []crowd {
 var monitor = crowd{addresses: 1, every: 2, course: served}
 
 func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
+	servertest.Slow(t)
 	// An alert needs some more seconds to reach a pager within a minute.
 	const deadline = 45 * time.Second
 	rareClients := crowd{addresses: 6, every: 13, course: served}
