@@ -63,22 +63,14 @@ func TagText(value any) string {
 // tier is usable.
 const TierTag = "tier"
 
-// tierBits is the size of the largest tier, [math.MaxInt32].
-const tierBits = 31
-
-// Tier returns the tier of a backup, which is 1 or more, or 0 for any other server. A fraction is rounded up. A string
-// counts only if it is an integer, because registries often have an unrelated label of this name, with a value such as "frontend".
+// Tier returns the tier of a backup, which is 1 or more, or 0 for any other server. A fraction is rounded up. Only a
+// number counts, because registries often have an unrelated label of this name, with a value such as "frontend".
 func (t Tags) Tier() int {
-	// This is called often and for every server, so avoid decoding the tags unless they can hold a tier.
+	// This is called often and for every server, so avoid decoding the tags unless they can hold a numeric tier.
 	_, rest, found := strings.Cut(string(t), `"`+TierTag+`":`)
-	if !found {
+	isString := strings.HasPrefix(rest, `"`)
+	if !found || isString {
 		return 0
-	}
-	if quoted, isString := strings.CutPrefix(rest, `"`); isString {
-		text, _, _ := strings.Cut(quoted, `"`)
-		// The result is 0 for any other text, and the largest tier for an integer that is too large.
-		tier, _ := strconv.ParseUint(text, 10, tierBits)
-		return int(tier)
 	}
 
 	tier, _ := t.Values()[TierTag].(float64)

@@ -33,19 +33,15 @@ func TestTagsMatchAsAnOperatorTypesThem(t *testing.T) {
 
 func TestOnlyAPositiveNumberIsATier(t *testing.T) {
 	for tags, want := range map[Tags]int{
-		``:                        0,
-		`{"zone":1}`:              0,
-		`{"tier":"frontend"}`:     0,
-		`{"tier":"2nd"}`:          0,
-		`{"tier":"-1"}`:           0,
-		`{"tier":"1.5"}`:          0,
-		`{"tier":"2","zone":"a"}`: 2,
-		`{"tier":"9999999999"}`:   math.MaxInt32,
-		`{"tier":true}`:           0,
-		`{"tier":-1}`:             0,
-		`{"tier":0.5}`:            1,
-		`{"tier":2}`:              2,
-		`{"tier":1e30}`:           math.MaxInt32,
+		``:                    0,
+		`{"zone":1}`:          0,
+		`{"tier":"frontend"}`: 0,
+		`{"tier":"2"}`:        0,
+		`{"tier":true}`:       0,
+		`{"tier":-1}`:         0,
+		`{"tier":0.5}`:        1,
+		`{"tier":2}`:          2,
+		`{"tier":1e30}`:       math.MaxInt32,
 	} {
 		expect(t, "tier of "+string(tags), tags.Tier(), want)
 	}

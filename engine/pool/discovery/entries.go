@@ -125,11 +125,16 @@ func ParseState(text string) (model.AdminKind, error) {
 }
 
 // ParseTags parses the tags of an entry, as JSON decodes them: an object of strings, numbers and booleans, or a
-// list of names, each of which gets the value true.
+// list of names, each of which gets the value true. A tier that is a whole number in a string becomes that number.
 func ParseTags(value any) (model.Tags, error) {
 	values, err := tagValues(value)
 	if err != nil {
 		return "", err
+	}
+	text, _ := values[model.TierTag].(string)
+	tier, err := strconv.ParseUint(text, 10, 64)
+	if err == nil {
+		values[model.TierTag] = tier
 	}
 	return model.NewTags(values)
 }

@@ -29,7 +29,7 @@ func (r *listReader) readGroup(place string, group map[string]any) error {
 		return nil
 	}
 	maps.DeleteFunc(labels, func(name string, _ any) bool { return strings.HasPrefix(name, "__") })
-	tags, err := ParseTags(labels)
+	tags, err := parseLabels(labels)
 	if err != nil {
 		return r.add(place, Entry{}, fmt.Errorf("field labels: %w", err))
 	}
@@ -38,6 +38,15 @@ func (r *listReader) readGroup(place string, group map[string]any) error {
 		return r.add(place, Entry{}, fmt.Errorf("field targets: want a list, got %s", show(group["targets"])))
 	}
 	return r.readTargets(place, targets, tags)
+}
+
+// parseLabels leaves a quoted tier as it is. Labels are written for another program, where a tier need not mean a backup.
+func parseLabels(labels map[string]any) (model.Tags, error) {
+	values, err := tagsOfObject(labels)
+	if err != nil {
+		return "", err
+	}
+	return model.NewTags(values)
 }
 
 func (r *listReader) readTargets(place string, targets []any, tags model.Tags) error {

@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -51,4 +52,18 @@ func TestALargeNumberSelectsALabel(t *testing.T) {
 	file := fileWith(t, `[{"targets": ["192.168.0.1:80"], "labels": {"build": "20240101"}}]`, Names{})
 	file.Selection = Selection{Tags: map[string]any{"build": 20240101.0}}
 	listed(t, file, `192.168.0.1:80*1{"build":"20240101"}`)
+}
+
+func TestAQuotedTierIsANumberExceptAmongTheLabelsOfPrometheus(t *testing.T) {
+	for list, want := range map[string]string{
+		`[{"addr": "::1", "tags": {"tier": "2", "rack": "7"}}]`: `{"rack":"7","tier":2}`,
+		`[{"addr": "::1", "tags": {"tier": "2nd"}}]`:            `{"tier":"2nd"}`,
+		`[{"addr": "::1", "tags": {"tier": "-1"}}]`:             `{"tier":"-1"}`,
+		`[{"targets": ["::1"], "labels": {"tier": "2"}}]`:       `{"tier":"2"}`,
+	} {
+		member := listed(t, fileWith(t, list, Names{}), "[::1]:0*1"+want).Members[0]
+		if isBackup := member.Tags.Tier() > 0; isBackup != strings.HasSuffix(want, "2}") {
+			t.Errorf("%s: got the tier %d", list, member.Tags.Tier())
+		}
+	}
 }
