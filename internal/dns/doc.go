@@ -5,7 +5,7 @@
 // open the connection themselves. A [Resolver] also connects, over UDP and TCP, and
 // tries one name server after another. Only this package uses miekg/dns.
 //
-// The package remembers nothing: [System] and [Hosts] read their files anew, and no
-// answer is cached. A lookup ends with its context. A message has at most 64 KiB, a
+// [System] and [Hosts] read their files anew. Only a [Settled] remembers answers, and
+// has queries that outlast the context of a lookup. A message has at most 64 KiB, a
 // file at most 16 MiB.
 package dns

@@ -34,19 +34,25 @@ type reply struct {
 	attempt int
 	records []Record
 	err     error
+
+	// overtaken are the servers before the one that has responded, unless all attempts with them had failed by then.
+	overtaken []netip.AddrPort
 }
+
+// An askFunc sends a query to one server, and returns the records of its answer section.
+type askFunc func(ctx context.Context, to netip.AddrPort) ([]Record, error)
 
 // exchange asks one server after another until one responds, and returns the records of its
 // answer section. There are none for a name that does not exist. The next attempt starts when the
 // latest has failed or used its share of the time that ctx leaves, but a late response still counts.
 // The error is that of the last attempt.
-func (r Resolver) exchange(ctx context.Context, q Query) ([]Record, error) {
+func exchange(ctx context.Context, servers []netip.AddrPort, ask askFunc) reply {
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	total := attempts * len(r.Servers)
+	total := attempts * len(servers)
 	replies := make(chan reply, total)
 	var started, failed int
 	var shareUsed <-chan time.Time
@@ -55,8 +61,8 @@ func (r Resolver) exchange(ctx context.Context, q Query) ([]Record, error) {
 		if started == total || isTooLateToRetry {
 			return
 		}
-		attempt := started
-		running.Go(func() { replies <- r.attempt(ctx, attempt, q) })
+		n := started
+		running.Go(func() { replies <- attempt(ctx, n, servers, ask) })
 		shareUsed = afterShare(ctx, total-started)
 		started++
 	}
@@ -69,7 +75,10 @@ func (r Resolver) exchange(ctx context.Context, q Query) ([]Record, error) {
 			startNext()
 		case got := <-replies:
 			if got.err == nil {
-				return got.records, nil
+				if failed < got.attempt {
+					got.overtaken = servers[:got.attempt%len(servers)]
+				}
+				return got
 			}
 			failed++
 			if got.attempt == started-1 {
@@ -78,7 +87,7 @@ func (r Resolver) exchange(ctx context.Context, q Query) ([]Record, error) {
 			}
 		}
 	}
-	return nil, lastErr
+	return reply{err: lastErr}
 }
 
 // afterShare returns a channel that receives after one of n equal parts of the time that is left. Without a deadline,
@@ -92,13 +101,13 @@ func afterShare(ctx context.Context, n int) <-chan time.Time {
 }
 
 // attempt makes the attempt with a number. The servers take turns.
-func (r Resolver) attempt(ctx context.Context, n int, q Query) reply {
-	to := r.Servers[n%len(r.Servers)]
-	records, err := r.askServer(ctx, to, q)
+func attempt(ctx context.Context, n int, servers []netip.AddrPort, ask askFunc) reply {
+	to := servers[n%len(servers)]
+	records, err := ask(ctx, to)
 	if err != nil {
 		err = fmt.Errorf("resolver %v: %w", to, err)
 	}
-	return reply{n, records, err}
+	return reply{attempt: n, records: records, err: err}
 }
 
 // askServer asks over UDP, and over TCP if the response is truncated or may be a part.

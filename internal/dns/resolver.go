@@ -17,6 +17,9 @@ type Resolver struct {
 	// Whole is for answers that must have all records. Some servers send a part over UDP and do not say so;
 	// an answer that may be one is requested again over TCP, and is an error if it is cut there too.
 	Whole bool
+
+	// Settled, if it is not nil, keeps a spare server from overruling a slow one.
+	Settled *Settled
 }
 
 // An Answer is the result of a lookup.
@@ -29,9 +32,14 @@ type Answer struct {
 // ends with ctx, which should have a deadline. The error names the server that was
 // asked last; it wraps [ErrSilent] if that did not respond.
 func (r Resolver) Lookup(ctx context.Context, name Name, kind Type) (Answer, error) {
-	all, err := r.exchange(ctx, NewQuery(name, kind))
+	q := NewQuery(name, kind)
+	ask := func(ctx context.Context, to netip.AddrPort) ([]Record, error) { return r.askServer(ctx, to, q) }
+	got := exchange(ctx, r.Servers, ask)
+	if r.Settled != nil && len(r.Servers) > 1 {
+		got = r.Settled.review(question{r.Servers[0], name, kind}, got, ask)
+	}
 	a := Answer{}
-	for i, record := range all {
+	for i, record := range got.records {
 		if i == 0 || record.TTL < a.TTL {
 			a.TTL = record.TTL
 		}
@@ -39,7 +47,7 @@ func (r Resolver) Lookup(ctx context.Context, name Name, kind Type) (Answer, err
 			a.Records = append(a.Records, record)
 		}
 	}
-	return a, err
+	return a, got.err
 }
 
 // Find returns the records of a name as people write it. Without a last dot it is also

@@ -131,7 +131,7 @@ func (vs *virtualServer) resolve(ctx context.Context, entry discovery.Entry) ([]
 		return nil, fmt.Errorf("%s: tests resolve no names; add an address", entry.Host)
 	}
 
-	entries := discovery.Entries{List: []discovery.Entry{entry}, Names: discovery.Names{Family: vs.key.Family}}
+	entries := discovery.Entries{List: []discovery.Entry{entry}, Names: discovery.Names{Family: vs.key.Family, Once: true}}
 	listing := entries.Resolve(ctx)
 	if len(listing.Members) == 0 {
 		reasons := strings.Join(listing.Skipped, "; ")

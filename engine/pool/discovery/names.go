@@ -25,6 +25,9 @@ const (
 
 var errNoAddress = errors.New("the name has no address")
 
+// settledAnswers belongs to the process, as knownHosts does.
+var settledAnswers dns.Settled
+
 // Names says how host names are resolved.
 type Names struct {
 	// Family is that of the addresses. Zero stands for INET.
@@ -33,6 +36,9 @@ type Names struct {
 	// Resolver is the name server. The zero AddrPort selects /etc/hosts, and then /etc/resolv.conf with its
 	// search domains.
 	Resolver netip.AddrPort
+
+	// Once is true if no later lookup will correct the result, which therefore must not be that of an earlier one.
+	Once bool
 
 	// areTargets is true for the targets of SRV records. They are looked up only in DNS, whenever the records are.
 	areTargets bool
@@ -45,6 +51,9 @@ func (n Names) resolver() (r dns.Resolver, err error) {
 		r, err = dns.System()
 	}
 	r.Whole = true
+	if !n.Once {
+		r.Settled = &settledAnswers
+	}
 	return r, err
 }
 
