@@ -70,21 +70,23 @@ func (l *lab) serve(weight int, handle func(net.Conn)) ipvs.Destination {
 		l.t.Fatal(err)
 	}
 	l.t.Cleanup(func() { ln.Close() })
-	go func() {
-		for {
-			c, err := ln.Accept()
-			if err != nil {
-				return
-			}
-			go func() {
-				defer c.Close()
-				handle(c)
-			}()
-		}
-	}()
+	go serveEach(ln, handle)
 	d := ipvs.Destination{Addr: ln.Addr().(*net.TCPAddr).AddrPort(), Weight: weight}
 	l.set(ipvs.AddDestination, d)
 	return d
+}
+
+func serveEach(ln net.Listener, handle func(net.Conn)) {
+	for {
+		c, err := ln.Accept()
+		if err != nil {
+			return
+		}
+		go func() {
+			defer c.Close()
+			handle(c)
+		}()
+	}
 }
 
 // named answers with a name, and ends when the client does.
