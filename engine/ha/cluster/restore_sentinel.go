@@ -93,11 +93,13 @@ func (g *Group) newListing(all []etcd.Entry, revision int64) listing {
 		l.entries[e.Key] = e
 	}
 	l.sentinelRevision = l.entries[g.sentinelPath()].Revision
+	// A missing sentinel proves nothing, because an operator deletes that of a stopped director to retire it.
+	hasOlderSentinel := l.sentinelRevision != 0 && l.sentinelRevision < g.restoreSentinel.revision
 	id, hasID := l.entries[idKey]
 	switch {
 	case !hasID || string(id.Value) != g.id:
 		l.history = replaced
-	case l.sentinelRevision < g.restoreSentinel.revision, l.isBehind(g.Overrides), l.isBehind(g.Values):
+	case hasOlderSentinel, l.isBehind(g.Overrides), l.isBehind(g.Values):
 		l.history = restored
 	}
 	return l

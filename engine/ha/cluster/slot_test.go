@@ -84,6 +84,7 @@ func TestTheHistoryOfAListing(t *testing.T) {
 	}{
 		"all as known":      {"known", 4, 5, 5, intact},
 		"another ID":        {"other", 4, 5, 5, replaced},
+		"no sentinel":       {"known", 0, 5, 9, intact},
 		"an older sentinel": {"known", 3, 5, 9, restored},
 		"an older override": {"known", 4, 4, 9, restored},
 	} {
