@@ -48,6 +48,26 @@ func (c *policyAPI) ExpireRolls(ctx context.Context, key ipvs.ServiceKey, job mo
 	})
 }
 
+// expireAbandonedRolls starts the timeout of the drains that a dead director can no longer end.
+func (e *Engine) expireAbandonedRolls(loops loopSet) error {
+	if e.group.Load() == nil {
+		return nil
+	}
+	for _, l := range loops {
+		l.send(l.expireAbandonedRolls)
+	}
+	return nil
+}
+
+func (l *loop) expireAbandonedRolls() {
+	for _, s := range l.services.declared {
+		for _, drain := range l.sharedRuns(s).AbandonedRolls() {
+			l.leaveOut(s, expiring(*drain), "its director cannot be reached")
+			l.changes.add(s, rotationChanged)
+		}
+	}
+}
+
 // expiring returns a drain that ends after the timeout of its roll, which is its grace.
 func expiring(drain override.Record) override.Record {
 	// Zero would mean never.

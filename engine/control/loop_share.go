@@ -76,6 +76,7 @@ func (e *Engine) wakeChanged() {
 		key, _ := ipvs.ParseServiceKey(topic.(string))
 		l := e.owners[key].owner
 		if l == nil {
+			e.reportUndeclared(topic.(string))
 			continue
 		}
 		l.send(func() {
@@ -83,6 +84,14 @@ func (e *Engine) wakeChanged() {
 				l.changes.add(s, rotationChanged)
 			}
 		})
+	}
+}
+
+// reportUndeclared reports all drains of a virtual server that this director lacks as finished, so that none waits for it.
+func (e *Engine) reportUndeclared(topic string) {
+	mayDeclareIt, _ := e.firstLoad.progress()
+	if g := e.group.Load(); g != nil && !mayDeclareIt {
+		g.ReportDrained(topic, g.Overrides.Revisions(topic))
 	}
 }
 

@@ -17,8 +17,8 @@ import (
 // maxWorkNamed is how many functions an error message lists.
 const maxWorkNamed = 5
 
-// FinishWork prepares a stop. From now on no job or remedy begins, while everything else continues. It returns when no
-// policy has work to wait for at this stage, or ctx is cancelled. If it has to wait, it first calls onWait.
+// FinishWork prepares a stop. From now on no remedy and no rare job begins, while everything else continues. It returns
+// when no policy has work to wait for at this stage, or ctx is cancelled. If it has to wait, it first calls onWait.
 func (e *Engine) FinishWork(ctx context.Context, stage model.StopStage, onWait func()) {
 	e.shared.stop.Await(ctx, stage, onWait)
 }

@@ -43,8 +43,9 @@ func (e *Engine) trackProblems(ctx context.Context) {
 		changes := e.shared.problems.Update(found, began)
 		e.reportProblems(ctx, changes)
 		e.expireDeparted(ctx)
-		// This too fails only when the engine is stopping.
+		// These too fail only when the engine is stopping.
 		e.do(ctx, func(loops loopSet) error { return e.shared.sourceless.report(ctx, loops) })
+		e.do(ctx, e.expireAbandonedRolls)
 
 		delay = max(surveyAfterEvent, surveyDelayFactor*time.Since(began))
 		delay = min(delay, surveyInterval)

@@ -55,7 +55,7 @@ func (j *Job) claimAndBegin(due time.Time) {
 		return func() {
 			j.isClaiming = false
 			now := time.Now()
-			isInterrupted := ctx.Err() != nil || env.IsStopping() || j.isCancelled(now)
+			isInterrupted := ctx.Err() != nil || j.isBarredByStop(now) || j.isCancelled(now)
 			// A director that has failed over while its claim was waiting leaves the run to the new master.
 			isDeposed := j.standby() != ""
 			switch {

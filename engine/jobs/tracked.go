@@ -72,7 +72,7 @@ func (j *Job) fireTracked(now time.Time) {
 		}
 		j.record.SkipPaused(now)
 		j.scheduleByRecord(now)
-	case j.set.env.IsStopping():
+	case j.isBarredByStop(now):
 		staysDue := j.record.Defer(now, j.set.env.Elections.won())
 		if staysDue {
 			j.set.env.Log.Info("job is due, but LuaVS is stopping", "job", j.Tracking.Name,
@@ -93,6 +93,17 @@ func (j *Job) fireTracked(now time.Time) {
 		j.begin(now)
 		j.scheduleByRecord(now)
 	}
+}
+
+// isBarredByStop reports whether a stop keeps the job from beginning. One that runs at least once a minute may be what
+// keeps clients off a bad server, so it continues for as long as earlier work delays the stop anyway.
+func (j *Job) isBarredByStop(now time.Time) bool {
+	env := j.set.env
+	if !env.IsStopping() {
+		return false
+	}
+	isFrequent := j.Schedule.Next(now).Sub(now) <= model.MaxStopDelay
+	return !isFrequent || !env.StopWaits()
 }
 
 // begin starts the run that is due, unless the record gives it up.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"regexp"
 	"sync"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -42,6 +43,9 @@ type Options struct {
 	// ForIPVS is true if the kernel's IPVS will forward the policy's traffic, even if Kernel only simulates it. Settings
 	// that need the built-in proxy are then errors.
 	ForIPVS bool
+
+	// Started is when the daemon has started. It is zero outside the daemon.
+	Started time.Time
 
 	// Log receives the log messages and errors of the policy. If it is nil, [slog.Default] is used.
 	Log *slog.Logger
@@ -200,6 +204,7 @@ func newRuntime(name string, chunk *compile.Chunk, o Options) (*runtime, *loader
 		hasPeers:  o.Share != nil && len(o.Share.Peers) > 0,
 		following: o.Following,
 		forIPVS:   o.ForIPVS,
+		started:   o.Started,
 	}
 	rt.jobs = joblib.NewScheduler(env, rt.electionName(servicesJob))
 	rt.storeReads = host.NewStoreReads(rt.storedValues())

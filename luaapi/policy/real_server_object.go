@@ -288,23 +288,23 @@ func realServerFields() map[string]serverField {
 		"replaced": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LBool(sv.Replaced)
 		}),
-		"active_connections": stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
+		"active_connections": counterField(stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
 			misuse.NoteUnwatched(L, "active_connections")
 			return lua.LNumber(sv.Active)
-		}),
-		"inactive_connections": stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
+		})),
+		"inactive_connections": counterField(stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
 			misuse.NoteUnwatched(L, "inactive_connections")
 			return lua.LNumber(sv.Inactive)
-		}),
+		})),
 		"flaps": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LNumber(sv.Flaps)
 		}),
 		"held": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LNumber(max(0, time.Until(sv.HeldUntil).Seconds()))
 		}),
-		"stats": stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
+		"stats": counterField(stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
 			return object.StatsView(L, sv.Stats)
-		}),
+		})),
 	}
 }
 

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"sync"
+	"time"
 
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/store"
@@ -49,6 +50,9 @@ type runtime struct {
 
 	// forIPVS is [Options.ForIPVS].
 	forIPVS bool
+
+	// started is [Options.Started].
+	started time.Time
 }
 
 // storedValues returns the policy's part of the store, which survives reloads and restarts.

@@ -216,6 +216,7 @@ func virtualServerFields() map[string]func(*lua.LState, *virtualServer) lua.LVal
 			return object.List(L, vs.current(L).Silence, func(name problem.Name) lua.LValue { return lua.LString(name) })
 		},
 		"stats": func(L *lua.LState, vs *virtualServer) lua.LValue {
+			vs.rt.awaitCounters(L, vs.key)
 			return object.StatsView(L, vs.current(L).Stats)
 		},
 		"in_charge": inCharge,

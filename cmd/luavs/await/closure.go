@@ -19,8 +19,10 @@ func (r Reading) AddWholeService(service *status.ServiceStatus, _ []request.Resu
 	r.Servers.Add(service, &whole)
 }
 
-// Closed is the goal of close: all real servers are out of the IPVS table.
-func Closed(all Server) (pending string, err error) {
+// Closed is the goal of close, which is [Removed] for all real servers.
+func Closed(all Server) (pending string, err error) { return whereReachable(closedHere, all) }
+
+func closedHere(all Server) (pending string, err error) {
 	switch {
 	case !all.IsListed():
 		return "", errServiceGone
@@ -35,7 +37,7 @@ func Closed(all Server) (pending string, err error) {
 		}
 		// Only a server without an admin state is an error.
 		one := status.IndexedServer{ServerStatus: &servers[i], Service: all.Service}
-		pending, _ := Removed(Server{IndexedServer: one})
+		pending, _ := RemovedHere(Server{IndexedServer: one})
 		if pending != "" {
 			return srv.Name + ": " + pending, nil
 		}
@@ -43,8 +45,8 @@ func Closed(all Server) (pending string, err error) {
 	return "", nil
 }
 
-// ClosedEverywhere is [Closed] for all directors of a cluster. It fails as soon as that cannot be known.
-func ClosedEverywhere(all Server) (pending string, err error) { return everywhere(Closed, all) }
+// ClosedEverywhere is [Closed], but fails as soon as a director cannot be asked.
+func ClosedEverywhere(all Server) (pending string, err error) { return everywhere(closedHere, all) }
 
 // Reopened is the goal of reopen: real servers get the clients. It does not wait for all of them, because standbys and
 // drained servers never do.

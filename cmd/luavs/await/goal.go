@@ -3,6 +3,7 @@ package await
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"luavs/checks/check"
@@ -17,8 +18,12 @@ type Goal func(Server) (pending string, err error)
 // ErrDrainUnknown matches the error of [RemovedEverywhere] and [ClosedEverywhere] if a director cannot be asked.
 var ErrDrainUnknown = errors.New("cannot know whether all directors have drained it")
 
-// Removed is the goal of a drain or maintenance: the server is out of the IPVS table.
-func Removed(s Server) (pending string, err error) {
+// Removed is the goal of a drain or maintenance: the server is out of the table of each reachable director that may get
+// its clients.
+func Removed(s Server) (pending string, err error) { return whereReachable(RemovedHere, s) }
+
+// RemovedHere is the part of [Removed] that this director has to do.
+func RemovedHere(s Server) (pending string, err error) {
 	switch {
 	case !s.IsListed() || s.AdminState == nil:
 		return "", errors.New("it was resumed, or removed from the policy")
@@ -26,14 +31,29 @@ func Removed(s Server) (pending string, err error) {
 		return "", nil
 	case s.Repairing:
 		return "a remedy is still repairing it", nil
+	case s.ClusterDrain != nil && s.ClusterDrain.IsElsewhere:
+		return "", nil
 	case s.AdminState.Sessions && s.Sessions > 0:
 		return fmt.Sprintf("the removal continues while it has sticky clients (%d)", s.Sessions), nil
 	}
 	return "the removal continues, with " + textfmt.Count(int(s.Active), "active connection"), nil
 }
 
-// RemovedEverywhere is [Removed] for all directors of a cluster. It fails as soon as that cannot be known.
-func RemovedEverywhere(s Server) (pending string, err error) { return everywhere(Removed, s) }
+// whereReachable extends the goal of a drain on this director to the others that it can reach.
+func whereReachable(here Goal, s Server) (pending string, err error) {
+	pending, err = here(s)
+	if err != nil || pending != "" || s.ClusterDrain == nil {
+		return pending, err
+	}
+	others := slices.DeleteFunc(slices.Clone(s.ClusterDrain.Pending), func(name string) bool { return name == s.director })
+	if len(others) > 0 {
+		return "the removal continues on " + strings.Join(others, ", "), nil
+	}
+	return "", nil
+}
+
+// RemovedEverywhere is [Removed], but fails as soon as a director cannot be asked.
+func RemovedEverywhere(s Server) (pending string, err error) { return everywhere(RemovedHere, s) }
 
 // everywhere extends the goal of a drain on this director to all directors.
 func everywhere(here Goal, s Server) (pending string, err error) {

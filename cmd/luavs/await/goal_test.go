@@ -72,6 +72,29 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 	}
 }
 
+func TestAPlainWaitCoversTheReachableDirectorsThatGetClients(t *testing.T) {
+	draining := &model.AdminState{Kind: model.AdminDrain}
+	for _, tt := range []struct {
+		adminState *model.AdminState
+		progress   cluster.DrainProgress
+		want       string
+	}{
+		{finishedDrain, cluster.DrainProgress{Pending: []string{"lb2"}, IsElsewhere: true}, "the removal continues on lb2"},
+		{draining, cluster.DrainProgress{IsElsewhere: true}, ""},
+		{finishedDrain, cluster.DrainProgress{Pending: []string{"lb1"}, Unknown: []string{"lb2 has left"}}, ""},
+	} {
+		server := Server{InCluster: true, director: "lb1"}
+		server.ServerStatus = &status.ServerStatus{AdminState: tt.adminState, ClusterDrain: &tt.progress}
+		server.Service = &status.ServiceStatus{Closure: &model.Closure{}, Servers: []status.ServerStatus{*server.ServerStatus}}
+
+		for name, goal := range map[string]Goal{"Removed": Removed, "Closed": Closed} {
+			if got := resultText(goal(server)); got != tt.want {
+				t.Errorf("%s, %+v: got %q, want %q", name, tt.progress, got, tt.want)
+			}
+		}
+	}
+}
+
 func TestAWaitThatCannotReadTheStatusReturnsTheCause(t *testing.T) {
 	cause := errors.New("permission denied")
 

@@ -26,6 +26,9 @@ type Server struct {
 	status.IndexedServer
 	InCluster bool
 
+	// director is the name of the one that was read, if it shares its commands.
+	director string
+
 	// mayReturn is true for an unlisted server that is still worth waiting for.
 	mayReturn bool
 }
@@ -35,20 +38,25 @@ type Reading struct {
 	Servers   status.ServerIndex
 	InCluster bool
 
+	director  string
 	mayReturn map[status.ServerKey]bool
 }
 
 // NewReading returns the reading of a status, which it keeps.
 func NewReading(current status.Status) Reading {
-	return Reading{
+	r := Reading{
 		Servers:   status.IndexServers(current.AllServices()),
 		InCluster: current.Share != nil,
 		mayReturn: map[status.ServerKey]bool{},
 	}
+	if r.InCluster {
+		r.director = current.Share.Name
+	}
+	return r
 }
 
 func (r Reading) server(k status.ServerKey) Server {
-	return Server{IndexedServer: r.Servers[k], InCluster: r.InCluster, mayReturn: r.mayReturn[k]}
+	return Server{IndexedServer: r.Servers[k], InCluster: r.InCluster, director: r.director, mayReturn: r.mayReturn[k]}
 }
 
 // A Completion adds to a reading what became of the changed servers that a service no longer lists.

@@ -36,7 +36,7 @@ func (o *markOptions) drainFlags() []cli.Flag {
 }
 
 func (o *markOptions) waitClusterFlag() cli.Flag {
-	return boolFlag("wait-cluster", &o.waitCluster, "like --wait, but for all directors of the cluster; fail if their state is unknown")
+	return boolFlag("wait-cluster", &o.waitCluster, "like --wait, but fail if the state of a director is unknown")
 }
 
 func (o *markOptions) deadlineFlag() cli.Flag {

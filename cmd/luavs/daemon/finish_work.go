@@ -4,10 +4,8 @@ import (
 	"context"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 
-	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 )
 
@@ -36,11 +34,10 @@ func (p *process) untilNextSignal(ctx context.Context) (context.Context, context
 	return ctx, cancel
 }
 
-// stageAfterRelease returns the stage of a stop that has released its VIPs. A wait must delay no failover. The director
-// cannot hear any more whether another holds a VIP that it lacks, and in a cluster it stays the leader until it exits.
-func stageAfterRelease(vips []vrrp.Status, isInCluster bool) model.StopStage {
-	isNotHeld := func(vip vrrp.Status) bool { return vip.State != vrrp.Master }
-	if isInCluster || slices.ContainsFunc(vips, isNotHeld) {
+// stageAfterRelease returns the stage of a stop that has released its VIPs. A wait must delay no failover, and a director
+// stays the leader of a cluster until it exits.
+func stageAfterRelease(isInCluster bool) model.StopStage {
+	if isInCluster {
 		return model.AfterFailover
 	}
 	return model.BeforeExit

@@ -14,6 +14,7 @@ import (
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/monitor"
+	"luavs/engine/status/assess"
 	"luavs/internal/metrics"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/bind/host"
@@ -125,6 +126,7 @@ func (p *process) assemble(kernel host.Kernel) {
 		Version: c.Version,
 		Dial:    p.surroundings.dialEtcd(),
 		Host:    p.surroundings.Network.Host,
+		VIPsOf:  func(service string) []string { return assess.ReportKeysOf(p.vips.Status(), service) },
 	})
 	p.vipFollower = newVIPFollower(p.engine, p.group, p.vips.Status)
 	if c.ProxyVIPs {
@@ -154,6 +156,7 @@ func (p *process) assemble(kernel host.Kernel) {
 	options.VIPs = p.vips
 	options.Group = p.group
 	options.Share = c.Share
+	options.Started = time.Now()
 	p.surroundings.applyTo(&options)
 	p.policies = reload.New(c.Policies, p.engine, options)
 	if c.NoWatch {

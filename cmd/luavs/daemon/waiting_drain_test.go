@@ -21,9 +21,9 @@ import (
 )
 
 // backupPolicy has a job that drains web1 at two minutes past the hour, and then works on it for a minute. The tests
-// add web1 with a command, so that they can remove it.
+// add web1 with a command, so that they can remove it. The vrrp has another address, so both directors have clients.
 const backupPolicy = `
-local web = virtual_server "10.0.0.1:80" {
+local web = virtual_server "10.0.0.9:80" {
   name = "web", check = check.lua { every = "2s", function(rs) return try(http.get("http://health/" .. rs.name)).ok end },
   real_server "192.168.0.2:80" { name = "web2" },
 }
@@ -159,6 +159,9 @@ type backupResult struct {
 
 	// worksInCluster is true if a cluster does the work all the same, because any of its directors may.
 	worksInCluster bool
+
+	// isBackInPair is true if a pair returns web1 all the same, because a stop lets the work finish there.
+	isBackInPair bool
 }
 
 var (
@@ -196,7 +199,7 @@ func TestAWaitingDrainUnderEachIntervention(t *testing.T) {
 				s.master.stop()
 				s.master.start()
 			},
-			workedAndBack, untouched, workedAndOut,
+			workedAndBack, untouched, backupResult{hasWorked: true, isBackInPair: true},
 		},
 		"failover": {
 			func(s *backupSite) { s.master.order(request.Command{Do: request.DoYield, Server: "pair"}) },
@@ -246,9 +249,10 @@ func playBackup(t *testing.T, at backupMoment, intervene func(*backupSite), want
 		if hasWorked := s.works > 0; hasWorked != wantWork {
 			t.Errorf("the work has begun: got %v, want %v", hasWorked, wantWork)
 		}
+		wantBack := want.isBack || want.isBackInPair && strings.HasSuffix(t.Name(), "/pair")
 		for _, d := range []*pausingDirector{lb1, lb2} {
-			if isBack := d.web1().Weight > 0; isBack != want.isBack {
-				t.Errorf("web1 is in rotation on %s: got %v, want %v", d.config.Director, isBack, want.isBack)
+			if isBack := d.web1().Weight > 0; isBack != wantBack {
+				t.Errorf("web1 is in rotation on %s: got %v, want %v", d.config.Director, isBack, wantBack)
 			}
 		}
 	})

@@ -150,7 +150,7 @@ func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Du
 func (r *roll) drained(s await.Server) (pending string, err error) {
 	goal := await.RemovedEverywhere
 	if r.Local {
-		goal = await.Removed
+		goal = await.RemovedHere
 	}
 	pending, err = goal(s)
 	if errors.Is(err, await.ErrDrainUnknown) {

@@ -25,6 +25,7 @@ var slowStories = []string{
 	"testdata/left_closed_test.lua",
 	"testdata/notify_test.lua",
 	"testdata/pair_test.lua",
+	"testdata/pair_as_one_test.lua",
 	"testdata/remedy_subjects_test.lua",
 	"testdata/reopening_test.lua",
 	"testdata/restarts_test.lua",

@@ -17,8 +17,11 @@ type Revisions map[string]int64
 
 // DrainProgress says how far the directors are with the drain of a server. All have finished if it is empty.
 type DrainProgress struct {
-	// Pending has the directors that have not yet reported the server out of their table.
+	// Pending has the directors that may get clients, and have not yet reported the server out of their table.
 	Pending []string `json:"pending,omitempty"`
+
+	// IsElsewhere is true if only other directors get clients, so that the connections of this one do not count.
+	IsElsewhere bool `json:"elsewhere,omitempty"`
 
 	// Unknown has the reasons why it cannot be known whether all have finished.
 	Unknown []string `json:"unknown,omitempty"`
@@ -77,24 +80,61 @@ func (g *Group) ReportDrained(topic string, drained Revisions) {
 // DrainProgress returns a function that tells the progress of the drain of a subject in a topic. It compares
 // with the overrides as they are now.
 func (g *Group) DrainProgress(topic string) func(subject string) DrainProgress {
+	holders := g.holders(topic)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	revisions, unsent := g.Overrides.subjects(topic)
 	return func(subject string) DrainProgress {
-		return g.drainProgress(Key{topic, subject}, revisions[subject], unsent[subject])
+		p := g.drainProgress(Key{topic, subject}, revisions[subject], unsent[subject])
+		if len(holders) > 0 {
+			// The table of a former master keeps connections whose end it will never see.
+			p.Pending = slices.DeleteFunc(p.Pending, func(director string) bool { return !holders[director] })
+			p.IsElsewhere = !holders[g.Name]
+		}
+		return p
 	}
 }
 
+// holders returns the reachable directors that hold a VIP of a topic, named as in [DrainProgress.Pending]. If there is
+// none, as without a vrrp or during a failover, any director may get clients.
+func (g *Group) holders(topic string) map[string]bool {
+	if g.VIPsOf == nil {
+		return nil
+	}
+	vips := g.VIPsOf(topic)
+	holders := map[string]bool{}
+	add := func(director string, states map[string]VIPState) {
+		if slices.ContainsFunc(vips, func(vip string) bool { return states[vip] == VIPHeld }) {
+			holders[director] = true
+		}
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for name, d := range g.directors {
+		add(name, d.VIPs)
+	}
+	add(g.Name, g.vips)
+	if g.pair != nil {
+		for _, n := range g.pair.neighbours {
+			if n.reach() == PeerAgrees {
+				add(n.title(), n.vips)
+			}
+		}
+	}
+	return holders
+}
+
 // DrainsElsewhere reports whether a subject may have clients through another director, so that no work on it may begin.
-// All directors of a cluster have clients, so one that has only just left it counts too: its kernel keeps forwarding
-// during a restart. The receiver may be nil.
+// Without a master, all directors of a cluster have clients, so one that has only just left it counts too: its kernel
+// keeps forwarding during a restart. The receiver may be nil.
 func (g *Group) DrainsElsewhere(topic, subject string) bool {
 	if !g.IsDeclared() {
 		return false
 	}
 	progressOf := g.DrainProgress(topic)
 	progress := progressOf(subject)
-	isInDoubt := g.Elects() && len(progress.Unknown) > 0
+	isInDoubt := g.Elects() && len(progress.Unknown) > 0 && len(g.holders(topic)) == 0
 	return len(progress.Pending) > 0 || isInDoubt
 }
 

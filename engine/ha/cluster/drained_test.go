@@ -40,6 +40,27 @@ func TestADrainIsPendingUntilEachDirectorHasFollowedItsLastOverride(t *testing.T
 	})
 }
 
+func TestADrainIsPendingOnlyOnTheDirectorsThatHoldTheVIP(t *testing.T) {
+	withEither(t, func(c *testCluster) {
+		c.adjust = func(o *cluster.Options) { o.VIPsOf = func(string) []string { return []string{"vip"} } }
+		lb1, lb2 := c.joinTwo()
+		put(lb1.Overrides, 0, "1")
+		lb1.ReportVIPs(map[string]cluster.VIPState{"vip": cluster.VIPUnknown, "other": cluster.VIPHeld})
+		propagate()
+		c.expect("without a master", lb1.drainProgress(), cluster.DrainProgress{Pending: []string{"lb1", "lb2"}})
+
+		lb2.ReportVIPs(map[string]cluster.VIPState{"vip": cluster.VIPHeld})
+		propagate()
+		c.expect("on the backup", lb1.drainProgress(), cluster.DrainProgress{Pending: []string{"lb2"}, IsElsewhere: true})
+		c.expect("on the master", lb2.drainProgress(), cluster.DrainProgress{Pending: []string{"lb2"}})
+
+		lb2.finishDrains()
+		lb1.stop()
+		propagate()
+		c.expect("drains on a stopped backup", lb2.DrainsElsewhere("web", keyOf(0).Name), false)
+	})
+}
+
 func TestAReportOfADrainCanBeWithdrawn(t *testing.T) {
 	withEither(t, func(c *testCluster) {
 		lb1, lb2 := c.joinTwo()

@@ -31,6 +31,9 @@ type Options struct {
 
 	// Host is the network through which peers are reached. Nil stands for that of this machine.
 	Host gossip.Host
+
+	// VIPsOf returns the keys in [Group.ReportVIPs] whose holders get the clients of a topic. It may be nil.
+	VIPsOf func(topic string) []string
 }
 
 // A Group is the directors that share an etcd and a prefix, or that are each other's peers, as one of them sees it.

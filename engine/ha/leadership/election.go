@@ -27,6 +27,14 @@ func electionOf(vips []vrrp.Status, addr netip.Addr) (vrrp.Status, bool) {
 	return vrrp.Status{}, false
 }
 
+// VRRPsOf returns the vrrps whose masters get the clients of an address. Without any, each director may get some.
+func VRRPsOf(vips []vrrp.Status, addr netip.Addr) []vrrp.Status {
+	if _, isElected := electionOf(vips, addr); !isElected {
+		return nil
+	}
+	return vrrp.InFrontOf(vips, addr)
+}
+
 // electsMaster reports whether a VIP was declared with vrrp. One from announce has no router ID and elects nobody.
 func electsMaster(vip vrrp.Status) bool { return vip.ID != 0 }
 

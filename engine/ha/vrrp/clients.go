@@ -12,7 +12,7 @@ func (s Status) has(addr netip.Addr) bool {
 // BackupOf returns the VIP through which the clients of an address reach another director. It returns false if they may
 // reach this one.
 func BackupOf(all []Status, addr netip.Addr) (Status, bool) {
-	vips := vipsInFrontOf(all, addr)
+	vips := InFrontOf(all, addr)
 	isMaster := slices.ContainsFunc(vips, func(s Status) bool { return s.State == Master })
 	if len(vips) == 0 || isMaster {
 		return Status{}, false
@@ -20,9 +20,9 @@ func BackupOf(all []Status, addr netip.Addr) (Status, bool) {
 	return vips[0], true
 }
 
-// vipsInFrontOf returns the VIPs through which the clients of an address may arrive. An address that no VIP has, such
+// InFrontOf returns the VIPs through which the clients of an address may arrive. An address that no VIP has, such
 // as the zero address of an fwmark service, may be behind any vrrp.
-func vipsInFrontOf(all []Status, addr netip.Addr) []Status {
+func InFrontOf(all []Status, addr netip.Addr) []Status {
 	var withAddress, withVRRP []Status
 	for _, s := range all {
 		if s.has(addr) {

@@ -13,7 +13,7 @@ import (
 )
 
 // saveInterval keeps frequent jobs from writing to the disk all the time. It does not apply to jobs that
-// catch up, because an outdated record would repeat a run.
+// catch up or have once, because an outdated record would repeat a run.
 const saveInterval = 30 * time.Second
 
 func (r *Record) isRunning() bool { return !r.state.RunningSince.IsZero() }
@@ -62,8 +62,8 @@ func (r *Record) Begin(now time.Time) bool {
 
 	r.advance(now)
 	r.start(now)
-	catchesUp := r.job.Tracking.CatchUp > 0
-	if catchesUp || now.Sub(r.savedRun) >= saveInterval {
+	makesUpRuns := r.job.Tracking.CatchUp > 0 || r.job.Tracking.Once != nil
+	if makesUpRuns || now.Sub(r.savedRun) >= saveInterval {
 		r.save()
 	}
 	return true

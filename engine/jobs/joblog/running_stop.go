@@ -57,15 +57,30 @@ func (s *Stop) Status() *status.Stopping {
 		return nil
 	}
 	var titles []string
-	for _, policy := range s.delaying(*requested, model.BeforeExit) {
+	for _, w := range s.awaited(*requested) {
+		titles = append(titles, w.Title())
+	}
+	slices.Sort(titles)
+	return &status.Stopping{Since: *requested, WaitsFor: titles}
+}
+
+// AwaitsEarlierWork reports whether a stop waits for work that had begun when it was requested.
+func (s *Stop) AwaitsEarlierWork() bool {
+	requested := s.requested.Load()
+	isEarlier := func(w model.Work) bool { return !w.Since.After(*requested) }
+	return requested != nil && slices.ContainsFunc(s.awaited(*requested), isEarlier)
+}
+
+// awaited returns the work for which the stop waits.
+func (s *Stop) awaited(requested time.Time) (all []model.Work) {
+	for _, policy := range s.delaying(requested, model.BeforeExit) {
 		shown, _ := policy.Status()
 		for _, w := range shown {
 			isOfRun := w.Origin.ID != ""
 			if isOfRun && w.Due.Before(requested.Add(model.MaxStopDelay)) {
-				titles = append(titles, w.Title())
+				all = append(all, w)
 			}
 		}
 	}
-	slices.Sort(titles)
-	return &status.Stopping{Since: *requested, WaitsFor: titles}
+	return all
 }

@@ -86,8 +86,8 @@ func (s SharedRuns) write(r *Record, run sharedRun) {
 	s.Group.Values.Put(s.keyOf(r), text, runTTL)
 }
 
-// Publish tells the other directors which runs of this one have not finished. It leaves out rolls, whose drains the
-// next director in charge settles by itself.
+// Publish tells the other directors which runs of this one have not finished. It leaves out rolls, whose drains
+// [SharedRuns.AbandonedRolls] finds without that.
 func (s SharedRuns) Publish() {
 	if !s.isShared() {
 		return
@@ -148,6 +148,20 @@ func (s SharedRuns) evidence(r *Record, run sharedRun) string {
 		return textfmt.OneLine(run.Title) + " has not finished on " + director + ", which cannot be reached"
 	}
 	return ""
+}
+
+// AbandonedRolls returns the drains of the roll jobs that were running on a director that is gone.
+func (s SharedRuns) AbandonedRolls() (all []*Record) {
+	if !s.isShared() {
+		return nil
+	}
+	for _, r := range s.Commands.records {
+		isOfRunningJob := IsRollJob(r.Owner) && IsOfRoll(adminStateOf(r)) && r.RollStopped == ""
+		if isOfRunningJob && directorOf(r) != "" && s.isGone(directorOf(r)) {
+			all = append(all, r)
+		}
+	}
+	return all
 }
 
 // isGone reports whether a director is missing, unless it is this one that may have lost contact.

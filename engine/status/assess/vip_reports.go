@@ -4,7 +4,9 @@ import (
 	"fmt"
 
 	"luavs/engine/ha/cluster"
+	"luavs/engine/ha/leadership"
 	"luavs/engine/ha/vrrp"
+	"luavs/ipvs"
 )
 
 // VIPStates returns what a director tells the others about its VIPs. It is never nil.
@@ -22,6 +24,16 @@ func VIPStates(vips []vrrp.Status) map[string]cluster.VIPState {
 		}
 	}
 	return states
+}
+
+// ReportKeysOf returns the [ReportKeys] of the vrrps whose masters get the clients of a virtual server.
+func ReportKeysOf(vips []vrrp.Status, service string) (keys []string) {
+	// An invalid text gives the zero key, which belongs to all vrrps.
+	key, _ := ipvs.ParseServiceKey(service)
+	for _, vip := range leadership.VRRPsOf(vips, key.Addr.Addr()) {
+		keys = append(keys, ReportKeys(vip)...)
+	}
+	return keys
 }
 
 // ReportKeys returns what identifies the VIPs of a vrrp among directors, whose names for it and for its interface may

@@ -38,7 +38,7 @@ func (r *Registry) isBecomingBackup() bool {
 	return false
 }
 
-// IsStopping reports whether the daemon is about to stop, so that no further job or remedy may begin.
+// IsStopping reports whether the daemon is about to stop, so that no further work on a server may begin.
 func (r *Registry) IsStopping() bool {
 	defer r.lock().unlock()
 	return r.supervisor != nil && r.supervisor.IsStopping()

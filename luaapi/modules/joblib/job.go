@@ -16,6 +16,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/store/identity"
+	"luavs/internal/clock/pausable"
 	"luavs/internal/clock/schedule"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/callback"
@@ -276,7 +277,7 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 	}
 	if j.timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, j.timeout, fmt.Errorf("%w after %v", model.ErrJobTimeout, j.timeout))
+		ctx, cancel = pausable.WithTimeout(pausable.Start(ctx), j.timeout, fmt.Errorf("%w after %v", model.ErrJobTimeout, j.timeout))
 		defer cancel()
 	}
 	err := s.env.VM.Do(ctx, func(L *lua.LState) error {

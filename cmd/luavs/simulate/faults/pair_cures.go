@@ -34,13 +34,8 @@ if not ev.service.in_charge or store.get(name) == state then return end
 must(...) -- the call; a failed one must not count as done
 store.set(name, state)`
 
-	cureByPatience = `-- A new master has none of the old one's variables, and its counters begin at zero. Keep values in the store, and wait:
-local master_since = os.time()
-vrrp "NAME" { ..., on = { master = function() master_since = os.time() end } }
-every("10s", { once = true }, function()
-  if os.time() - master_since < 120 then return end
-  ...
-end)`
+	cureByStore = `-- A new master has none of the old one's variables, and its totals begin at zero. Keep values in the store, which needs share:
+store.set("NAME", value)`
 
 	cureForRemedy = `-- Only with share does a director know of the other's attempts. Also keep one that hears no master from acting:
 remedy { once = true, ... }`
@@ -63,7 +58,7 @@ func cureForFewer(a Action, disturbance step, problems []string) string {
 		return cureByRecord
 	case len(problems) > 0:
 		return "-- There is no short cure. These problems tell the operator, who must finish the work: " + strings.Join(problems, ", ") +
-			"\n-- A director that has died reports them only when it returns."
+			"\n-- A director that has died reports job-failed only when it returns."
 	}
 	return "-- There is no short cure, and no problem tells the operator. Let a job look whether the work is done."
 }
@@ -87,5 +82,5 @@ func cureForMore(a Action) string {
 	case InRemedy:
 		return cureForRemedy
 	}
-	return cureByPatience
+	return cureByStore
 }

@@ -139,16 +139,13 @@ test("the counters of a new master begin at zero, apart from synchronised connec
   local lb1, lb2 = start(t)
   t:connect("web", { server = "web1" })
   t:server("web1"):stats { connection_rate = 100, connections = 5000 }
-  t:wait "10s"
+  t:wait "1m"
   lb1:run "count"
   lb1:expect_logged "rate=100 total=5001 active=1"
   lb1:yields()
   t:wait "1s"
   lb2:run "count"
-  lb2:expect_logged "rate=0 total=0 active=1"
-  t:wait "1m"
-  lb2:run "count"
-  lb2:expect_logged "rate=100 total=0 active=1"
+  lb2:expect_logged "total=0 active=1"
 end)
 
 test("on one director, a connection holds up a drain", function(t)
