@@ -48,7 +48,7 @@ func (c *policyAPI) ExpireRolls(ctx context.Context, key ipvs.ServiceKey, job mo
 	})
 }
 
-// expireAbandonedRolls starts the timeout of the drains that a dead director can no longer end.
+// expireAbandonedRolls ends the drains that a dead director can no longer end.
 func (e *Engine) expireAbandonedRolls(loops loopSet) error {
 	if e.group.Load() == nil {
 		return nil
@@ -61,8 +61,10 @@ func (e *Engine) expireAbandonedRolls(loops loopSet) error {
 
 func (l *loop) expireAbandonedRolls() {
 	for _, s := range l.services.declared {
-		for _, drain := range l.sharedRuns(s).AbandonedRolls() {
-			l.leaveOut(s, expiring(*drain), "its director cannot be reached")
+		for _, drain := range l.sharedRuns(s).OverdueRolls(time.Now()) {
+			overdue := *drain
+			overdue.Grace = 0 // The roll's timeout has already passed.
+			l.leaveOut(s, expiring(overdue), "its director cannot be reached")
 			l.changes.add(s, rotationChanged)
 		}
 	}

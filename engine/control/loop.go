@@ -117,7 +117,7 @@ func (l *loop) createComponents() {
 		Background:    l.inBackground,
 		BackgroundRun: l.runInBackground,
 		IsStopping:    l.config.work.IsStopping,
-		StopWaits:     l.shared.stop.AwaitsEarlierWork,
+		StopHasTime:   l.shared.stop.HasTimeFor,
 		IsStarting:    l.awaitsFirstDecisions,
 		Elections:     &l.shared.elections,
 		Sync:          l.shared.sync,

@@ -31,9 +31,11 @@ type Env struct {
 	BackgroundRun func(run func(context.Context))
 
 	IsStopping func() bool           // whether the daemon only waits for running work before it stops
-	StopWaits  func() bool           // whether some of that work is older than the request to stop
 	IsStarting func() bool           // whether a first decision is under way, which takes a limited time
 	Sync       func(context.Context) // waits until the job log is on disk; called in the background
+
+	// StopHasTime reports whether a run of some length can finish during a stop that earlier work delays.
+	StopHasTime func(time.Duration) bool
 
 	WatchFiles   func(*Job, []string) // has [Job.FilesChanged] called
 	UnwatchFiles func(*Job)

@@ -41,7 +41,7 @@ func withLoop(t *testing.T, f func(*fakeLoop)) {
 				})
 			},
 			Elections:    &Elections{},
-			StopWaits:    func() bool { return false },
+			StopHasTime:  func(time.Duration) bool { return false },
 			IsStopping:   func() bool { return false },
 			Background:   func(work func(context.Context) func()) { l.running = append(l.running, work) },
 			IsStarting:   func() bool { return !l.settled },

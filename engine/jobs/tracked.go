@@ -103,7 +103,7 @@ func (j *Job) isBarredByStop(now time.Time) bool {
 		return false
 	}
 	isFrequent := j.Schedule.Next(now).Sub(now) <= model.MaxStopDelay
-	return !isFrequent || !env.StopWaits()
+	return !isFrequent || !env.StopHasTime(j.record.LastTook())
 }
 
 // begin starts the run that is due, unless the record gives it up.

@@ -11,7 +11,7 @@ type StopStage int
 const (
 	// BeforeFailover precedes the release of the VIPs. Only a policy that sets reload_grace delays that.
 	BeforeFailover StopStage = iota
-	// AfterFailover follows the release on a director of a cluster. The handlers of the event backup delay
+	// AfterFailover follows the release on a director that must be back soon. The handlers of the event backup delay
 	// that too, because they stop what only a master may run.
 	AfterFailover
 	// BeforeExit precedes the cancellation of all work.

@@ -37,7 +37,7 @@ func closedHere(all Server) (pending string, err error) {
 		}
 		// Only a server without an admin state is an error.
 		one := status.IndexedServer{ServerStatus: &servers[i], Service: all.Service}
-		pending, _ := RemovedHere(Server{IndexedServer: one})
+		pending, _ := ownRemoval(Server{IndexedServer: one})
 		if pending != "" {
 			return srv.Name + ": " + pending, nil
 		}

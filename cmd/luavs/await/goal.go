@@ -20,10 +20,20 @@ var ErrDrainUnknown = errors.New("cannot know whether all directors have drained
 
 // Removed is the goal of a drain or maintenance: the server is out of the table of each reachable director that may get
 // its clients.
-func Removed(s Server) (pending string, err error) { return whereReachable(RemovedHere, s) }
+func Removed(s Server) (pending string, err error) { return whereReachable(ownRemoval, s) }
 
-// RemovedHere is the part of [Removed] that this director has to do.
+// RemovedHere is [Removed] for this director as if it were alone, so its connections count even on a backup.
 func RemovedHere(s Server) (pending string, err error) {
+	if s.IsListed() {
+		alone := *s.ServerStatus
+		alone.ClusterDrain = nil
+		s.ServerStatus = &alone
+	}
+	return ownRemoval(s)
+}
+
+// ownRemoval is the part of [Removed] that this director has to do.
+func ownRemoval(s Server) (pending string, err error) {
 	switch {
 	case !s.IsListed() || s.AdminState == nil:
 		return "", errors.New("it was resumed, or removed from the policy")
@@ -53,7 +63,7 @@ func whereReachable(here Goal, s Server) (pending string, err error) {
 }
 
 // RemovedEverywhere is [Removed], but fails as soon as a director cannot be asked.
-func RemovedEverywhere(s Server) (pending string, err error) { return everywhere(RemovedHere, s) }
+func RemovedEverywhere(s Server) (pending string, err error) { return everywhere(ownRemoval, s) }
 
 // everywhere extends the goal of a drain on this director to all directors.
 func everywhere(here Goal, s Server) (pending string, err error) {

@@ -111,14 +111,14 @@ func TestEventsOfAMasterThatLeaves(t *testing.T) {
 	}
 }
 
-func TestByDefaultAStopWaitsForAJobWhateverBecomesOfItsVIP(t *testing.T) {
+func TestByDefaultAStopWaitsForAJobUnlessItHasWithdrawnARoute(t *testing.T) {
 	const policy = `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
 		every("1s", function() if store.get "work" then sleep "20s" tell "finished" end end)`
 	const withdrawn = `announce "10.0.0.1" {} `
 	for name, tt := range map[string]struct{ settings, want string }{
 		"no VIP":            {``, "finished"},
 		"a VIP that stays":  {`vrrp "web" { interface = "eth0", id = 5 } `, "finished"},
-		"a withdrawn VIP":   {withdrawn, "finished"},
+		"a withdrawn VIP":   {withdrawn, ""},
 		"with reload_grace": {withdrawn + `limits { reload_grace = "1m" } `, "finished"},
 	} {
 		withEventRig(t, name, tt.settings+policy, func(r *eventRig) {

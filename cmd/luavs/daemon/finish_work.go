@@ -4,8 +4,10 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
+	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 )
 
@@ -34,10 +36,11 @@ func (p *process) untilNextSignal(ctx context.Context) (context.Context, context
 	return ctx, cancel
 }
 
-// stageAfterRelease returns the stage of a stop that has released its VIPs. A wait must delay no failover, and a director
-// stays the leader of a cluster until it exits.
-func stageAfterRelease(isInCluster bool) model.StopStage {
-	if isInCluster {
+// stageAfterRelease returns the stage of a stop that has released its VIPs. A wait must prolong no outage. A director
+// stays the leader of a cluster until it exits, and cannot know whether another announces a route that it has withdrawn.
+func stageAfterRelease(vips []vrrp.Status, isInCluster bool) model.StopStage {
+	isWithdrawnRoute := func(vip vrrp.Status) bool { return vip.ID == 0 && vip.State != vrrp.Master }
+	if isInCluster || slices.ContainsFunc(vips, isWithdrawnRoute) {
 		return model.AfterFailover
 	}
 	return model.BeforeExit

@@ -7,7 +7,7 @@ import (
 )
 
 func TestByDefaultAStopDoesNotWaitInACluster(t *testing.T) {
-	if stageAfterRelease(true) == model.BeforeExit {
+	if stageAfterRelease(nil, true) == model.BeforeExit {
 		t.Error("a director in a cluster waits")
 	}
 }

@@ -63,7 +63,7 @@ func (p *process) run(ctx context.Context) error {
 		p.vipFollower.finish()
 		if isOrderly.Load() {
 			// This includes the handlers of the event backup, which releasing the VIPs has started.
-			p.finishWork(workCtx, stageAfterRelease(p.group.Elects()))
+			p.finishWork(workCtx, stageAfterRelease(p.vips.Status(), p.group.Elects()))
 		}
 		stopWork(context.Cause(vipCtx))
 	})

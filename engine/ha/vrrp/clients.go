@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-func (s Status) has(addr netip.Addr) bool {
+// Has reports whether an address is one of the VIPs.
+func (s Status) Has(addr netip.Addr) bool {
 	return slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.Prefix.Addr() == addr })
 }
 
@@ -25,7 +26,7 @@ func BackupOf(all []Status, addr netip.Addr) (Status, bool) {
 func InFrontOf(all []Status, addr netip.Addr) []Status {
 	var withAddress, withVRRP []Status
 	for _, s := range all {
-		if s.has(addr) {
+		if s.Has(addr) {
 			withAddress = append(withAddress, s)
 		} else if s.ID != 0 {
 			withVRRP = append(withVRRP, s)

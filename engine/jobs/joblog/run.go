@@ -134,6 +134,13 @@ func (r *Record) BeginManual(by string, now time.Time) error {
 	return nil
 }
 
+// LastTook returns how long the last run took, or zero if there was none.
+func (r *Record) LastTook() time.Duration {
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	return time.Duration(r.state.Last.TookMS * float64(time.Millisecond))
+}
+
 // End records the result of a run, even if the record was released meanwhile.
 func (r *Record) End(err error, now time.Time) status.JobRun {
 	r.log.mu.Lock()

@@ -64,11 +64,14 @@ func (s *Stop) Status() *status.Stopping {
 	return &status.Stopping{Since: *requested, WaitsFor: titles}
 }
 
-// AwaitsEarlierWork reports whether a stop waits for work that had begun when it was requested.
-func (s *Stop) AwaitsEarlierWork() bool {
+// HasTimeFor reports whether a stop waits for work that had begun when it was requested, and may wait for so much longer.
+func (s *Stop) HasTimeFor(run time.Duration) bool {
 	requested := s.requested.Load()
+	if requested == nil || time.Since(*requested)+run >= model.MaxStopDelay {
+		return false
+	}
 	isEarlier := func(w model.Work) bool { return !w.Since.After(*requested) }
-	return requested != nil && slices.ContainsFunc(s.awaited(*requested), isEarlier)
+	return slices.ContainsFunc(s.awaited(*requested), isEarlier)
 }
 
 // awaited returns the work for which the stop waits.

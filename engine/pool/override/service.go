@@ -33,6 +33,9 @@ type Service struct {
 
 	// holds says for how long those runs have kept their servers out.
 	holds map[Key]*hold
+
+	// abandonedSince says since when the director of each roll has been gone; see [SharedRuns.OverdueRolls].
+	abandonedSince map[Key]time.Time
 }
 
 // An Author says who issues or ends a command, and why.

@@ -1,6 +1,7 @@
 package override
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -87,7 +88,7 @@ func (s SharedRuns) write(r *Record, run sharedRun) {
 }
 
 // Publish tells the other directors which runs of this one have not finished. It leaves out rolls, whose drains
-// [SharedRuns.AbandonedRolls] finds without that.
+// [SharedRuns.OverdueRolls] finds without that.
 func (s SharedRuns) Publish() {
 	if !s.isShared() {
 		return
@@ -133,6 +134,12 @@ func (s SharedRuns) Warnings() []problem.Problem {
 			all = append(all, p)
 		}
 	}
+	for _, r := range s.abandonedRolls() {
+		p := problem.New(problem.RollStopped, "the roll stopped at this server, because "+directorOf(r)+" cannot be reached")
+		p.Addr = r.Server.String()
+		p.Advice = "Check its update. Its drain expires after the roll's timeout, unless that director returns."
+		all = append(all, p)
+	}
 	return all
 }
 
@@ -150,11 +157,26 @@ func (s SharedRuns) evidence(r *Record, run sharedRun) string {
 	return ""
 }
 
-// AbandonedRolls returns the drains of the roll jobs that were running on a director that is gone.
-func (s SharedRuns) AbandonedRolls() (all []*Record) {
+// OverdueRolls returns the drains of the roll jobs whose director has been gone at each call for the roll's timeout. They
+// must stay unchanged until then, because a director that is only cut off for a while goes on with its update.
+func (s SharedRuns) OverdueRolls(now time.Time) (overdue []*Record) {
 	if !s.isShared() {
 		return nil
 	}
+	before := s.Commands.abandonedSince
+	s.Commands.abandonedSince = map[Key]time.Time{}
+	for _, r := range s.abandonedRolls() {
+		since := cmp.Or(before[KeyOf(r)], now)
+		s.Commands.abandonedSince[KeyOf(r)] = since
+		if now.Sub(since) >= r.Grace {
+			overdue = append(overdue, r)
+		}
+	}
+	return overdue
+}
+
+// abandonedRolls returns the drains of the roll jobs that were running on a director that is gone.
+func (s SharedRuns) abandonedRolls() (all []*Record) {
 	for _, r := range s.Commands.records {
 		isOfRunningJob := IsRollJob(r.Owner) && IsOfRoll(adminStateOf(r)) && r.RollStopped == ""
 		if isOfRunningJob && directorOf(r) != "" && s.isGone(directorOf(r)) {

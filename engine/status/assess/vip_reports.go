@@ -26,12 +26,15 @@ func VIPStates(vips []vrrp.Status) map[string]cluster.VIPState {
 	return states
 }
 
-// ReportKeysOf returns the [ReportKeys] of the vrrps whose masters get the clients of a virtual server.
+// ReportKeysOf returns the [ReportKeys] of the vrrps that list the address of a virtual server. No other vrrp proves that
+// its backup gets none of those clients.
 func ReportKeysOf(vips []vrrp.Status, service string) (keys []string) {
-	// An invalid text gives the zero key, which belongs to all vrrps.
+	// An invalid text gives the zero key, whose address no vrrp lists.
 	key, _ := ipvs.ParseServiceKey(service)
 	for _, vip := range leadership.VRRPsOf(vips, key.Addr.Addr()) {
-		keys = append(keys, ReportKeys(vip)...)
+		if vip.Has(key.Addr.Addr()) {
+			keys = append(keys, ReportKeys(vip)...)
+		}
 	}
 	return keys
 }

@@ -159,3 +159,37 @@ test("a backup that is cut off lets no drain of a roll expire", function(t)
   t:wait "30s"
   lb1:expect("web", { "web2" })
 end)
+
+test("a short split leaves the drain of a running roll as it is", function(t)
+  local lb1, lb2 = start_roll(t)
+  lb2:loses_peer()
+  t:wait "30s"
+  lb2:recovers()
+  t:wait "150s"
+  lb1:expect("web", { "web2" })
+  lb2:expect("web", { "web2" })
+end)
+
+test("a drain waits for the backup's clients if no vrrp lists the address", function(t)
+  local lb1, lb2 = start(t)
+  t:edit(', addresses = { "10.0.0.1" }', "")
+  t:wait "1m"
+  lb2:server("web1"):connections(5, 0)
+  t:wait "10s"
+  lb1:run("drain", { wait = false })
+  t:wait "20s"
+  expect_calls(t, "drained", 0)
+end)
+
+test("a stop begins no frequent job that it would cut off", function(t)
+  local _, lb2 = start(t)
+  lb2:edit("-- more", [[every("1m", function() exec.run { "tick" }; sleep "45s"; exec.run { "tock" } end)]])
+  local open = 0
+  t:answer("exec.run", { command = "tick" }, function() open = open + 1 end)
+  t:answer("exec.run", { command = "tock" }, function() open = open - 1 end)
+  repeat t:wait "1s" until open == 1
+  t:wait "30s"
+  lb2:run("long", { wait = false })
+  lb2:restart()
+  assert(open == 0, "the stop has cut a run off")
+end)
