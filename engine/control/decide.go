@@ -92,6 +92,7 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 	failOpen := s.facts().FailOpen()
 	generation := l.config.generation
 	l.inBackground(func(ctx context.Context) func() {
+		ctx, reads := model.RecordServiceReads(ctx, v.Spec.ServiceKey)
 		d, err := failOpen.Decide(v, policyOf(ctx, decider))
 		return func() {
 			// Either the loop is stopping, or a reload has reset s.deciding. The flag may then stand for a call of the
@@ -101,6 +102,7 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 			}
 			s.deciding = false
 			s.decisions++
+			l.followers.record(s.key(), reads.Take())
 			if s.isManaged() {
 				done(v, d, err)
 			}

@@ -51,6 +51,7 @@ type loop struct {
 	tracks    track.Set
 	observing *observing
 	paces     paces
+	followers followers
 	sources   *membership.Sources
 	jobs      *jobs.Set
 	windows   *window.Set
@@ -100,6 +101,7 @@ func newLoop(
 	l.saved = newSavedState(reg, &l.services, &l.inbox)
 	l.files = fileWatches{inbox: &l.inbox, log: l.log}
 	l.paces = newPaces(kernel, &l.queue, &l.changes)
+	l.followers = followers{env: &l.serviceEnv, services: &l.services, all: map[ipvs.ServiceKey]*follower{}}
 	l.tracks.Background = l.inBackground
 	l.useKernel(kernel)
 	l.createComponents()
@@ -278,6 +280,7 @@ func (l *loop) runCycle() {
 	l.advanceRemovals()
 	// Reconciling can change the state again, for example by finishing a drain.
 	l.saveState()
+	l.followers.scheduleOutdated()
 	l.renewViews()
 	l.logOmitted()
 	l.saved.persistOwnership()

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"context"
 	"time"
 
 	"luavs/checks/check"
@@ -105,6 +106,9 @@ type Event struct {
 
 	// Repeat is set for an event master that announces no change.
 	Repeat Repeat
+
+	// Retry is set if the event only repeats a handler that has failed. It is called instead of the handlers.
+	Retry func(context.Context)
 
 	// Problem is set for [EventProblem] and [EventResolved]. Service and Server are then set if the problem concerns
 	// them, even if they are gone.

@@ -71,5 +71,4 @@ every("1m", function()
     rollout.good_minutes = rollout.good_minutes + 1
   end
   try(store.set(key, rollout))
-  shop:decide()
 end)

@@ -157,7 +157,7 @@ func (d *decider) Decide(ctx context.Context, v *model.ServiceView) (model.Decis
 	}
 
 	ctx = d.rt.storeReads.Begin(work.WithinPolicyFunction(ctx), vs.key)
-	ctx, reads := misuse.RecordUnwatched(ctx, vs.key)
+	ctx, reads := misuse.RecordUnwatched(ctx)
 	var decision model.Decision
 	readResults := func(L *lua.LState, results []lua.LValue) (err error) {
 		decision, err = d.readDecision(L, results, v)

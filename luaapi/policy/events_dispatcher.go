@@ -14,6 +14,7 @@ import (
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/callback"
+	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 	"luavs/luaapi/modules/alertlib"
@@ -32,15 +33,19 @@ type dispatcher struct {
 	// skippedStarts holds the code hashes of the handlers for start that a reload has added, and that have therefore
 	// never run. Only the goroutine of the engine's loop uses it.
 	skippedStarts []string
+
+	// latest has the last [occurrence] for the [eventSubject] of each VIP and quorum.
+	latest sync.Map
 }
 
 // Hears implements [model.Observer].
 func (d *dispatcher) Hears(kind model.EventKind, service ipvs.ServiceKey) bool {
-	return len(d.handlersFor(kind, service)) > 0
+	return len(d.handlersFor(kind, service)) > 0 || d.followsQuorum(kind, service)
 }
 
 // Observe implements [model.Observer]. It never waits for a handler.
 func (d *dispatcher) Observe(e model.Event) {
+	d.noteLatest(e)
 	for _, l := range d.lanesFor(e) {
 		isQueued := d.rt.Work.Enqueue(l, e)
 		if !isQueued {
@@ -112,6 +117,10 @@ func (d *dispatcher) runNow(ctx context.Context, e model.Event) {
 
 // Handle implements [work.Handlers]. An error in one handler does not stop the others.
 func (d *dispatcher) Handle(ctx context.Context, l work.Lane, e model.Event) {
+	if e.Retry != nil {
+		e.Retry(ctx)
+		return
+	}
 	handlers := d.handlersIn(l, e.Kind)
 	if l.Topic == work.TopicSetUp {
 		d.handleSetUp(ctx, handlers, e)
@@ -130,13 +139,7 @@ func (d *dispatcher) Handle(ctx context.Context, l work.Lane, e model.Event) {
 				"fix", "to run it sooner, cancel that work on unfit, or move it to another master handler")
 			continue
 		}
-		if e.VIP != "" {
-			d.rt.Work.NoteCalled(e.VIP)
-		}
-		d.call(ctx, h, e)
-		if e.VIP != "" {
-			d.rt.Work.NoteHandled(e.VIP)
-		}
+		d.callAndRetry(ctx, l, h, e, retryPauses)
 	}
 }
 
@@ -182,11 +185,15 @@ func (d *dispatcher) wouldDoubleWork(h *handler, e model.Event) bool {
 	})
 }
 
-// call runs one handler and records its result. It lists the handler as running work in the meantime.
-func (d *dispatcher) call(ctx context.Context, h *handler, e model.Event) {
+// call runs one handler and records its result. It lists the handler as running work in the meantime, and returns that
+// item if the handler has failed without being cancelled.
+func (d *dispatcher) call(ctx context.Context, h *handler, e model.Event) (failed *work.Item) {
 	subject := subjectOf(e)
 	ctx = work.WithMandate(ctx, work.ForServer(subject.service, subject.server))
-	ctx = work.WithCaller(ctx, work.Caller{Function: h.f, Event: e.Kind, VIP: e.VIP})
+	ctx = work.WithCaller(ctx, callerOf(h, e))
+	if e.Kind == model.EventUp || e.Kind == model.EventDown {
+		ctx = callback.ForServer(ctx, fmt.Sprintf("%v in %v", subject.server, subject.service))
+	}
 	ctx = d.markOneOff(ctx, h, e)
 	ctx, item := d.register(ctx, d.workFor(h, e))
 	defer item.End()
@@ -200,6 +207,15 @@ func (d *dispatcher) call(ctx context.Context, h *handler, e model.Event) {
 		return event.explain(err)
 	})
 	d.rt.LogRunResult(ctx, h.title, err)
+	hasFailed := err != nil || misuse.LastDropped(ctx) != nil
+	if hasFailed && ctx.Err() == nil {
+		return item
+	}
+	return nil
+}
+
+func callerOf(h *handler, e model.Event) work.Caller {
+	return work.Caller{Function: h.f, Event: e.Kind, VIP: e.VIP}
 }
 
 func (d *dispatcher) register(ctx context.Context, w model.Work) (context.Context, *work.Item) {

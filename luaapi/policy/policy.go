@@ -47,6 +47,7 @@ func (ld *loader) buildPolicy() *Policy {
 	rt.IsSetUp = p.events.isSetUp
 	rt.HandlesReload = p.events.handlesReload
 	rt.Work.Handlers = p.events
+	rt.Work.Wrote = (&implicitDecisions{rt: rt}).request
 
 	closers := slices.Concat(ld.checks.closers(), rt.sources.Closers())
 	stopForwarding := rt.forwardFailovers(ld.notifiers)

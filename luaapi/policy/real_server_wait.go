@@ -32,6 +32,7 @@ func (rs *realServer) markAndWait(L *lua.LState, method string, request adminSta
 		err = rs.rt.Handle.TakeOutAndWait(ctx, rs.service, rs.dest.Addr, request.adminStateFor(ctx), conditions)
 		if err == nil {
 			rs.noteAdminState(ctx, request.adminState)
+			work.NoteEffect(ctx)
 		}
 	})
 	if err != nil {

@@ -55,7 +55,8 @@ func (rt *runtime) newRollRules(L *lua.LState) *rollRules {
 func (rt *runtime) withRollLease(L *lua.LState) int {
 	r := rt.newRollRules(L)
 	ctx := vm.Context(L)
-	work.NoteRoll(ctx)
+	endRoll := work.NoteRoll(ctx)
+	defer endRoll()
 	hasWaited := L.ToBool(5)
 	var end func(interruption error)
 	var refusal error

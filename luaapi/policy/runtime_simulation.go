@@ -13,8 +13,6 @@ func (rt *runtime) useMocks(L *lua.LState, mocks *host.Mocks) {
 		return
 	}
 
-	mocks.Witness.StoreReads(rt.storeReads)
-
 	// An error during the load is reported by the load. The tasks of a replaced policy run for a moment longer, and
 	// most of their calls raise errors then.
 	filtered := *mocks.Witness

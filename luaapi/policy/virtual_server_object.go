@@ -10,7 +10,6 @@ import (
 	"luavs/engine/model/problem"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
-	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
@@ -89,13 +88,13 @@ func (vs *virtualServer) lookUp(L *lua.LState) *model.ServiceView {
 // the VM lock, so that no other task runs while Lua code merely reads a field. The wait does not count against the CPU
 // budget of the task.
 func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *model.ServiceView, err error) {
-	misuse.NoteUnwatchedService(L, key)
 	// AtHand returns a snapshot only if the engine already has a current one.
 	v = rt.Handle.AtHand(key)
 	if v == nil {
 		vm.Uncounted(L, func() { v, err = rt.Handle.View(key) })
 	}
 	if err == nil {
+		model.NoteServiceRead(vm.Context(L), v)
 		host.ReportTouch(L, v.Name)
 	}
 	return v, err

@@ -23,7 +23,7 @@ exec = {}
 
 ---@class luavs.exec.options
 ---@field [string] luavs.unknown_field
----@field timeout? luavs.duration default: in a job its timeout, or until its next run but one; in a remedy 5 minutes; else 5 s, or most of a longer check's. Then the program gets SIGTERM, and SIGKILL 2 s later
+---@field timeout? luavs.duration default: in a job its timeout, or until its next run but one (in a roll at most an hour); in a remedy 5 minutes; else 5 s, or most of a longer check's. Then the program gets SIGTERM, and SIGKILL 2 s later. Without this field, a handler only stops waiting for it
 ---@field stdin? string
 ---@field env? table<string, string|number> environment variables, in addition to PATH and LANG=C
 ---@field dir? string the working directory; default /

@@ -52,7 +52,7 @@ func TestWhatFollowsADroppedFailure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			problem := `t:expect_no_problem "function-failed"`
 			if c.problem != "" {
-				problem = fmt.Sprintf(`t:expect_problem(%q, "fail: exit code 3; to ignore this failure, write local _ =")`, c.problem)
+				problem = fmt.Sprintf(`t:expect_problem(%q, "fail: exit code 3") t:expect_logged "write local _ =" `, c.problem)
 			}
 			next := `t:expect_called("exec.run", { command = "next" }, 0)`
 			if c.continues {
@@ -162,7 +162,8 @@ func TestARefusedValueStopsAJob(t *testing.T) {
 	runStory(t, droppedSite+`cron("0 3 * * *", { name = "j" }, function() store.set("k", print) store.set("done", true) end)`, `
 		t:load "p.lua"
 		t:wait "4h"
-		t:expect_error "to ignore this failure"
+		t:expect_error "function"
+		t:expect_logged "to ignore this failure"
 		assert(not t:stored "done")`)
 }
 
@@ -231,4 +232,11 @@ func TestALaterFailureOfAStartedProgramIsAProblemUntilItSucceeds(t *testing.T) {
 			t:wait "1m"
 			t:expect_no_problem()`)
 	}
+}
+
+func TestThePagerGetsNoAdviceToIgnoreAFailure(t *testing.T) {
+	runDropped(t, `notify.call { function(n) exec.run { "page", n.text } end } every("10s", function() fail() end)`, `
+		t:wait "5m"
+		t:expect_called("exec.run", { command = "exit code 3" })
+		t:expect_called("exec.run", { command = "local _" }, 0)`)
 }

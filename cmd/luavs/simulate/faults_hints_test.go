@@ -86,7 +86,7 @@ func TestFaultSearchFindsABugThatNeedsAnEmptyTable(t *testing.T) {
 	}
 }
 
-func TestFaultSearchNamesAMissingDecide(t *testing.T) {
+func TestFaultSearchBlamesVariablesButNotStoredValues(t *testing.T) {
 	const (
 		site = `local ready
 			local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.168.0.2:80", policy = %s }
@@ -95,11 +95,8 @@ func TestFaultSearchNamesAMissingDecide(t *testing.T) {
 		byVariable = `{ every = "5s", decide = function(vs) store.get "runs" return ready and vs.servers or {} end }`
 	)
 	for name, tt := range map[string]struct{ function, job, want string }{
-		"no decide": {byStore, `cron("0 3 * * *", function() store.set("live", 2) end)`, `"live" has changed; call vs:decide()`},
-		"a decide":  {byStore, `cron("0 3 * * *", function() store.set("live", 2) web:decide() end)`, ""},
-
-		// This function is outdated after each run of the job, but only until its next call.
-		"a variable": {byVariable, `every("1m", function() ready = true store.set("runs", time.now()) end)`, "resets all variables"},
+		"a stored value": {byStore, `cron("0 3 * * *", function() store.set("live", 2) end)`, ""},
+		"a variable":     {byVariable, `every("1m", function() ready = true store.set("runs", time.now()) end)`, "resets all variables"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, advice := adviceFor(t, fmt.Sprintf(site, tt.function, tt.job), "")

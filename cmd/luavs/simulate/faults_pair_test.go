@@ -79,15 +79,10 @@ func TestExtendedPairSearchAcceptsAJobThatRecordsItsSuccess(t *testing.T) {
 
 func TestExtendedPairSearchMakesACallOfAHandlerFail(t *testing.T) {
 	servertest.Extended(t)
-	wantPairHints(t, pairSite+`on("master", function() exec.run { "claim" } end)`, `the call at web.lua:3 fails once.*if ev.vip.state ~= "master" then return end`)
-	wantPairHints(t, pairSite+`on("master", function()
-			for _ = 1, 5 do
-				if vip.state ~= "master" then return end
-				local result = exec.run { "claim" }
-				if result and result.ok then return end
-				sleep "5s"
-			end
-		end)`)
+	wantPairHints(t, pairSite+`on("master", function() exec.run { "tell" } exec.run { "claim" } end)`,
+		`the call at web.lua:3 fails once.*on\("master", function\(\) exec.run`)
+	wantPairHints(t, pairSite+`on("master", function() exec.run { "tell" } end)
+		on("master", function() exec.run { "claim" } end)`)
 }
 
 func TestPairSearchNoticesThatTheReturnOfAPoolCutsConnections(t *testing.T) {

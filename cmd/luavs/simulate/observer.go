@@ -12,7 +12,6 @@ import (
 	"luavs/cmd/luavs/simulate/faults"
 	"luavs/engine/alert/notify"
 	"luavs/engine/model"
-	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
@@ -23,16 +22,15 @@ type observer struct {
 	timeline *timeline
 	called   chan struct{} // wakes the story, so that it sees the policy wait for even the shortest call
 
-	mu         sync.Mutex
-	outcome    faults.Outcome
-	isOver     bool             // the story has ended, and only waits for servers to return
-	endedAt    time.Time        // when it ended
-	callCount  map[string]int   // by call and destination
-	visits     map[string]int   // the same, since the latest step of the story
-	assumed    map[string]call  // the calls that got an empty response, by destination
-	draining   []*model.Run     // the runs that have drained a server
-	departed   []place          // the servers that have left the rotation since the latest look
-	storeReads *host.StoreReads // of the most recently loaded policy
+	mu        sync.Mutex
+	outcome   faults.Outcome
+	isOver    bool            // the story has ended, and only waits for servers to return
+	endedAt   time.Time       // when it ended
+	callCount map[string]int  // by call and destination
+	visits    map[string]int  // the same, since the latest step of the story
+	assumed   map[string]call // the calls that got an empty response, by destination
+	draining  []*model.Run    // the runs that have drained a server
+	departed  []place         // the servers that have left the rotation since the latest look
 
 	// Only the goroutine of the story uses these.
 	firstWaits map[string]model.Work // the first wait at each position
@@ -287,7 +285,6 @@ func (o *observer) finish(t *test) {
 			return
 		}
 		o.finishPair(t)
-		out.Outdated = o.outdatedDecisions(t)
 		o.markUnfinishedDrains()
 		out.LeftAt = map[string]time.Duration{}
 		for server, at := range t.clients.rotation.departures() {

@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -61,5 +62,68 @@ func TestAJobThatHoldsAServerOutForAnHourNeedsToHaveSaidSo(t *testing.T) {
 			t:wait "10m" `+expectation+`
 			t:wait "1h"
 			t:expect_no_problem()`)
+	}
+}
+
+func TestAProgramOutlastsTheWaitOfItsHandler(t *testing.T) {
+	const policy = droppedSite + `on("down", function() exec.run { "claim" } next_step() end)`
+	for reply, expectation := range map[string]string{
+		`{ after = "20s" }`:           `t:wait "2m" t:expect_no_problem "function-failed"`,
+		`{ after = "20s", code = 4 }`: `t:reload() t:wait "30s" t:expect_problem("function-failed", "claim: exit code 4")`,
+		`{ after = "3m" }`: `t:wait "2m" t:expect_problem("function-failed", "claim: still running")
+			t:wait "2m" t:expect_no_problem "function-failed"`,
+	} {
+		runStory(t, policy, `
+			t:answer("exec.run", {}, { code = 0 })
+			t:answer("exec.run", { command = "claim" }, `+reply+`)
+			t:load "p.lua" t:wait "10s"
+			t:server("192.168.0.2:80"):refuses() t:wait "15s"
+			t:expect_called("exec.run", { command = "next" }, 1)
+			t:expect_no_problem "function-failed" `+expectation)
+	}
+}
+
+// A loop would otherwise pile up programs that hang.
+func TestATaskOfAHandlerStillKillsItsProgram(t *testing.T) {
+	runStory(t, droppedSite+`on("down", function() spawn(exec.run, { "probe" }) end)`, `
+		t:allow_raised_errors()
+		t:answer("exec.run", {}, "hangs")
+		t:load "p.lua" t:wait "10s"
+		t:server("192.168.0.2:80"):refuses() t:wait "30s"
+		t:expect_problem("function-failed", "killed, it ran longer than 5s")`)
+}
+
+func TestHowLongAProgramOfARollMayRun(t *testing.T) {
+	const policy = droppedSite + `local function timed(name, options)
+			local start = time.now()
+			local _ = exec.run({ "hang" }, options)
+			store.set(name, math.floor((time.now() - start) / 60 + 0.5))
+		end
+		local update = roll { service = web, function() timed("inside", { %s }) error "stop" end }
+		cron("1 */2 * * *", { %s }, function() pcall(update) timed("after") end)`
+	for policy, minutes := range map[string]string{
+		fmt.Sprintf(policy, ``, ``):                `t:stored "inside" == 60 and not t:stored "after"`,
+		fmt.Sprintf(policy, `timeout = "90m"`, ``): `t:stored "inside" == 90`,
+		fmt.Sprintf(policy, ``, `timeout = "3h"`):  `not t:stored "inside"`,
+	} {
+		runStory(t, strings.Replace(policy, "check.tcp {}", `check.tcp { every = "30s" }`, 1), `
+			t:answer("exec.run", {}, "hangs")
+			t:load "p.lua" t:wait "130m"
+			assert(`+minutes+`)`)
+	}
+}
+
+func TestAProgramThatTheEndOfAWindowKillsHasFailed(t *testing.T) {
+	const call = `exec.run { "backup", timeout = "1h" }`
+	const failed, excused = `t:expect_problem("function-failed", "backup: killed")`, `t:expect_no_problem()`
+	for code, expectation := range map[string]string{
+		call: failed, `must(` + call + `)`: failed, `local _ = ` + call: excused, `sleep "1h"`: excused,
+	} {
+		for _, step := range []string{``, `t:reload()`} {
+			runStory(t, droppedSite+`window { name = "w", cron = "1 0 * * *", duration = "1m", enter = function() `+code+` end }`, `
+				t:allow_raised_errors()
+				t:answer("exec.run", {}, "hangs")
+				t:load "p.lua" t:wait "90s" `+step+` t:wait "2m" `+expectation)
+		}
 	}
 }

@@ -28,7 +28,6 @@ func allowRaisedErrors(L *lua.LState, t *test) int {
 		ReadStatus: t.observer.noteReadStatus,
 		Touch:      t.observer.noteTouch,
 		Drain:      t.observer.noteDrain,
-		StoreReads: t.observer.noteStoreReads,
 	}
 	return 0
 }

@@ -41,7 +41,7 @@ type Set struct {
 type window struct {
 	*model.Window
 	active bool
-	cancel context.CancelFunc // ends the running call of Follow; nil: there is none
+	cancel context.CancelCauseFunc // ends the running call of Follow; nil: there is none
 }
 
 // Declare replaces the windows.
@@ -84,18 +84,18 @@ func (s *Set) notify(w *window) {
 		return
 	}
 	if w.cancel != nil {
-		w.cancel()
+		w.cancel(model.ErrWindowChanged)
 		return
 	}
-	call, cancel := context.WithCancel(context.Background())
+	call, cancel := context.WithCancelCause(context.Background())
 	w.cancel = cancel
 	active := w.active
 	s.Background(func(policy context.Context) func() {
-		defer context.AfterFunc(policy, cancel)()
+		defer context.AfterFunc(policy, func() { cancel(nil) })()
 		w.Follow(call, active)
 		return func() {
 			outdated := call.Err() != nil
-			cancel()
+			cancel(nil)
 			w.cancel = nil
 			if outdated && policy.Err() == nil {
 				s.notify(w)

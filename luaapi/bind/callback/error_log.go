@@ -37,6 +37,22 @@ type failure struct {
 
 	// isInherited is true if the error happened in an earlier version of the policy.
 	isInherited bool
+
+	// servers are those for which a handler has failed, and not succeeded since. Copies of the failure share the slice.
+	servers []string
+}
+
+// These limit the servers of one failure, and those that its problem names.
+const (
+	maxServers      = 100
+	maxNamedServers = 3
+)
+
+type serverKey struct{}
+
+// ForServer returns the context for a call of a handler whose failure lasts until it succeeds for the same server.
+func ForServer(ctx context.Context, server string) context.Context {
+	return context.WithValue(ctx, serverKey{}, server)
 }
 
 // HasErrors reports whether any function failed when it last ran.
@@ -50,35 +66,42 @@ func (l *ErrorLog) record(what string, now failure) (isNew bool) {
 		l.last = map[string]failure{}
 	}
 	before, known := l.last[what]
+	servers := slices.Compact(slices.Sorted(slices.Values(slices.Concat(before.servers, now.servers))))
+	now.servers = servers[:min(len(servers), maxServers)]
 	l.last[what] = now
 	l.n.Store(int64(len(l.last)))
-	isNew = !known || before != now
-	if isNew {
+	isNew = !known || before.text != now.text || before.problem != now.problem || before.isInherited != now.isInherited
+	if isNew || len(now.servers) > 0 {
 		l.saveIfChanged()
 	}
 	return isNew
 }
 
-// clear records a success, and reports whether the run before it had failed.
-func (l *ErrorLog) clear(what func() string) bool {
+// clear records a success for some servers, and reports whether that has ended a failure.
+func (l *ErrorLog) clear(what func() string, isCleared func(server string) bool) bool {
 	if !l.HasErrors() {
 		return false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	name := what()
-	_, failed := l.last[name]
-	delete(l.last, name)
-	l.n.Store(int64(len(l.last)))
-	if failed {
-		l.saveIfChanged()
+	f, failed := l.last[name]
+	if !failed {
+		return false
 	}
-	return failed
+	f.servers = slices.DeleteFunc(slices.Clone(f.servers), isCleared)
+	l.last[name] = f
+	if len(f.servers) == 0 {
+		delete(l.last, name)
+	}
+	l.n.Store(int64(len(l.last)))
+	l.saveIfChanged()
+	return len(f.servers) == 0
 }
 
 // Dismiss forgets the error behind one of [ErrorLog.Problems], and reports whether there was one.
 func (l *ErrorLog) Dismiss(p problem.Problem) bool {
-	return l.clear(func() string { return p.Part })
+	return l.clear(func() string { return p.Part }, func(string) bool { return true })
 }
 
 // Problems returns a problem for each function that failed when it last ran, sorted by the name of the function.
@@ -89,8 +112,11 @@ func (l *ErrorLog) Problems() []problem.Problem {
 	var problems []problem.Problem
 	for _, what := range slices.Sorted(maps.Keys(l.last)) {
 		f := l.last[what]
-		problem := problem.New(f.problem, what+" failed: "+textfmt.OneLine(f.text))
-		problems = append(problems, problem.About(what))
+		evidence := what + " failed: " + textfmt.OneLine(f.text)
+		if len(f.servers) > 0 {
+			evidence += " (for " + textfmt.ShortList(f.servers, maxNamedServers, ", ") + ")"
+		}
+		problems = append(problems, problem.New(f.problem, evidence).About(what))
 	}
 	return problems
 }
@@ -113,7 +139,8 @@ func (e *Env) ReportDropped(ctx context.Context, what func() string) context.Con
 
 // LogInRun is LogRunResult without the end of the function.
 func (e *Env) LogInRun(ctx context.Context, what func() string, err error) {
-	e.LogResult(what, err)
+	server, _ := ctx.Value(serverKey{}).(string)
+	e.logResult(&e.Errors, problem.FunctionFailed, what, server, err)
 	if err == nil {
 		e.Work.NoteSuccess(ctx)
 	} else if !e.wasStopped(err) {
@@ -124,17 +151,18 @@ func (e *Env) LogInRun(ctx context.Context, what func() string, err error) {
 // LogResultAs is like LogResult, but the status lists an error as the given kind of problem instead of
 // [problem.FunctionFailed].
 func (e *Env) LogResultAs(problem problem.Name, what func() string, err error) {
-	e.logResult(&e.Errors, problem, what, err)
+	e.logResult(&e.Errors, problem, what, "", err)
 }
 
 // LogResultIn is LogResult for functions with an ErrorLog of their own.
 func (e *Env) LogResultIn(last *ErrorLog, what func() string, err error) {
-	e.logResult(last, problem.FunctionFailed, what, err)
+	e.logResult(last, problem.FunctionFailed, what, "", err)
 }
 
-func (e *Env) logResult(last *ErrorLog, problem problem.Name, what func() string, err error) {
+// logResult gets the server of [ForServer], or "".
+func (e *Env) logResult(last *ErrorLog, problem problem.Name, what func() string, server string, err error) {
 	if err == nil {
-		if last.clear(what) {
+		if last.clear(what, func(other string) bool { return other == server }) {
 			e.Log().Info("recovered", "in", what())
 		}
 		return
@@ -146,7 +174,11 @@ func (e *Env) logResult(last *ErrorLog, problem problem.Name, what func() string
 	}
 
 	text := host.Clip(err.Error())
-	isNew := last.record(name, failure{text: text, problem: problem})
+	now := failure{text: text, problem: problem}
+	if server != "" {
+		now.servers = []string{server}
+	}
+	isNew := last.record(name, now)
 	if isNew {
 		e.Log().Error(text, append([]any{"in", name}, tracebackOf(err)...)...)
 		if e.Failed != nil {

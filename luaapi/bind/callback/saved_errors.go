@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -24,7 +25,8 @@ type savedError struct {
 	CodeHash identity.CodeHash `json:"sketch"`
 	Family   string            `json:"family"`
 
-	Text string `json:"text"`
+	Text    string   `json:"text"`
+	Servers []string `json:"servers,omitempty"`
 }
 
 // SavedErrors is where one policy keeps the errors of its handlers.
@@ -64,7 +66,7 @@ func (l *ErrorLog) Restore(from SavedErrors) {
 			at = slices.IndexFunc(family, func(h Handler) bool { return h.CodeHash == saved.CodeHash })
 		}
 		if at >= 0 {
-			l.record(family[at].Name, failure{text: saved.Text, problem: problem.FunctionFailed, isInherited: true})
+			l.record(family[at].Name, failure{text: saved.Text, problem: problem.FunctionFailed, isInherited: true, servers: saved.Servers})
 		}
 	}
 }
@@ -90,7 +92,7 @@ func (l *ErrorLog) saveIfChanged() {
 	if l.saveTo == nil {
 		return
 	}
-	if all := l.errorsToSave(); !slices.Equal(all, l.saved) {
+	if all := l.errorsToSave(); !reflect.DeepEqual(all, l.saved) {
 		l.saved = all
 		l.writeSaved()
 	}
@@ -103,7 +105,7 @@ func (l *ErrorLog) errorsToSave() (all []savedError) {
 	for _, h := range l.saveTo.Handlers() {
 		f := l.last[h.Name]
 		if f.problem == problem.FunctionFailed {
-			all = append(all, savedError{Name: h.Name, CodeHash: h.CodeHash, Family: savedFamilyOf(h), Text: f.text})
+			all = append(all, savedError{Name: h.Name, CodeHash: h.CodeHash, Family: savedFamilyOf(h), Text: f.text, Servers: f.servers})
 		}
 	}
 	slices.SortFunc(all, func(a, b savedError) int { return strings.Compare(a.Name+a.Family, b.Name+b.Family) })

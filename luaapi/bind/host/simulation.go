@@ -31,9 +31,6 @@ type SimulationHooks struct {
 
 	// Drain is called before the policy drains a server, or puts it in maintenance, without wait = true.
 	Drain func(L *lua.LState, service ipvs.ServiceKey, server netip.AddrPort)
-
-	// StoreReads receives the log of each version of a policy, before that loads.
-	StoreReads func(*StoreReads)
 }
 
 const hooksSlot vm.Slot[SimulationHooks] = "luavs.simhooks"

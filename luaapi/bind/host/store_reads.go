@@ -3,17 +3,15 @@ package host
 import (
 	"context"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"luavs/engine/store"
 	"luavs/ipvs"
 )
 
 // This file remembers what each policy function has read from the store, so that a director can repeat the decisions
-// that another has made outdated, and luavs test --faults can name a missing vs:decide().
+// that a job, a handler or another director has made outdated.
 
 // A StoreQuery is a call of store.get, or of store.keys if IsPrefix is true.
 type StoreQuery struct {
@@ -27,6 +25,19 @@ func (q StoreQuery) result(values *store.Values) string {
 	}
 	text, _ := values.Get(q.Name)
 	return string(text)
+}
+
+func (q StoreQuery) coversAny(names map[string]bool) bool {
+	if !q.IsPrefix {
+		_, isAmong := names[q.Name]
+		return isAmong
+	}
+	for name := range names {
+		if strings.HasPrefix(name, q.Name) {
+			return true
+		}
+	}
+	return false
 }
 
 // A version tells the results of a query apart even if a value was changed, and then changed back.
@@ -47,9 +58,6 @@ type StoreReads struct {
 type reads struct {
 	// latest has the results of the latest call. That may be in progress, so previous has those of the call before.
 	latest, previous map[StoreQuery]string
-
-	// calledAt is when the latest call began.
-	calledAt time.Time
 
 	// announced has the versions at the last vs:decide().
 	announced map[StoreQuery]version
@@ -74,7 +82,6 @@ func (l *StoreReads) Begin(ctx context.Context, service ipvs.ServiceKey) context
 	defer l.mu.Unlock()
 	r := l.readsOf(service)
 	r.previous, r.latest = r.latest, nil
-	r.calledAt = time.Now()
 	return context.WithValue(ctx, callKey{}, call{l, r})
 }
 
@@ -108,7 +115,7 @@ func (l *StoreReads) TakeOutdated(isSelected func(ipvs.ServiceKey) bool) (all []
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for service, r := range l.byService {
-		if isSelected(service) && len(r.changedNames(l.values)) > 0 {
+		if isSelected(service) && r.isOutdated(l.values) {
 			r.announced = nil
 			all = append(all, service)
 		}
@@ -116,27 +123,43 @@ func (l *StoreReads) TakeOutdated(isSelected func(ipvs.ServiceKey) bool) (all []
 	return all
 }
 
-// Changed returns the names whose values have changed since the latest call of a virtual server's policy function has
-// read them, and when that call began.
-func (l *StoreReads) Changed(service ipvs.ServiceKey) (names []string, calledAt time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	r := l.byService[service]
-	if r == nil {
-		return nil, time.Time{}
-	}
-	return r.changedNames(l.values), r.calledAt
-}
-
-// changedNames returns the sorted names or prefixes of the latest call's queries that would now have other results.
-func (r *reads) changedNames(values *store.Values) (names []string) {
+// isOutdated reports whether a query of the latest call would now have another result.
+func (r *reads) isOutdated(values *store.Values) bool {
 	for q, result := range r.latest {
 		if q.result(values) != result {
-			names = append(names, q.Name)
+			return true
 		}
 	}
-	slices.Sort(names)
-	return names
+	return false
+}
+
+// AffectedBy returns the virtual servers whose functions have read a value that some writes have changed. Writing the
+// same value again counts only if the function has yet to see it, as after a run that has failed.
+func (l *StoreReads) AffectedBy(changed map[string]bool) (all []ipvs.ServiceKey) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for service, r := range l.byService {
+		if r.isAffected(l.values, changed) {
+			all = append(all, service)
+		}
+	}
+	return all
+}
+
+func (r *reads) isAffected(values *store.Values, changed map[string]bool) bool {
+	for q, result := range r.latest {
+		isUnseen := q.coversAny(changed) && q.result(values) != result
+		if changed[q.Name] || isUnseen {
+			return true
+		}
+	}
+	// A call that is in progress will see the change by itself, but the other directors must hear of it.
+	for q := range r.previous {
+		if changed[q.Name] {
+			return true
+		}
+	}
+	return false
 }
 
 // NoteDecide records a call of vs:decide(), and reports whether the other directors must hear of it. They must if a value

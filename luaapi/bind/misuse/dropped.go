@@ -3,13 +3,13 @@ package misuse
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
+	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
 
@@ -45,13 +45,14 @@ func fateOf(L *lua.LState, relays []string) vm.Fate {
 	return fate
 }
 
-const advice = "; to ignore this failure, write local _ = before the call"
-
 // A watch observes one call of a function. Only the task of that function writes last.
 type watch struct {
 	report   func(error) // nil if the function stops
 	isStrict bool        // a pcall around the statement is no excuse
 	last     error
+
+	// isUndecided is true from [Undecided] until its action returns.
+	isUndecided bool
 }
 
 // A taskEnd describes the results of a task.
@@ -124,18 +125,53 @@ type Examiner func(*lua.LState, lua.LValue) *host.Failure
 func ActionWithResult(act lua.LGFunction, examine Examiner) lua.LGFunction {
 	return func(L *lua.LState) int {
 		count := act(L)
+		first := L.GetTop() - count + 1
+		result, reason, cause := L.Get(first), L.Get(first+1), L.Get(first+2)
+		if mayHaveEffect(result, cause) {
+			work.NoteEffect(vm.Context(L))
+		}
 		w := watchOfCall(L)
 		if w == nil {
 			return count
 		}
-		first := L.GetTop() - count + 1
-		result, reason, cause := L.Get(first), L.Get(first+1), L.Get(first+2)
+		if w.isUndecided {
+			w.isUndecided = false
+			return count
+		}
 		if lua.LVAsBool(result) {
 			w.follow(L, relaysOfFailedResult, func(L *lua.LState) *host.Failure { return examine(L, result) })
 		} else {
 			w.follow(L, nil, failed(reason.String(), check.Cause(lua.LVAsString(cause))))
 		}
 		return count
+	}
+}
+
+// A FallibleResult is the Go value of a result that has the field ok in Lua.
+type FallibleResult interface{ IsOK() bool }
+
+// mayHaveEffect reports whether an action has succeeded or timed out.
+func mayHaveEffect(result, cause lua.LValue) bool {
+	if object, isObject := result.(*lua.LUserData); isObject {
+		if fallible, isFallible := object.Value.(FallibleResult); isFallible {
+			return fallible.IsOK()
+		}
+	}
+	return lua.LVAsBool(result) || cause == lua.LString(check.Timeout)
+}
+
+// Undecided says that the running action continues in the background, so that dropping its result is no failure.
+func Undecided(L *lua.LState) {
+	if w := watchOfCall(L); w != nil {
+		w.isUndecided = true
+	}
+}
+
+// Interrupted reports the failure of the running action of a cancelled handler, unless the policy assigns or uses the
+// result. Nothing returns that result any more, so must only counts as passing it on.
+func Interrupted(L *lua.LState, failure *host.Failure) {
+	if w := watchOfCall(L); w != nil && w.report != nil {
+		w.follow(L, relaysOfTrue, func(*lua.LState) *host.Failure { return failure })
 	}
 }
 
@@ -155,7 +191,7 @@ func Awaited(L *lua.LState, task context.Context, err error) {
 }
 
 func failedTask(err error) outcome {
-	return failed(strings.TrimSuffix(host.Clip(err.Error()), advice), "")
+	return failed(host.Clip(err.Error()), "")
 }
 
 func failed(reason string, cause check.Cause) outcome {
@@ -193,7 +229,8 @@ func (w *watch) heed(L *lua.LState, failure *host.Failure) {
 	if failure == nil {
 		return
 	}
-	failure.Reason += advice
+	// The advice is for the author of the policy. It stays out of the error, which may page somebody about a real outage.
+	audienceOf(L).warn(warning{message: unread, at: host.Here(L)}, "")
 	w.last = failure
 	if at := host.Here(L); at != (host.Position{}) {
 		w.last = fmt.Errorf("%v: %w", at, failure)

@@ -23,6 +23,9 @@ const (
 	Refused = "refusing an invalid call"
 )
 
+// unread is the message for a failed action whose result the policy has dropped.
+const unread = "the result of a failed action is not read"
+
 // maxWarnings limits the warnings of one version of a policy, because load can make new lines without end.
 const maxWarnings = 1000
 
@@ -50,6 +53,8 @@ func Watch(L *lua.LState, log func() *slog.Logger) {
 			log().Warn("ignoring an argument", details...)
 		case Refused:
 			log().Warn("refusing an invalid call", details...)
+		case unread:
+			log().Info(unread, "at", w.at.String(), "fix", "to ignore this failure, write local _ = before the call")
 		}
 	}
 	registryKey.Set(L, &audience{tell: tell, warned: map[warning]bool{}})

@@ -6,7 +6,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/lua/vm"
 )
@@ -14,16 +13,13 @@ import (
 // This file notices when a policy function reads a value whose changes do not call that function again.
 
 // UnwatchedReads records such values for one call of a policy function. The VM lock guards it.
-type UnwatchedReads struct {
-	service ipvs.ServiceKey
-	first   string
-}
+type UnwatchedReads struct{ first string }
 
 type readsKey struct{}
 
-// RecordUnwatched returns the context for a call of the policy function of a virtual server.
-func RecordUnwatched(ctx context.Context, service ipvs.ServiceKey) (context.Context, *UnwatchedReads) {
-	r := &UnwatchedReads{service: service}
+// RecordUnwatched returns the context for a call of a policy function.
+func RecordUnwatched(ctx context.Context) (context.Context, *UnwatchedReads) {
+	r := &UnwatchedReads{}
 	return context.WithValue(ctx, readsKey{}, r), r
 }
 
@@ -35,13 +31,6 @@ func NoteUnwatched(L *lua.LState, what string) {
 	}
 	if code, _ := vm.Caller(L); code != nil && !strings.HasPrefix(code.SourceName, host.LibraryPrefix) {
 		r.first = what
-	}
-}
-
-// NoteUnwatchedService records a read of the state of a virtual server, unless that is the function's own.
-func NoteUnwatchedService(L *lua.LState, service ipvs.ServiceKey) {
-	if r, isRecorded := vm.Context(L).Value(readsKey{}).(*UnwatchedReads); isRecorded && r.service != service {
-		NoteUnwatched(L, "another virtual server or monitor")
 	}
 }
 

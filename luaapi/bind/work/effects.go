@@ -21,13 +21,13 @@ func NoteProgram(ctx context.Context, program string) {
 	note(ctx, func(w *model.Work) { w.Program = program })
 }
 
-// NoteProgramEnd reports the failure of a program of exec.start, or ends that warning for nil. The program may have
-// outlived this version.
-func (r *Registry) NoteProgramEnd(command []string, err error) {
+// NoteProgramEnd reports the failure of a program for which a call, such as exec.start, no longer waits. It ends that
+// warning for nil. The program may have outlived this version.
+func (r *Registry) NoteProgramEnd(call string, command []string, err error) {
 	// The arguments tell commands apart, but may be secret. The hash is too short to reveal them.
 	const hashSize = 2
 	hash := sha256.Sum256([]byte(strings.Join(command, "\x00")))
-	origin := model.WorkOrigin{ID: fmt.Sprintf("exec.start of %s (%x)", command[0], hash[:hashSize])}
+	origin := model.WorkOrigin{ID: fmt.Sprintf("%s of %s (%x)", call, command[0], hash[:hashSize])}
 
 	defer r.lock().unlock()
 	switch {
@@ -35,7 +35,7 @@ func (r *Registry) NoteProgramEnd(command []string, err error) {
 	case err == nil:
 		r.supervisor.Succeeded(origin)
 	default:
-		r.supervisor.Failed(origin, "a program of exec.start failed: "+err.Error())
+		r.supervisor.Failed(origin, "a program of "+call+" failed: "+err.Error())
 	}
 }
 
@@ -54,9 +54,20 @@ func NoteServer(ctx context.Context, server string, isOut bool) {
 	})
 }
 
-// NoteRoll notes that the work of a context runs a roll. If it is a remedy, that roll must not wait for it.
-func NoteRoll(ctx context.Context) {
+// NoteRoll notes that the work of a context runs a roll, until end is called. If it is a remedy, that roll must not wait
+// for it.
+func NoteRoll(ctx context.Context) (end func()) {
 	note(ctx, func(w *model.Work) { w.Repairs = netip.Addr{} })
+	run := runOf(ctx)
+	if run == nil {
+		return func() {}
+	}
+	count := func(difference int) {
+		defer run.first.registry.lock().unlock()
+		run.rolls += difference
+	}
+	count(+1)
+	return func() { count(-1) }
 }
 
 // maxKeptOut is how many servers are noted for one item.

@@ -31,6 +31,9 @@ func (run *Run) outcomeOf(w model.Work) *model.Run {
 // NoteResult notes the error of the function of a context, which may be nil. Call it before [Item.End].
 func (r *Registry) NoteResult(ctx context.Context, err error) {
 	run, function := runOf(ctx), model.RunOf(ctx)
+	if err != nil && run == nil {
+		noteSetback(ctx)
+	}
 	if err == nil || run == nil || function.Ended() != nil {
 		return
 	}

@@ -33,6 +33,8 @@ type Run struct {
 	first *Item
 	// isStuck is set by [WatchProgram].
 	isStuck bool
+	// rolls counts those that the run is in.
+	rolls int
 	// functions counts those that are running or pending.
 	functions int
 	// outcome is nil for a run that is only reserved or queued.
@@ -72,12 +74,31 @@ func runOf(ctx context.Context) *Run {
 	return run
 }
 
-// ProgramTimeout returns [Run.ProgramTimeout], or 0 outside a run.
+// rollProgramTimeout is the most that a program of a roll gets by default, because a server is out meanwhile.
+const rollProgramTimeout = time.Hour
+
+// ProgramTimeout returns [Run.ProgramTimeout], which a roll may shorten, or 0 outside a run.
 func ProgramTimeout(ctx context.Context) time.Duration {
-	if run := runOf(ctx); run != nil {
-		return run.ProgramTimeout
+	run := runOf(ctx)
+	if run == nil {
+		return 0
 	}
-	return 0
+	defer run.first.registry.lock().unlock()
+	if run.rolls > 0 && run.Timeout == 0 {
+		return min(run.ProgramTimeout, rollProgramTimeout)
+	}
+	return run.ProgramTimeout
+}
+
+// IsHandler reports whether a context is that of a handler itself, outside set-up code and rolls. Those, and the tasks
+// of a handler, may run programs in a loop or depend on their end.
+func IsHandler(ctx context.Context) bool {
+	run := runOf(ctx)
+	if run == nil {
+		return false
+	}
+	defer run.first.registry.lock().unlock()
+	return ctx.Value(itemKey{}) == run.first && run.first.work.Kind == model.WorkHandler && run.rolls == 0
 }
 
 // NoteTimeout is [model.Run.NoteTimeout] for the run of a context. It does nothing outside a run.
@@ -217,15 +238,16 @@ func (r *Registry) AwaitOld(ctx context.Context, key Key) error {
 	old := r.oldRuns(func(k Key) bool { return k.Kind == key.Kind && k.Of == key.Of })
 	for _, i := range old {
 		if i.run.Key.Part != key.Part {
-			i.cancel(nil)
+			i.cancel(model.ErrWindowChanged)
 		}
 	}
 	return awaitAll(ctx, old)
 }
 
-// NoteFailure reports an error in the run of a context if its version has been replaced. The status shows only the
-// errors of the active version by itself.
+// NoteFailure notes an error in the run of a context, and reports it if its version has been replaced. The status shows
+// only the errors of the active version by itself.
 func (r *Registry) NoteFailure(ctx context.Context, evidence string) {
+	noteSetback(ctx)
 	defer r.lock().unlock()
 	if run := runOf(ctx); run != nil && r.isReplaced {
 		r.supervisor.Failed(run.Origin, evidence)

@@ -59,6 +59,9 @@ type Registry struct {
 	Grace    *time.Duration
 	Handlers Handlers
 
+	// Wrote is called for the active version, in a goroutine of its own, with the writes of any version. It may be nil.
+	Wrote func(Writes)
+
 	// owner changes only in [Registry.Replace], before this version runs any code.
 	owner      atomic.Pointer[owner]
 	supervisor model.WorkSupervisor // nil until the version is active
@@ -97,6 +100,8 @@ type Item struct {
 	oneOff   *OneOff    // nil unless it goes back to such a call
 	caller   Caller     // zero unless it goes back to an event handler
 	outcome  *model.Run // nil unless it has started as part of a run
+
+	trail trail // unused in all but the first function of a run
 
 	// event is set for an event that waits in its lane, and for the reservation that lasts while it is handled.
 	event model.EventKind
@@ -210,6 +215,7 @@ func (i *Item) remove() {
 	}
 	delete(i.registry.items, i)
 	i.leaveRun()
+	i.reportWrites()
 	close(i.ended)
 }
 

@@ -6,11 +6,14 @@ import "context"
 // because one task may store a decision on which another acts.
 type writes struct{ made, awaited uint64 }
 
-// NoteWrite notes that the work of a context has written to the store. It does nothing for a task that is not listed.
-func NoteWrite(ctx context.Context) {
+// NoteWrite notes that the work of a context has written a stored value. It does nothing for a task that is not listed.
+func NoteWrite(ctx context.Context, name string, isChange bool) {
 	item, isListed := ctx.Value(itemKey{}).(*Item)
 	if !isListed {
 		return
+	}
+	if !IsOfPolicyFunction(ctx) {
+		noteInTrail(ctx, func(t *trail) { t.noteWrite(name, isChange) })
 	}
 	o := item.registry.lock()
 	defer o.unlock()

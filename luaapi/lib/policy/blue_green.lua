@@ -12,8 +12,8 @@
 --
 -- Both groups are checked all the time. A switch waits until the other group has minimum_up
 -- servers up. Its servers are added before the old ones are removed, so clients notice
--- nothing. If active is a function, it runs at each decision: set every = "5s" for an
--- interval, or call vs:decide() to switch immediately.
+-- nothing. If active is a function, it runs at each decision, as after a job has changed a
+-- stored value that it reads. For other inputs, set every = "5s", or call vs:decide().
 
 local parts = require "policy.parts"
 

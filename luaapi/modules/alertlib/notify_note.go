@@ -14,6 +14,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/object"
+	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
 
@@ -58,6 +59,7 @@ func describeEvent(L *lua.LState, kind model.EventKind, event *lua.LUserData) st
 
 // addOnce adds a note, unless another director has just added the same one.
 func (n *Notifier) addOnce(L *lua.LState, note string) {
+	work.NoteEffect(vm.Context(L))
 	isFirst := true
 	group := n.host.Candidate.Group
 	if group.IsDeclared() {

@@ -13,6 +13,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/program"
+	"luavs/engine/model"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
@@ -150,13 +151,18 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 	var out program.Output
 	var err error
 	var took time.Duration
+	defer func() {
+		// A cancelled task does not return from its wait.
+		if err != nil && errors.Is(context.Cause(vm.Context(L)), model.ErrWindowChanged) {
+			reason := fmt.Sprintf("exec %s: killed, because %v", command.Args[0], model.ErrWindowChanged)
+			misuse.Interrupted(L, &host.Failure{Cause: check.Timeout, Reason: reason})
+		}
+	}()
 	vm.Wait(L, func(ctx context.Context) {
 		err = m.takeSlot(ctx, command)
 		if err != nil {
 			return
 		}
-		defer m.slots.Free()
-
 		if command.hasTimeout {
 			work.NoteTimeout(ctx, command.wait)
 		} else {
@@ -165,11 +171,18 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 		}
 		start := time.Now()
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
-		ctx, cancel := context.WithTimeout(ctx, command.wait)
-		defer cancel()
-		out, err = runCommand(ctx, m.host.Mocks, command.Command)
+		if !command.hasTimeout && work.IsHandler(ctx) {
+			out, err = m.runForHandler(ctx, command)
+		} else {
+			out, err = m.runInTime(ctx, command)
+		}
 		took = time.Since(start)
 	})
+	if errors.Is(err, errStillRunning) {
+		misuse.Undecided(L)
+		reason := fmt.Sprintf("exec %s: %v after %v; to wait longer, set timeout", command.Args[0], err, command.wait)
+		return host.ReturnError(L, &host.Failure{Cause: check.Timeout, Reason: reason})
+	}
 	call := programCall{at: host.Here(L), program: command.Args[0]}
 	if errors.Is(err, program.ErrStopped) {
 		// The policy gets no result, so nothing else could show where the program has hung.
@@ -187,6 +200,14 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 	host.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")
 	L.Push(result)
 	return 1
+}
+
+// runInTime runs a program that has a slot, and frees that. It kills the program when its time is up.
+func (m *execModule) runInTime(ctx context.Context, command timedCommand) (program.Output, error) {
+	defer m.slots.Free()
+	ctx, cancel := context.WithTimeout(ctx, command.wait)
+	defer cancel()
+	return runCommand(ctx, m.host.Mocks, command.Command)
 }
 
 // localFailure blames the director for an error, so that a health check takes no server down for it.

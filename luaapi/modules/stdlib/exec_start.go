@@ -25,7 +25,7 @@ func (m *execModule) luaStart(L *lua.LState) int {
 	// those of set-up code, which may fail on purpose.
 	noteEnd := func(error) {}
 	if args.CallSiteOf(L).IsOfPolicy() && !work.IsSetUp(vm.Context(L)) {
-		noteEnd = func(err error) { m.host.Work.NoteProgramEnd(command.Args, err) }
+		noteEnd = func(err error) { m.host.Work.NoteProgramEnd("exec.start", command.Args, err) }
 	}
 
 	awaitOwnWrites(L)

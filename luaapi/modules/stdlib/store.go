@@ -71,12 +71,12 @@ func (s *valueStore) set(L *lua.LState) int {
 	name, f := object.ArgText(L, 1, what), args.Optional(L, 3, what)
 	ttl := f.Duration("ttl", 0, time.Second)
 	f.Raise()
-	work.NoteWrite(vm.Context(L))
 	if L.Get(2) == lua.LNil {
-		s.values.Delete(name)
+		s.remove(L, name)
 		L.Push(lua.LTrue)
 		return 1
 	}
+	before, _ := s.values.Get(name)
 	text, err := EncodeJSON(L, L.Get(2))
 	if err == nil {
 		err = s.values.Set(name, []byte(text), expiry(ttl))
@@ -84,6 +84,7 @@ func (s *valueStore) set(L *lua.LState) int {
 	if err != nil {
 		return misuse.Refuse(L, what, err)
 	}
+	work.NoteWrite(vm.Context(L), name, text != string(before))
 	L.Push(lua.LTrue)
 	return 1
 }
@@ -100,9 +101,14 @@ func expiry(ttl time.Duration) time.Time {
 func (s *valueStore) delete(L *lua.LState) int {
 	const what = "store.delete"
 	s.requireWritable(L, what)
-	work.NoteWrite(vm.Context(L))
-	L.Push(lua.LBool(s.values.Delete(object.ArgText(L, 1, what))))
+	L.Push(lua.LBool(s.remove(L, object.ArgText(L, 1, what))))
 	return 1
+}
+
+func (s *valueStore) remove(L *lua.LState, name string) (existed bool) {
+	existed = s.values.Delete(name)
+	work.NoteWrite(vm.Context(L), name, existed)
+	return existed
 }
 
 // keys implements store.keys([prefix]).

@@ -15,17 +15,17 @@ const settleTime = 5 * time.Minute
 func (s *Search) reloadHint() string {
 	for _, sc := range append([]scenario{s.calm()}, s.occasions()...) {
 		at := sc.worstTimeToReload()
-		lost, undisturbed := s.lostAtReload(sc.lastingUntil(at+settleTime), at)
+		lost := s.lostAtReload(sc.lastingUntil(at+settleTime), at)
 		if len(lost) > 0 {
-			return explainLoss(lost, undisturbed, at)
+			return explainLoss(lost)
 		}
 	}
 	return ""
 }
 
 // lostAtReload returns the servers that leave the rotation after a reload at a time, but stay without it. Nothing fails
-// meanwhile. If there are any, it also returns the outcome without the reload.
-func (s *Search) lostAtReload(sc scenario, at time.Duration) (lost []string, undisturbed Outcome) {
+// meanwhile.
+func (s *Search) lostAtReload(sc scenario, at time.Duration) (lost []string) {
 	s.report.Scenarios++
 	reloaded := s.play(sc.with(step{kind: interruption, title: "the policy is reloaded", at: at, do: "t:reload()"}))
 	for server, leftAt := range reloaded.LeftAt {
@@ -34,28 +34,19 @@ func (s *Search) lostAtReload(sc scenario, at time.Duration) (lost []string, und
 		}
 	}
 	if len(lost) == 0 {
-		return nil, Outcome{}
+		return nil
 	}
 
 	slices.Sort(lost)
-	undisturbed = s.play(sc)
-	lost = slices.DeleteFunc(lost, func(server string) bool { return undisturbed.LeftAt[server] >= at })
-	return lost, undisturbed
+	undisturbed := s.play(sc)
+	return slices.DeleteFunc(lost, func(server string) bool { return undisturbed.LeftAt[server] >= at })
 }
 
-// explainLoss says why a reload takes servers out. Variables are not to blame if the policy function has missed a change
-// in the store, and nothing but the reload calls it again.
-func explainLoss(lost []string, undisturbed Outcome, reloadAt time.Duration) string {
+// explainLoss names both causes, because a reload also calls a policy function that has missed a change in the store.
+func explainLoss(lost []string) string {
 	const maxNamed = 3
-	effect := fmt.Sprintf("a reload takes healthy servers out of rotation (%s)", textfmt.ShortList(lost, maxNamed, ", "))
-	for _, server := range lost {
-		decision, isOutdated := undisturbed.Outdated[server]
-		if isOutdated && decision.At < reloadAt {
-			return fmt.Sprintf("%s; only then does the policy function see that the stored value %q has changed; "+
-				"call vs:decide() after each change", effect, decision.Name)
-		}
-	}
-	return effect + "; it resets all variables, so keep what checks and policy functions read in the store"
+	return fmt.Sprintf("a reload takes healthy servers out of rotation (%s); it resets all variables, so keep what checks and "+
+		"policy functions read in the store, and call vs:decide() if a check changes it", textfmt.ShortList(lost, maxNamed, ", "))
 }
 
 // worstTimeToReload returns a time at which the rotation has settled, and the job will not run again soon.

@@ -23,9 +23,6 @@ type Outcome struct {
 	// LeftAt says when each server last left the rotation. Its keys have the form of [Fault.Subject].
 	LeftAt map[string]time.Duration
 
-	// Outdated has the servers that an outdated decision kept in the IPVS table at the end, with the same keys.
-	Outdated map[string]OutdatedDecision
-
 	// Unfinished has the positions of work that had not got past its first wait there, or its first run, at the end.
 	Unfinished []string
 
@@ -150,12 +147,6 @@ type Drain struct {
 
 	// Service is the key of the virtual server, and Server the address of the server.
 	Service, Server string
-}
-
-// An OutdatedDecision is the latest call of a policy function, if a stored value that it has read has changed since.
-type OutdatedDecision struct {
-	At   time.Duration
-	Name string // of the value
 }
 
 // A Wait is a place at which a job, handler or task was blocked.

@@ -1,9 +1,18 @@
 package faults
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
+
+// repeatedEvents are those whose handlers LuaVS repeats after a failure.
+var repeatedEvents = []string{"master", "backup", "quorum_lost", "quorum_gained", "quorum_found"}
 
 const (
-	cureByRetry = `-- LuaVS does not repeat a failed call in a handler. Retry it, if it is safe to run twice. Repeat any test of in_charge in the loop:
+	cureByOwnHandler = `-- LuaVS repeats this handler if it fails and none of its actions has succeeded. Give the call its own, and let it fail:
+on(EVENT, function() CALL(...) end)`
+
+	cureByRetry = `-- LuaVS does not repeat a handler of this event. Retry it, if it is safe to run twice. Repeat any test of in_charge in the loop:
 for _ = 1, 5 do
   if OUTDATED then return end -- a late retry must not undo what has happened since
   local result = CALL(...)
@@ -55,6 +64,8 @@ drain = "1h",`
 // cureForFewer returns the cure for a call that a disturbance has prevented. Problems are those that the disturbance opens.
 func cureForFewer(a Action, disturbance step, problems []string) string {
 	switch {
+	case disturbance.kind == callFails && slices.Contains(repeatedEvents, a.Event):
+		return strings.NewReplacer("CALL", a.Name, "EVENT", quote(a.Event)).Replace(cureByOwnHandler)
 	case disturbance.kind == callFails:
 		return strings.NewReplacer("CALL", a.Name, "OUTDATED", outdatedTest(a)).Replace(cureByRetry)
 	case a.Origin == InHandler:
@@ -70,10 +81,7 @@ func cureForFewer(a Action, disturbance step, problems []string) string {
 
 // outdatedTest returns a Lua condition that is true once the event of a handler no longer holds.
 func outdatedTest(a Action) string {
-	switch a.Event {
-	case "master", "backup":
-		return "ev.vip.state ~= " + quote(a.Event)
-	case "up", "down":
+	if a.Event == "up" || a.Event == "down" {
 		return "ev.server.state ~= ev.new"
 	}
 	return "... --[[ the event no longer holds ]]"

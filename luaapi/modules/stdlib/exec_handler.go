@@ -1,0 +1,78 @@
+package stdlib
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"luavs/checks/program"
+	"luavs/luaapi/bind/work"
+)
+
+// A handler must not hold up the next event, and its program, which may claim a cloud's IP, must not be killed halfway.
+// So a handler stops waiting for a program without a timeout, which then runs on like one of exec.start.
+
+var errStillRunning = errors.New("still running")
+
+// hungAfter is how much longer such a program may take before that is a problem, because it may never end.
+const hungAfter = time.Minute
+
+// handlerCall says in a problem what has started the program.
+const handlerCall = "a handler"
+
+type programEnd struct {
+	out program.Output
+	err error
+}
+
+// runForHandler runs a program that has a slot, and frees that. Cancelling ctx kills the program only during the wait,
+// after which the result is [errStillRunning].
+func (m *execModule) runForHandler(ctx context.Context, command timedCommand) (program.Output, error) {
+	detached, kill := context.WithCancel(context.WithoutCancel(ctx))
+	stopFollowing := context.AfterFunc(ctx, kill)
+	defer stopFollowing()
+
+	ended := make(chan programEnd, 1)
+	go func() {
+		out, err := runCommand(detached, m.host.Mocks, command.Command)
+		m.slots.Free()
+		ended <- programEnd{out, err}
+	}()
+
+	var end programEnd
+	select {
+	case end = <-ended:
+	case <-time.After(command.wait):
+		isAlive := stopFollowing()
+		if isAlive {
+			go m.awaitLate(command.Args, ended, work.LeaveProgram(ctx))
+			return program.Output{}, errStillRunning
+		}
+		end = <-ended
+	}
+	if end.err == nil && end.out.ExitCode == 0 {
+		m.host.Work.NoteProgramEnd(handlerCall, command.Args, nil)
+	}
+	return end.out, end.err
+}
+
+// awaitLate reports the end of a program whose handler has stopped waiting. A failure is a problem until the same command
+// succeeds.
+func (m *execModule) awaitLate(command []string, ended <-chan programEnd, noteEnd func(error)) {
+	var end programEnd
+	select {
+	case end = <-ended:
+	case <-time.After(hungAfter):
+		m.host.Work.NoteProgramEnd(handlerCall, command, fmt.Errorf("%s: %w; give it a timeout", command[0], errStillRunning))
+		end = <-ended
+	}
+	failure := cmp.Or(end.err, failureOf(command[0], end.out))
+	if failure != nil {
+		output := tailOf(cmp.Or(string(end.out.Stderr), string(end.out.Stdout)), maxLoggedOutput)
+		m.host.Log().Error("program failed", "err", failure, "output", output, "fix", "run the program by hand as its user")
+	}
+	m.host.Work.NoteProgramEnd(handlerCall, command, failure)
+	noteEnd(failure)
+}
