@@ -84,7 +84,8 @@ func TestHandlersOfOneLineKeepTheirOwnErrors(t *testing.T) {
 
 				p.eval("web.lua", `store.set("repaired", true)`)
 				p.setBroken("a", false)
-				p.setBroken("b", true)
+				pass(time.Minute)
+				p.setBroken("a", true)
 				pass(time.Minute)
 				p.expectWarning("")
 			})

@@ -115,19 +115,20 @@ func LastDropped(ctx context.Context) error {
 
 // Action makes a Lua function an action, which fails by returning nil and a reason.
 func Action(act lua.LGFunction) lua.LGFunction {
-	return ActionWithResult(act, func(*lua.LState, lua.LValue) *host.Failure { return nil })
+	return ActionWithResult(act, lua.LVAsBool, func(*lua.LState, lua.LValue) *host.Failure { return nil })
 }
 
 // An Examiner returns the failure that a result stands for, such as an exit code other than 0, or nil.
 type Examiner func(*lua.LState, lua.LValue) *host.Failure
 
-// ActionWithResult is [Action] for a function that may also fail although it returns a result.
-func ActionWithResult(act lua.LGFunction, examine Examiner) lua.LGFunction {
+// ActionWithResult is [Action] for a function that may also fail although it returns a result. Unlike examine, isSuccess
+// sees every first result, and so must have no side effect.
+func ActionWithResult(act lua.LGFunction, isSuccess func(lua.LValue) bool, examine Examiner) lua.LGFunction {
 	return func(L *lua.LState) int {
 		count := act(L)
 		first := L.GetTop() - count + 1
 		result, reason, cause := L.Get(first), L.Get(first+1), L.Get(first+2)
-		if mayHaveEffect(result, cause) {
+		if isSuccess(result) || cause == lua.LString(check.Timeout) {
 			work.NoteEffect(vm.Context(L))
 		}
 		w := watchOfCall(L)
@@ -145,19 +146,6 @@ func ActionWithResult(act lua.LGFunction, examine Examiner) lua.LGFunction {
 		}
 		return count
 	}
-}
-
-// A FallibleResult is the Go value of a result that has the field ok in Lua.
-type FallibleResult interface{ IsOK() bool }
-
-// mayHaveEffect reports whether an action has succeeded or timed out.
-func mayHaveEffect(result, cause lua.LValue) bool {
-	if object, isObject := result.(*lua.LUserData); isObject {
-		if fallible, isFallible := object.Value.(FallibleResult); isFallible {
-			return fallible.IsOK()
-		}
-	}
-	return lua.LVAsBool(result) || cause == lua.LString(check.Timeout)
 }
 
 // Undecided says that the running action continues in the background, so that dropping its result is no failure.

@@ -49,9 +49,9 @@ type execModule struct {
 func newExec(h *host.Host, L *lua.LState) *lua.LTable {
 	m := &execModule{host: h, slots: host.NewProcessQueue(&h.Limits.Processes), log: newProgramLog(h.Log)}
 	return L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
-		"run":   misuse.ActionWithResult(m.luaRun, failureOfResult),
+		"run":   misuse.ActionWithResult(m.luaRun, isOKResult, failureOfResult),
 		"start": misuse.Action(m.luaStart),
-		"shell": misuse.ActionWithResult(m.luaShell, failureOfResult),
+		"shell": misuse.ActionWithResult(m.luaShell, isOKResult, failureOfResult),
 		"quote": luaQuote,
 	})
 }

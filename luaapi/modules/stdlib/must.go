@@ -7,14 +7,11 @@ import (
 
 	"luavs/checks/check"
 	"luavs/luaapi/bind/host"
-	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/lua/vm"
 )
 
 // A fallibleResult is a result of the module http or exec, which has the field ok in Lua.
 type fallibleResult interface {
-	misuse.FallibleResult
-
 	// failure says why ok is false, with the cause that check.http or check.exec would give. It quotes no argument,
 	// path, query, body or standard output, because these may hold a secret. Only in a check does it quote standard error.
 	failure(*lua.LState) *host.Failure
@@ -61,14 +58,22 @@ func failureOfResult(L *lua.LState, value lua.LValue) *host.Failure {
 	return result.failure(L)
 }
 
-// IsOK implements [misuse.FallibleResult].
-func (r HTTPResult) IsOK() bool { return r.OK }
-
-// IsOK implements [misuse.FallibleResult].
-func (r ExecResult) IsOK() bool { return r.OK }
-
-// IsOK implements [misuse.FallibleResult].
-func (s *httpStream) IsOK() bool { return isSuccess(s.response.StatusCode) }
+// isOKResult reports whether a value is a result of http or exec whose field ok is true.
+func isOKResult(value lua.LValue) bool {
+	view, isObject := value.(*lua.LUserData)
+	if !isObject {
+		return false
+	}
+	switch r := view.Value.(type) {
+	case ExecResult:
+		return r.OK
+	case HTTPResult:
+		return r.OK
+	case *httpStream:
+		return isSuccess(r.response.StatusCode)
+	}
+	return false
+}
 
 func (r HTTPResult) failure(*lua.LState) *host.Failure {
 	return statusFailure(hostOfURL(r.URL), r.Status)
