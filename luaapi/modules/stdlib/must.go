@@ -58,6 +58,23 @@ func failureOfResult(L *lua.LState, value lua.LValue) *host.Failure {
 	return result.failure(L)
 }
 
+// isOKResult reports whether a value is a result of http or exec whose field ok is true.
+func isOKResult(value lua.LValue) bool {
+	view, isObject := value.(*lua.LUserData)
+	if !isObject {
+		return false
+	}
+	switch r := view.Value.(type) {
+	case ExecResult:
+		return r.OK
+	case HTTPResult:
+		return r.OK
+	case *httpStream:
+		return isSuccess(r.response.StatusCode)
+	}
+	return false
+}
+
 func (r HTTPResult) failure(*lua.LState) *host.Failure {
 	return statusFailure(hostOfURL(r.URL), r.Status)
 }
