@@ -111,7 +111,7 @@ func (d *implicitDecisions) request(writes work.Writes) {
 		return
 	}
 	// A backup that has lost its own route to a server must not move the clients of the master.
-	isOwnObservation := slices.Contains(serviceEvents, string(writes.Event))
+	isOwnObservation := writes.IsOfEachDirector || slices.Contains(serviceEvents, string(writes.Event))
 	var elections leadership.Results
 	if isOwnObservation {
 		elections = d.rt.Elections().Query(context.Background(), d.rt.electionName(servicesJob))

@@ -19,6 +19,7 @@ const countFailures = `local calls = {}
 	t:answer("exec.run", { command = "fail" }, function() table.insert(calls, time.now()) return { code = 1 } end)
 	t:answer("exec.run", { command = "hang" }, "hangs")
 	t:answer("http.post", {}, { status = 200 })
+	t:answer("http.post", { url = "http://slow/" }, { status = 504 })
 	t:answer("http.get", {}, { status = 200 })
 	local function lose_quorum() t:server("web1"):refuses() while #calls == 0 do t:wait "1s" end end
 	`
@@ -43,6 +44,7 @@ func TestWhichFailedHandlersAreRepeated(t *testing.T) {
 		fmt.Sprintf(handler, `exec.run { "hang", timeout = 1 }`):        1,
 		fmt.Sprintf(handler, `exec.run { "hang" }`):                     1,
 		fmt.Sprintf(handler, `http.post "http://a/"`):                   1,
+		fmt.Sprintf(handler, `local _ = http.post "http://slow/"`):      1,
 		fmt.Sprintf(handler, `store.set("a", 1)`):                       1,
 		fmt.Sprintf(handler, `web.servers[1]:drain { wait = true }`):    1,
 		fmt.Sprintf(handler, `chat "lost"`):                             1,

@@ -152,3 +152,12 @@ func TestOnlyAHandlerOfTheMasterMovesBothDirectors(t *testing.T) {
 			lb1:expect("web", { "`+onMaster+`" }) lb2:expect("web", { "web2" })`)
 	}
 }
+
+func TestOnlyTheMasterMovesBothDirectorsByAJobWithoutOnce(t *testing.T) {
+	for condition, onMaster := range map[string]string{`web.in_charge`: "web2", `not web.in_charge`: "web1"} {
+		runStory(t, storedChoice+pairedDirectors+`every("30s", function() if `+condition+` then choose() end end)`, countDecisions+`
+			local lb1, lb2 = t:pair()
+			t:load "p.lua" t:wait "1m"
+			lb1:expect("web", { "`+onMaster+`" }) lb2:expect("web", { "web2" })`)
+	}
+}

@@ -87,6 +87,27 @@ func TestAProgramOutlastsTheWaitOfItsHandler(t *testing.T) {
 	}
 }
 
+func TestALateFailureIsExcusedLikeAnyOther(t *testing.T) {
+	runStory(t, droppedSite+`on("down", function() local _ = exec.run { "reboot" } end)`, `
+		t:allow_raised_errors()
+		t:answer("exec.run", {}, { after = "10s", code = 255 })
+		t:load "p.lua" t:wait "10s"
+		t:server("192.168.0.2:80"):refuses() t:wait "1m"
+		t:expect_no_problem "function-failed"`)
+}
+
+func TestALoopInAHandlerLeavesRoomForOtherPrograms(t *testing.T) {
+	const policy = `limits { processes = 3 }
+		on("down", function() for _ = 1, 5 do local _ = exec.run { "probe" } end exec.run { "last" } end)`
+	runStory(t, droppedSite+policy, `
+		t:allow_raised_errors()
+		t:answer("exec.run", {}, { code = 0 })
+		t:answer("exec.run", { command = "probe" }, "hangs")
+		t:load "p.lua" t:wait "10s"
+		t:server("192.168.0.2:80"):refuses() t:wait "1m"
+		t:expect_called("exec.run", { command = "last" }, 1)`)
+}
+
 // A loop would otherwise pile up programs that hang.
 func TestATaskOfAHandlerStillKillsItsProgram(t *testing.T) {
 	runStory(t, droppedSite+`on("down", function() spawn(exec.run, { "probe" }) end)`, `

@@ -121,14 +121,14 @@ func Action(act lua.LGFunction) lua.LGFunction {
 // An Examiner returns the failure that a result stands for, such as an exit code other than 0, or nil.
 type Examiner func(*lua.LState, lua.LValue) *host.Failure
 
-// ActionWithResult is [Action] for a function that may also fail although it returns a result. Unlike examine, isSuccess
+// ActionWithResult is [Action] for a function that may also fail although it returns a result. Unlike examine, hasEffect
 // sees every first result, and so must have no side effect.
-func ActionWithResult(act lua.LGFunction, isSuccess func(lua.LValue) bool, examine Examiner) lua.LGFunction {
+func ActionWithResult(act lua.LGFunction, hasEffect func(lua.LValue) bool, examine Examiner) lua.LGFunction {
 	return func(L *lua.LState) int {
 		count := act(L)
 		first := L.GetTop() - count + 1
 		result, reason, cause := L.Get(first), L.Get(first+1), L.Get(first+2)
-		if isSuccess(result) || cause == lua.LString(check.Timeout) {
+		if hasEffect(result) || cause == lua.LString(check.Timeout) {
 			work.NoteEffect(vm.Context(L))
 		}
 		w := watchOfCall(L)

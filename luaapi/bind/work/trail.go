@@ -26,6 +26,9 @@ type Writes struct {
 
 	// Event is that of the handler, or empty.
 	Event model.EventKind
+
+	// IsOfEachDirector is true for a job without once.
+	IsOfEachDirector bool
 }
 
 // maxWritten bounds the memory of a run that never ends.
@@ -88,6 +91,7 @@ func (i *Item) reportWrites() {
 		return
 	}
 	writes := Writes{Changed: first.trail.written}
+	writes.IsOfEachDirector = first.work.Kind == model.WorkJob && i.run != nil && i.run.OnceJob == ""
 	if !first.work.Origin.IsJob {
 		writes.Event = first.caller.Event
 	}

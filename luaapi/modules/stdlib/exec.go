@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -43,15 +44,18 @@ type execModule struct {
 	host  *host.Host
 	slots *host.ProcessQueue
 	log   *programLog
+
+	// runningOn has the [commandKey] of each program for which a handler has stopped waiting.
+	runningOn sync.Map
 }
 
 // newExec returns the module exec.
 func newExec(h *host.Host, L *lua.LState) *lua.LTable {
 	m := &execModule{host: h, slots: host.NewProcessQueue(&h.Limits.Processes), log: newProgramLog(h.Log)}
 	return L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
-		"run":   misuse.ActionWithResult(m.luaRun, isOKResult, failureOfResult),
+		"run":   misuse.ActionWithResult(m.luaRun, mayHaveWorked, failureOfResult),
 		"start": misuse.Action(m.luaStart),
-		"shell": misuse.ActionWithResult(m.luaShell, isOKResult, failureOfResult),
+		"shell": misuse.ActionWithResult(m.luaShell, mayHaveWorked, failureOfResult),
 		"quote": luaQuote,
 	})
 }
@@ -151,6 +155,7 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 	var out program.Output
 	var err error
 	var took time.Duration
+	results := misuse.ResultsOfCall(L)
 	defer func() {
 		// A cancelled task does not return from its wait.
 		if err != nil && errors.Is(context.Cause(vm.Context(L)), model.ErrWindowChanged) {
@@ -171,8 +176,8 @@ func (m *execModule) run(L *lua.LState, command timedCommand) int {
 		}
 		start := time.Now()
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
-		if !command.hasTimeout && work.IsHandler(ctx) {
-			out, err = m.runForHandler(ctx, command)
+		if m.mayRunOn(ctx, command) {
+			out, err = m.runForHandler(ctx, command, results)
 		} else {
 			out, err = m.runInTime(ctx, command)
 		}

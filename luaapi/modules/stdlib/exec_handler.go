@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"luavs/checks/program"
+	"luavs/luaapi/bind/misuse"
 	"luavs/luaapi/bind/work"
 )
 
@@ -27,9 +29,20 @@ type programEnd struct {
 	err error
 }
 
+func commandKey(command []string) string { return strings.Join(command, "\x00") }
+
+// mayRunOn lets only one copy of a command run on, or a loop would fill all slots with programs that hang.
+func (m *execModule) mayRunOn(ctx context.Context, command timedCommand) bool {
+	if command.hasTimeout || !work.IsHandler(ctx) {
+		return false
+	}
+	_, hasCopy := m.runningOn.Load(commandKey(command.Args))
+	return !hasCopy
+}
+
 // runForHandler runs a program that has a slot, and frees that. Cancelling ctx kills the program only during the wait,
 // after which the result is [errStillRunning].
-func (m *execModule) runForHandler(ctx context.Context, command timedCommand) (program.Output, error) {
+func (m *execModule) runForHandler(ctx context.Context, command timedCommand, results misuse.Results) (program.Output, error) {
 	detached, kill := context.WithCancel(context.WithoutCancel(ctx))
 	stopFollowing := context.AfterFunc(ctx, kill)
 	defer stopFollowing()
@@ -47,7 +60,8 @@ func (m *execModule) runForHandler(ctx context.Context, command timedCommand) (p
 	case <-time.After(command.wait):
 		isAlive := stopFollowing()
 		if isAlive {
-			go m.awaitLate(command.Args, ended, work.LeaveProgram(ctx))
+			m.runningOn.Store(commandKey(command.Args), nil)
+			go m.awaitLate(command.Args, results, ended, work.LeaveProgram(ctx))
 			return program.Output{}, errStillRunning
 		}
 		end = <-ended
@@ -59,8 +73,9 @@ func (m *execModule) runForHandler(ctx context.Context, command timedCommand) (p
 }
 
 // awaitLate reports the end of a program whose handler has stopped waiting. A failure is a problem until the same command
-// succeeds.
-func (m *execModule) awaitLate(command []string, ended <-chan programEnd, noteEnd func(error)) {
+// succeeds, unless the handler has taken the result, and so has already dealt with a timeout.
+func (m *execModule) awaitLate(command []string, results misuse.Results, ended <-chan programEnd, noteEnd func(error)) {
+	defer m.runningOn.Delete(commandKey(command))
 	var end programEnd
 	select {
 	case end = <-ended:
@@ -72,6 +87,9 @@ func (m *execModule) awaitLate(command []string, ended <-chan programEnd, noteEn
 	if failure != nil {
 		output := tailOf(cmp.Or(string(end.out.Stderr), string(end.out.Stdout)), maxLoggedOutput)
 		m.host.Log().Error("program failed", "err", failure, "output", output, "fix", "run the program by hand as its user")
+	}
+	if results == misuse.ResultsRead {
+		failure = nil
 	}
 	m.host.Work.NoteProgramEnd(handlerCall, command, failure)
 	noteEnd(failure)

@@ -98,7 +98,7 @@ func exchange(h *host.Host, L *lua.LState, r *httpRequest) int {
 	if onlyReads {
 		return pushResponse(h, L, r)
 	}
-	send := misuse.ActionWithResult(func(L *lua.LState) int { return pushResponse(h, L, r) }, isOKResult, failureOfResult)
+	send := misuse.ActionWithResult(func(L *lua.LState) int { return pushResponse(h, L, r) }, mayHaveWorked, failureOfResult)
 	return send(L)
 }
 

@@ -2,6 +2,7 @@ package stdlib
 
 import (
 	"fmt"
+	"net/http"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -58,8 +59,8 @@ func failureOfResult(L *lua.LState, value lua.LValue) *host.Failure {
 	return result.failure(L)
 }
 
-// isOKResult reports whether a value is a result of http or exec whose field ok is true.
-func isOKResult(value lua.LValue) bool {
+// mayHaveWorked reports whether a value is a result of http or exec that shows a success, or a timeout on the way.
+func mayHaveWorked(value lua.LValue) bool {
 	view, isObject := value.(*lua.LUserData)
 	if !isObject {
 		return false
@@ -68,9 +69,9 @@ func isOKResult(value lua.LValue) bool {
 	case ExecResult:
 		return r.OK
 	case HTTPResult:
-		return r.OK
+		return r.OK || r.Status == http.StatusGatewayTimeout
 	case *httpStream:
-		return isSuccess(r.response.StatusCode)
+		return isSuccess(r.response.StatusCode) || r.response.StatusCode == http.StatusGatewayTimeout
 	}
 	return false
 }

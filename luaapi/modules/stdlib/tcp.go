@@ -12,6 +12,7 @@ import (
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
+	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
 
@@ -97,6 +98,7 @@ func luaSend(L *lua.LState, s *stream) int {
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
+	work.NoteEffect(vm.Context(L))
 	L.Push(lua.LTrue)
 	return 1
 }

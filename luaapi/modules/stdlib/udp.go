@@ -12,6 +12,7 @@ import (
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
+	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
 
@@ -82,6 +83,7 @@ func luaSendDatagram(L *lua.LState, s *datagramSocket) int {
 	if err != nil {
 		return host.ReturnError(L, host.NetworkFailure(err, timeout))
 	}
+	work.NoteEffect(vm.Context(L))
 	L.Push(lua.LTrue)
 	return 1
 }
