@@ -161,7 +161,7 @@ func (s agentState) withoutLine(result check.Result, memory string) check.Result
 // advice returns the weight that the agent wants.
 func (s agentState) advice() check.Advice {
 	if s.admin == agentDrain {
-		return check.Advice{Kind: check.SetWeight, Value: 0}
+		return check.Advice{Kind: check.SetWeight, Value: 0, IsDrain: true}
 	}
 	// Only an empty weight is an error here, and that results in no advice.
 	advice, _ := check.ParseAdvice(strings.TrimPrefix(s.weight, "weight:"))

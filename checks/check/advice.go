@@ -17,6 +17,9 @@ const MaxPercent = 25600
 type Advice struct {
 	Kind  AdviceKind
 	Value int
+
+	// IsDrain is true if weight 0 is an instruction and not a measurement, so that no computed weight overrides it.
+	IsDrain bool `json:",omitempty"`
 }
 
 // An AdviceKind says how the value of an [Advice] changes the weight.

@@ -23,6 +23,9 @@ type Config struct {
 	// Notifiers has the pause for each name that notifiers have. The engine only lets operators list and pause them.
 	Notifiers map[string]model.PauseSwitch
 
+	// HasNotifier is true if the policy declares a notifier, with or without a name.
+	HasNotifier bool
+
 	// VIPs are the virtual IPs that the director may hold. They are managed by a [vrrp.Set], not by the engine.
 	VIPs []vrrp.Spec
 

@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/health/server"
 	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
 // Operators and policies set admin states (drains and maintenance) with commands. The admin states of service discovery
@@ -106,20 +107,49 @@ func (l *loop) windowsChanged() {
 }
 
 // applyWindowAdminStates gives the servers of a service the admin states of the active windows, and ends those of other
-// windows.
+// windows. Like an operator's command, a maintenance does not begin while keep forbids it; see [loop.retrySpared].
 func (l *loop) applyWindowAdminStates(s *service) {
+	s.spared = nil
 	active := l.windows.Maintenance()
 	if len(active) == 0 && len(s.adminStates) == 0 {
 		return
 	}
+	isClosed := len(active.Closing(s.key(), s.decl.Name)) > 0
 	for _, srv := range s.roster.All() {
 		before := s.adminStates[srv.Addr()]
 		if len(active) == 0 && len(before) == 0 {
 			continue
 		}
 		after := active.AdminStates(s.subject(srv), before, time.Now())
+		begins := len(before) == 0 && len(after) > 0
+		if begins && !isClosed && s.needsForKeep(srv) {
+			s.spared = append(s.spared, srv)
+			continue
+		}
 		if !slices.Equal(before, after) {
 			l.takeOutServer(s, srv, after)
 		}
 	}
+}
+
+// retrySpared begins the maintenance that keep has forbidden so far, if it allows it now.
+func (l *loop) retrySpared(s *service) {
+	if len(s.spared) > 0 {
+		s.cache.invalidate()
+		l.applyWindowAdminStates(s)
+		s.applyAdminStates()
+	}
+}
+
+// sparedProblems returns a problem for each server that keeps its clients during its window.
+func (s *service) sparedProblems() (all []problem.Problem) {
+	if !s.isSettled() {
+		return nil
+	}
+	for _, srv := range s.spared {
+		p := problem.New(problem.WindowRefused, "too few servers would stay in rotation; keep is "+s.decl.Keep.String())
+		p.Addr = srv.Addr().String()
+		all = append(all, p)
+	}
+	return all
 }

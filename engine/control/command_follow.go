@@ -87,9 +87,9 @@ func (l *loop) followAdminStates(s *service, srv *server.Server) {
 }
 
 func (l *loop) followWeight(s *service, srv *server.Server) {
-	before := srv.Weight()
+	before, wasZeroed := srv.Weight(), srv.IsZeroed()
 	s.readWeight(srv)
-	if srv.Weight() != before {
+	if srv.Weight() != before || srv.IsZeroed() != wasZeroed {
 		l.paces.end(s)
 		l.changes.add(s, inputChanged)
 	}
@@ -98,10 +98,13 @@ func (l *loop) followWeight(s *service, srv *server.Server) {
 // readWeight gives a server the weight that a command has set, or else its declared one.
 func (s *service) readWeight(srv *server.Server) {
 	weight := srv.Declared().Destination.Weight
+	isZeroed := false
 	if r := s.commands.Weight(srv.Addr(), weight); r != nil {
 		weight = r.Weight
+		isZeroed = weight == 0 && r.Owner.Kind() == model.OwnerOperator
 	}
-	if weight != srv.Weight() {
+	hasChanged := srv.SetZeroedByOperator(isZeroed)
+	if weight != srv.Weight() || hasChanged {
 		srv.SetWeight(weight, time.Now())
 	}
 }

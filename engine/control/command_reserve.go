@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"luavs/engine/health/server"
 	"luavs/engine/model"
 )
 
@@ -61,6 +62,19 @@ func (c capacity) warning(service string) string {
 		return "this takes " + service + " below its quorum"
 	}
 	return ""
+}
+
+// needsForKeep reports whether the declared keep forbids taking a server out. Until the first decision it may do so,
+// because it is unknown which servers work.
+func (s *service) needsForKeep(srv *server.Server) bool {
+	if s.decl.Keep.Amount == 0 {
+		return false
+	}
+	if !s.isSettled() {
+		return true
+	}
+	left := s.capacityWithout(map[netip.AddrPort]bool{srv.Addr(): true})
+	return s.checkReserve(s.decl.Keep, left) != nil
 }
 
 // checkReserve returns an error that matches [model.ErrKeep] if too few servers would stay. Taking out a server that

@@ -229,6 +229,7 @@ func (l *loop) resync(now time.Time) {
 	l.monitors.Refresh(now)
 	l.observing.refresh(now)
 	for _, s := range l.services.declared {
+		l.retrySpared(s)
 		// A server may have used up the time that it is given to start.
 		l.applyRegistryHealth(s, now)
 		for _, srv := range s.roster.Listed() {

@@ -30,8 +30,8 @@ type activeConfig struct {
 	notifiers map[string]model.PauseSwitch
 	emptying  config.Emptying
 
-	// isUnedited is [config.Config.IsUnedited].
-	isUnedited bool
+	// These are [config.Config.IsUnedited] and [config.Config.HasNotifier].
+	isUnedited, hasNotifier bool
 
 	// hints tell the operator what the reload has left undone; see [successor].
 	hints []string

@@ -81,6 +81,7 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 	l.config.console = c.Console
 	l.config.remedies = c.Remedies
 	l.config.notifiers = c.Notifiers
+	l.config.hasNotifier = c.HasNotifier
 	l.config.isUnedited = c.IsUnedited
 	l.config.emptying = c.Emptying
 

@@ -120,10 +120,30 @@ func (e *Engine) survey(ctx context.Context) (tracker.Survey, error) {
 		return found, err
 	}
 
+	found.Notified, err = e.notified(ctx)
+	if err != nil {
+		return found, err
+	}
+
 	// A reload may add a silence while the survey runs, and a problem is then missing from the statuses above. The
 	// silences are read last, so that such a problem counts as silenced and not as resolved.
 	found.Silences, err = e.silences(ctx)
 	return found, err
+}
+
+// notified returns what has a notifier in its own policy.
+func (e *Engine) notified(ctx context.Context) (model.Notified, error) {
+	all := model.Notified{Policies: map[string]bool{}, Services: map[string]bool{}}
+	err := e.readLoops(ctx, everyLoop, func(l policyLoop) {
+		if !l.config.hasNotifier {
+			return
+		}
+		all.Policies[l.name] = true
+		for _, s := range l.services.declared {
+			all.Services[s.decl.Name] = true
+		}
+	})
+	return all, err
 }
 
 // silences returns the kinds of problems that the services of all policies are declared to silence.

@@ -15,6 +15,29 @@ import (
 // This file has the rules of the Decide stage, which correct the list of destinations that the policy has selected
 // (the members). Each rule is followed by the function that explains its effect for luavs why.
 
+// restoreZeros gives weight 0 to the members for which an operator or an agent has asked for it, whatever weight the
+// policy function has computed.
+func restoreZeros(s Service, r Rotation) Rotation {
+	if !slices.ContainsFunc(s.Servers, (*server.Server).IsZeroed) {
+		return r
+	}
+	r.Members = slices.Clone(r.Members)
+	for i, d := range r.Members {
+		if srv := s.Find(d.Addr); srv != nil && srv.IsZeroed() {
+			r.Members[i].Weight = 0
+		}
+	}
+	return r
+}
+
+func explainZero(o outcome) string {
+	srv := o.View.Server(o.Addr)
+	if srv == nil || !srv.IsZeroed || o.ReturnedWeight() == 0 {
+		return ""
+	}
+	return "weight 0, as an operator or an agent has asked"
+}
+
 // dropIdleBackups removes the backup servers that are not needed. Ordinary servers have tier 0 and backups a higher
 // one, and only the lowest tier with a usable member gets clients. Because this is enforced here, tiers work with
 // every policy function, including one that ignores them.

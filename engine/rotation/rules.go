@@ -43,6 +43,7 @@ type rule struct {
 // rules lists all rules in the order in which they run. Each gets the result of the previous one, so a later rule
 // overrides an earlier one. Each function says what its rule does, and why.
 var rules = []rule{
+	{name: "requested weight 0", stage: Decide, apply: restoreZeros, explain: explainZero},
 	{name: "backup tiers", stage: Decide, apply: dropIdleBackups, explain: explainIdleBackup, reason: reason.IdleBackup},
 	{name: "replacement", stage: Decide, apply: awaitReplacement, explain: explainReplacement, reason: reason.Replacement},
 	{name: "weight zero", stage: Decide, apply: dropUnusableZeros, explain: explainUnusableZero, reason: reason.UnusableZero},

@@ -106,7 +106,7 @@ func adjustments(v *model.ServiceView, srv *model.ServerView, override *WeightOv
 		add(reason.SlowStart)
 	}
 	choice := v.Basis.LastGood.Choice(srv.Destination.Addr)
-	if choice.Selected && choice.ReturnedWeight() != choice.Weight {
+	if choice.Selected && choice.ReturnedWeight() != choice.Weight && !srv.IsZeroed {
 		add(reason.PolicyWeight.With(fmt.Sprintf("weight %d from the policy function", choice.ReturnedWeight())))
 	}
 	return all

@@ -170,6 +170,17 @@ func (d *dispatcher) connectVIPs(specs []vrrp.Spec) []vrrp.Spec {
 	return specs
 }
 
+// Follower returns a follower for [vrrp.Set.Declare], through which the policy gets the events of the vrrp that is in
+// charge of it. It returns false if there is none among the specs, or if the policy declares a VIP of its own.
+func (p *Policy) Follower(specs []vrrp.Spec) (vrrp.Spec, bool) {
+	spec, exists := leadership.VRRPOfPolicy(specs, p.config.Services)
+	if !exists || len(p.config.VIPs) > 0 {
+		return vrrp.Spec{}, false
+	}
+	spec.Policy = p.rt.Name
+	return p.events.connectVIPs([]vrrp.Spec{spec})[0], true
+}
+
 // declareShare implements share {...}.
 func (ld *loader) declareShare(L *lua.LState) int {
 	at := ld.requireFirstCall(L, "share")

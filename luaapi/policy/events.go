@@ -70,7 +70,10 @@ type handler struct {
 }
 
 // String names the handler in messages, as in `on("down") at web.lua:12`.
-func (h *handler) String() string {
+func (h *handler) String() string { return fmt.Sprintf("%s at %s", h.call(), h.at) }
+
+// call returns the part of [handler.String] before the position.
+func (h *handler) call() string {
 	var quoted []string
 	for _, kind := range h.kinds {
 		quoted = append(quoted, strconv.Quote(string(kind)))
@@ -79,7 +82,15 @@ func (h *handler) String() string {
 	if len(h.kinds) > 1 {
 		events = "{ " + events + " }"
 	}
-	return fmt.Sprintf("on(%s) at %s", events, h.at)
+	return "on(" + events + ")"
+}
+
+// needsServers reports whether all events of the handler come from virtual servers and monitors.
+func (h *handler) needsServers() bool {
+	return !slices.ContainsFunc(h.kinds, func(kind model.EventKind) bool {
+		mayConcernDirector := kind == model.EventProblem || kind == model.EventResolved
+		return mayConcernDirector || !slices.Contains(serviceEvents, string(kind))
+	})
 }
 
 // title returns the name under which the errors of the handler are recorded.
@@ -206,6 +217,24 @@ func (hc *handlerCollector) add(h *handler) {
 func (hc *handlerCollector) addOther(h callback.Handler) {
 	h.CodeHash = callback.CodeHashOf(h.Func)
 	hc.others = append(hc.others, h)
+}
+
+// validateHandlers reports the handlers that wait for servers in a file that is unlikely ever to have any. A file with a
+// VIP or a job may share its handlers with others through a module. It must be called after the whole file has run.
+func (ld *loader) validateHandlers() {
+	const format = "%s never runs, because this file declares no virtual server or monitor, " +
+		"and a handler or remedy gets only the events of its own file; move it to the file of the servers"
+	hasJob := slices.ContainsFunc(ld.jobs, func(j model.Job) bool { return j.Tracking != nil })
+	if ld.mayDeclareServices() || len(ld.vips) > 0 || hasJob {
+		return
+	}
+	for kind, handlers := range ld.handlers.byKind {
+		for _, h := range handlers {
+			if kind == h.kinds[0] && h.needsServers() && !h.canceled.Load() {
+				ld.reporter.errorf(h.at, format, h.call())
+			}
+		}
+	}
 }
 
 // readServiceField reads the field on of a virtual server.

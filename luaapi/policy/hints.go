@@ -79,10 +79,10 @@ func (h *hintList) inspectCheck(c *checkObject, t *lua.LTable) {
 }
 
 // inspectProgram adds a hint if a call of a function, such as "exec.run", names a program that cannot start. Otherwise
-// a remedy would reveal that only during an outage.
+// a remedy would reveal that only during an outage, and a nightly job only at night.
 func (h *hintList) inspectProgram(at host.Position, function string, call compile.ModuleCall) {
 	if err := h.rt.Allow.Programs.CannotStart(function, call); err != nil {
-		h.add(at, "this program cannot run on this machine: "+err.Error())
+		h.addForStatus(at, "this program cannot run on this machine: "+err.Error())
 	}
 }
 

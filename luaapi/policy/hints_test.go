@@ -109,7 +109,11 @@ func TestAProgramThatCannotStartGetsAHint(t *testing.T) {
 		`exec.shell "no-such-program || true"`:         none,
 		`exec.quote "no-such-program"`:                 none,
 	} {
-		expectHints(t, `on("down", function(ev) `+call+` end)`, want)
+		expectHints(t, `on("problem", function(ev) `+call+` end)`, want)
+	}
+	nightly := policytest.Load(t, "policy.lua", `cron("0 3 * * *", function() exec.run { "/no/such/rotate" } end)`, policy.Options{})
+	if got := strings.Join(nightly.Config().Hints, "\n"); !strings.Contains(got, "/no/such/rotate") {
+		t.Errorf("the status has the hints %q, want one for the program of the job", got)
 	}
 
 	const service = `require "keepalived"; virtual_server "10.0.0.1 80" { real_server "192.168.0.1 80" { TCP_CHECK {}, `

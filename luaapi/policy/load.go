@@ -196,6 +196,7 @@ func newRuntime(name string, chunk *compile.Chunk, o Options) (*runtime, *loader
 		sources:   sourcelib.New(env),
 		objects:   newObjects(),
 		tags:      map[ipvs.ServiceKey]*serviceTags{},
+		keeps:     map[ipvs.ServiceKey]model.Reserve{},
 		vips:      o.VIPs,
 		hasPeers:  o.Share != nil && len(o.Share.Peers) > 0,
 		following: o.Following,
@@ -295,12 +296,12 @@ func (ld *loader) run(ctx context.Context) error {
 		ld.reporter.reportRunError(runErr)
 	} else {
 		// These steps compare declarations with each other, so they need the whole file.
-		ld.chooseCoverage()
 		connectNotifiers(ld.reporter, ld.notifiers, ld.services)
 		for _, w := range ld.windows {
 			w.validate(ld.reporter, ld.services)
 		}
 		ld.validateShare()
+		ld.validateHandlers()
 	}
 	ld.reporter.reportRepeatedFields()
 	ld.reportIncomplete(runFailed)
@@ -314,6 +315,7 @@ func (ld *loader) run(ctx context.Context) error {
 		return &ld.mistakes
 	}
 
+	ld.hints.inspectNotifiers(&ld.draft)
 	ld.hints.inspectQuorumHandlers(&ld.draft)
 	traits := ld.hints.inspectObjects()
 	for _, d := range ld.services {

@@ -66,6 +66,9 @@ func (ld *loader) buildPolicy() *Policy {
 	rt.remedies.setTriggers()
 	for _, d := range ld.services {
 		rt.remedies.services = append(rt.remedies.services, d.service.Spec.ServiceKey)
+		if d.service.Keep.Amount > 0 {
+			rt.keeps[d.service.Spec.ServiceKey] = d.service.Keep
+		}
 	}
 
 	remedyHints := rt.remedies.hints(p.config.Services)
@@ -85,6 +88,7 @@ func (ld *loader) buildConfig(p *Policy) config.Config {
 		Tracks:         ld.tracks.declared,
 		VIPs:           p.events.connectVIPs(ld.vips),
 		Notifiers:      notifierPauses(ld.notifiers),
+		HasNotifier:    len(ld.notifiers) > 0,
 		Share:          ld.share,
 		Group:          ld.rt.Candidate.Group,
 		IsSharedByFlag: ld.sharedByFlag,

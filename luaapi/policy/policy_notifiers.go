@@ -15,7 +15,7 @@ import (
 )
 
 // emptyServicesHint is for a notifier whose author probably expects an empty list to select nothing.
-const emptyServicesHint = "services = {} covers all virtual servers of this file, as if it were omitted; " +
+const emptyServicesHint = "services = {} covers all virtual servers of this file; " +
 	`to report only your own alerts, see "Raise your own alert" in docs/how-to/monitor.md`
 
 // notifyModule returns the Lua module notify, with the kinds of notifier in Go and those in lib/notify.
@@ -100,17 +100,11 @@ func (rt *runtime) forwardFailovers(notifiers []*alertlib.Notifier) (stop func()
 // Notifiers returns the notifiers that the policy declares.
 func (p *Policy) Notifiers() []*alertlib.Notifier { return p.events.notifiers }
 
-// chooseCoverage lets the notifiers of a file that has nothing of its own to report cover all files. In a file with
-// virtual servers, it warns of an empty list of them. It must be called after the whole file has run.
-func (ld *loader) chooseCoverage() {
-	// With data.follow, virtual servers may still arrive later.
-	hasOwnSubjects := len(ld.services) > 0 || len(ld.followers) > 0 || !ld.rt.alerts.IsEmpty()
-	for _, n := range ld.notifiers {
-		if !hasOwnSubjects && n.LacksServices {
-			n.CoverAllPolicies()
-		}
-		if len(ld.services) > 0 && n.HasEmptyServices {
-			ld.hints.add(n.At, emptyServicesHint)
+// inspectNotifiers warns of an empty list of virtual servers in a file that has some.
+func (h *hintList) inspectNotifiers(d *draft) {
+	for _, n := range d.notifiers {
+		if len(d.services) > 0 && n.HasEmptyServices {
+			h.add(n.At, emptyServicesHint)
 		}
 	}
 }

@@ -37,6 +37,10 @@ func (rs *realServer) adminState(L *lua.LState, method string, kind model.AdminK
 	rs.rt.RequireActive(L, method)
 	request := readReasonAndOptions(L, method, readAdminStateFields)
 	request.adminState.Kind = kind
+	// A maintenance is how code removes a server that must not serve, whatever is left.
+	if request.lacksKeep && kind == model.AdminDrain {
+		request.keep = cmp.Or(rs.rt.keeps[rs.service], request.keep)
+	}
 	if request.waits {
 		return rs.markAndWait(L, method, request)
 	}
@@ -78,6 +82,9 @@ type adminStateRequest struct {
 
 	// keep is how many servers must stay in rotation. The request fails if it would leave fewer.
 	keep model.Reserve
+
+	// lacksKeep is true if the call has no option keep.
+	lacksKeep bool
 
 	// waits is true if the call returns only when the server has drained.
 	waits bool
@@ -127,7 +134,8 @@ func readAdminStateFields(f *args.Fields) adminStateRequest {
 	adminState.Grace = f.Duration("grace", 0, 0)
 	adminState.Sessions = f.Bool("sessions", false)
 	request := adminStateRequest{adminState: adminState, keep: readKeep(f), waits: f.Bool("wait", false)}
-	if request.waits && !f.Has("keep") {
+	request.lacksKeep = !f.Has("keep")
+	if request.waits && request.lacksKeep {
 		request.keep = defaultWaitKeep
 	}
 	return request

@@ -49,6 +49,7 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 		"has_old_run":  rt.hasOldRemedyRun,
 		"stopping":     rt.isStopping,
 		"pass_on":      rt.passOnAlarm,
+		"is_open":      rt.isProblemOpen,
 		"event_key":    rt.eventKey,
 		"searches":     rt.searchesForFailures,
 		"duty_ended":   rt.remedyDutyEnded,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/netip"
+	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -12,6 +13,7 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/engine/model/problem"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/luaapi/lua/vm"
@@ -54,6 +56,15 @@ func (rt *runtime) eventKey(L *lua.LState) int {
 	e := rt.objects.events.Argument(L, 1, "event_key").event
 	subject := subjectOf(e)
 	L.Push(lua.LString(string(e.Kind) + " " + subject.service.String() + " " + subject.server.String()))
+	return 1
+}
+
+// isProblemOpen implements is_open(EVENT), which reports whether the problem of a problem event may still exist.
+func (rt *runtime) isProblemOpen(L *lua.LState) int {
+	key := rt.objects.events.Argument(L, 1, "is_open").event.Problem.Key()
+	list := rt.Handle.Problems()
+	hasKey := func(p problem.Problem) bool { return p.Key() == key }
+	L.Push(lua.LBool(list == nil || slices.ContainsFunc(list.Open, hasKey)))
 	return 1
 }
 

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
 	"luavs/engine/store"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/callback"
@@ -40,6 +41,9 @@ type runtime struct {
 
 	// tags holds the tables behind rs.tags for each virtual server. The VM lock guards it.
 	tags map[ipvs.ServiceKey]*serviceTags
+
+	// keeps has the field keep of each virtual server that sets it. It does not change once the policy has loaded.
+	keeps map[ipvs.ServiceKey]model.Reserve
 
 	// vips manages the virtual IP addresses of all policies. It is nil outside the daemon.
 	vips *vrrp.Set

@@ -16,7 +16,14 @@ func (s *Set) declareVIPs() {
 	if s.options.VIPs == nil {
 		return
 	}
-	s.options.VIPs.Declare(vipsOf(s.active))
+	specs := vipsOf(s.active)
+	var followers []vrrp.Spec
+	for _, p := range s.active {
+		if follower, follows := p.Follower(specs); follows {
+			followers = append(followers, follower)
+		}
+	}
+	s.options.VIPs.Declare(specs, followers...)
 }
 
 // withdrawVIPs gives up the VIPs that a draft deletes. Their handlers of the event backup may be deleted with them, so

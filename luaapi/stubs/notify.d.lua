@@ -32,7 +32,7 @@ notify = {}
 ---@class luavs.NotifyFields
 ---@field [string] luavs.unknown_field
 ---@field name? string for luavs pause, which pauses all notifiers of the file with this name
----@field services? string|string[] only these virtual servers and monitors; all of the file by default, or with {}; "*" for all files, which is the default in a file with no virtual server, alert or data.follow
+---@field services? string|string[] only these virtual servers and monitors; by default those of this file and of the files without a notifier; {} for this file alone; "*" for all files
 ---@field min_severity? "warning"|"critical" report only problems that are at least this severe
 ---@field ignore? string|string[] the names of problems that it does not report, or "below-quorum" or "planned-failover"
 ---@field gather? luavs.duration wait until nothing has happened for so long, up to six times in all, or at most so long for a critical problem; "10s" by default

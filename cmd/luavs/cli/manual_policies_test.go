@@ -90,8 +90,8 @@ func TestEachPolicyOfTheManualLoadsAndThoseToCopyGetNoHint(t *testing.T) {
 			t.Run(fmt.Sprintf("%s-%d", page, i+1), func(t *testing.T) {
 				isComplete := declaresServers.MatchString(example)
 				if !isComplete {
-					// A policy must declare something, but some examples only define a function.
-					example += `on("start", function() end)`
+					// A policy must declare something, but some examples only define a function or a handler for servers.
+					example += `every("1h", function() end)`
 				}
 
 				hints := checkExample(t, dir, example)

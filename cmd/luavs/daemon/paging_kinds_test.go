@@ -53,6 +53,7 @@ var pairRows = map[problem.Name]pairRow{
 	problem.RollStopped:         ofThePair,
 	problem.ServerLeftOut:       withOnce(provoked(problem.ServerLeftOut)),
 	problem.RemedyGaveUp:        withOnce(provoked(problem.RemedyGaveUp)),
+	problem.WindowRefused:       ofThePair,
 
 	problem.ServiceAffected:    provoked(problem.ServiceAffected),
 	problem.RoleMissing:        provoked(problem.RoleMissing),

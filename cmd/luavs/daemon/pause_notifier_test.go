@@ -180,3 +180,32 @@ func (d *pausingDirector) editPolicy() {
 	must(d.T, os.WriteFile(file, append([]byte("\n"), source...), 0o600))
 	must(d.T, d.admin.Reload(d.Context()))
 }
+
+func TestAnAlertRunsAgainBeforeItPagesAfterAPause(t *testing.T) {
+	servertest.Slow(t)
+	in := &inboxes{got: map[string][]string{}}
+	site := pausingSite{world: in.world(), policy: `
+		local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80" }
+		vrrp "pair" { interface = "eth0", id = 51, addresses = { "10.0.0.1" } }
+		notify.webhook { name = "pager", url = "http://webhook/", min_severity = "critical" }
+		alert "brief" { every = "2m", critical = true, function() return #web:up() < 2, "few servers" end }
+		local was_drained = false
+		alert "long" { every = "2m", critical = true, function()
+		  was_drained = was_drained or web:find("web1").state == "draining"
+		  return was_drained, "it lasts"
+		end }`}
+	site.run(t, func(lb1, _ *pausingDirector) {
+		lb1.pause(request.Pause{Names: []string{"pager"}, For: "3m"})
+		lb1.command(request.DoDrain, "web1")
+		advance(3 * time.Minute)
+		lb1.command(request.DoResume, "web1")
+		advance(3 * time.Minute)
+
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		if got := in.got["webhook"]; !slices.Equal(got, []string{"long"}) {
+			lb1.Errorf("got the pages %q, want only that of the alert which lasts", got)
+		}
+		clear(in.got)
+	})
+}

@@ -124,6 +124,10 @@ var provocations = map[problem.Name]provocation{
 	problem.RemedyGaveUp: {policy: `
 		shop { check = web1(function() return false end) }
 		on("down", remedy { max = 1, backoff = "2s", function() end })`},
+	problem.WindowRefused: {
+		begin: loading(`shop { keep = 2 } window { cron = "* * * * *", duration = "1h", maintenance = { "web1" } }`),
+		end:   loading(healthyShop),
+	},
 
 	// These problems concern a virtual server.
 	problem.ServiceAffected: {policy: `

@@ -228,7 +228,7 @@ func (r *roll) leaveOut(ctx context.Context, failed []target) error {
 	if len(servers) == 0 {
 		return nil
 	}
-	_, err = r.drain(ctx, request.Command{Owner: Stopped, Keep: "0", Why: "a roll stopped at this server"}, servers)
+	_, err = r.drain(ctx, request.Command{Owner: Stopped, Keep: "0", Why: r.rules.StoppedWhy()}, servers)
 	if err == nil {
 		err = r.release(ctx, r.owner, servers)
 	}

@@ -3,6 +3,8 @@
 package roll
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -135,5 +137,17 @@ func TestARollRenewsItsLeaseAfterARestartOfTheDaemon(t *testing.T) {
 		w.expectRoll(d.runNamed("command pool"), "1 2 3 4", "")
 
 		w.expectRoll(<-refusal, "", "another roll is running")
+	})
+}
+
+func TestARollSkipsTheMachineAtWhichThatOfAnotherVirtualServerHasStopped(t *testing.T) {
+	inWorld(t, 1, withSharedService, func(w *world) {
+		d := w.directors[0]
+		fail := func(context.Context, Server) error { return errors.New("half deployed") }
+		w.expectRoll(d.runCommand(Options{Service: "www", Update: fail}), "", "half deployed")
+
+		w.expectRoll(d.runCommand(Options{Service: "all", Keep: "0"}), "2 3 4", "")
+		w.expectRoll(d.runCommand(Options{Service: "www"}), "1 2", "")
+		w.expectNoAdminStates()
 	})
 }

@@ -325,7 +325,10 @@ func TestExtendedRecipesHaveNoFaults(t *testing.T) {
 			name := fmt.Sprintf("%s-%d", strings.ReplaceAll(page, "/", "-"), i+1)
 			policy := filepath.Join(dir, name+".lua")
 
-			// A policy must declare something, but some recipes only define a function.
+			// A policy must declare something, but some recipes only define a function, or a handler for servers.
+			if !strings.Contains(recipe, "virtual_server") {
+				recipe += `every("1h", function() end) `
+			}
 			checktest.Write(t, policy, []byte(recipe+`on("start", function() end)`))
 			var explained []string
 			if page == "how-to/failover.md" {

@@ -13,8 +13,8 @@ func TestWhichNotifiersHearOfAnOutageInAnotherFile(t *testing.T) {
 		fmt.Sprintf(notifier, ``):                                               true,
 		fmt.Sprintf(notifier, ``) + `every("1m", function() end)`:               true,
 		fmt.Sprintf(notifier, `services = {}`):                                  false,
-		fmt.Sprintf(notifier, ``) + `alert "a" { function() return false end }`: false,
-		fmt.Sprintf(notifier, ``) + `virtual_server "10.0.0.2:80" { check = check.tcp {}, real_server "192.168.0.9:80" }`: false,
+		fmt.Sprintf(notifier, ``) + `alert "a" { function() return false end }`: true,
+		fmt.Sprintf(notifier, ``) + `virtual_server "10.0.0.2:80" { check = check.tcp {}, real_server "192.168.0.9:80" }`: true,
 	} {
 		site := filepath.Join(t.TempDir(), "web.lua")
 		err := os.WriteFile(site, []byte(droppedSite), 0o644)

@@ -21,6 +21,8 @@ var slowStories = []string{
 	"testdata/fail_open_histories_test.lua",
 	"testdata/fail_open_default_test.lua",
 	"testdata/fail_open_past_test.lua",
+	"testdata/farm_files_test.lua",
+	"testdata/farm_work_test.lua",
 	"testdata/joining_test.lua",
 	"testdata/left_closed_test.lua",
 	"testdata/notify_test.lua",

@@ -85,6 +85,9 @@ type origin struct {
 	// pairs with a file of the same name would resolve each other's alerts. It may be empty.
 	site string
 
+	// pair has the name and the ID of the first vrrp, which tell apart sites with the same VIP. It may be empty.
+	pair string
+
 	// policies is [model.ProblemList.Policies], on which the [commonID] of a problem depends.
 	policies map[string]bool
 }
@@ -102,7 +105,7 @@ func (o origin) idOf(p problem.Problem) problemID {
 func checksum(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
 
 func (o origin) keyOf(id problemID) string {
-	return fmt.Sprintf("luavs-%08x%s", checksum(o.director+" "+o.policy), id.keySuffix())
+	return fmt.Sprintf("luavs-%08x%s", checksum(o.director+" "+o.policy+o.pair), id.keySuffix())
 }
 
 // keySuffix returns the part of a problem's key that is the same for all origins.
@@ -142,9 +145,11 @@ func (n *Notifier) commonOrigin(policies map[string]bool) origin {
 		return o
 	}
 	for _, vip := range n.env.VIPs() {
-		if len(vip.Addresses) > 0 {
+		if o.site == "" && len(vip.Addresses) > 0 {
 			o.site = vip.Addresses[0].Prefix.Addr().String()
-			break
+		}
+		if o.pair == "" && vip.ID != 0 {
+			o.pair = fmt.Sprintf(" %s %d", vip.Name, vip.ID)
 		}
 	}
 	return o
@@ -204,7 +209,7 @@ func (o origin) alertFor(p problem.Problem) Alert {
 	id := o.idOf(p)
 	a = o.identify(a, id)
 	if o.isCommon() && p.Service == "" {
-		a.Key = origin{director: o.site, policy: o.policy}.keyOf(id)
+		a.Key = origin{director: o.site, policy: o.policy, pair: o.pair}.keyOf(id)
 	}
 	return a
 }

@@ -44,7 +44,7 @@ func (n *Notifier) updateResponsibility(ctx context.Context, list *model.Problem
 	if n.peers == nil {
 		// The master runs the same notifier, so this is the longest that it waits before it sends a resolution.
 		masterDelay := maxGatherPeriods*n.settings.GatherPeriod + n.settings.MinInterval
-		covered := n.coverage.covered(list.Open, n.env.Policy)
+		covered := n.coverage.covered(list.Open, n.env.Policy, list.Notified)
 		covered = append(covered, likelyEscalations(covered, n.urgentAge())...)
 		resp.updatePresumed(covered, list, masterDelay)
 	} else {

@@ -116,7 +116,7 @@ func (n *Notifier) jointViewOf(list *model.ProblemList) *jointView {
 		undecided: map[problemID]bool{}, successes: map[problemID]time.Time{}, isComplete: list.Complete,
 		alerts: n.peers.log.commonAlertsIn(n.peers.file), reportsFor: resp.reportsFor,
 	}
-	for _, p := range n.coverage.covered(list.Open, n.env.Policy) {
+	for _, p := range n.coverage.covered(list.Open, n.env.Policy, list.Notified) {
 		if resp.isJoint(p) {
 			id := commonID(p.Key(), list.Policies)
 			v.open[id], v.inCharge[id] = p, resp.reportsFor(resp.electionFor(p).Election)

@@ -34,7 +34,7 @@ func (n *Notifier) withRemoteProblems(list *model.ProblemList) *model.ProblemLis
 	if n.peers == nil {
 		return list
 	}
-	left := slices.DeleteFunc(n.coverage.covered(list.Open, n.env.Policy), n.responsibility.staysLocal)
+	left := slices.DeleteFunc(n.coverage.covered(list.Open, n.env.Policy, list.Notified), n.responsibility.staysLocal)
 	n.remoteProblems.publish(n.peers, left, list)
 
 	adopted := slices.DeleteFunc(n.peers.unreportedProblems(), func(p problem.Problem) bool {

@@ -75,7 +75,7 @@ func (n *Notifier) addProblems(ctx context.Context, r *report, list *model.Probl
 	r.addresses = addresses
 	r.rows = list.Rows
 	n.responsibility.inherit(r)
-	n.addOpenProblems(r, list.Open)
+	n.addOpenProblems(r, list.Open, list.Notified)
 
 	if len(r.own.absent()) > 0 {
 		r.addAbsent(r.own, newResolver(list))
@@ -94,15 +94,16 @@ func (n *Notifier) addProblems(ctx context.Context, r *report, list *model.Probl
 	resolver.addSubjects(subjects)
 	maps.Copy(resolver.undecided, n.responsibility.joint.held)
 	resolver.adopted = n.remoteProblems.adopted
-	resolver.awaitsPolicies = n.coverage.coversAllPolicies() && !list.Complete
+	coversOtherPolicies := n.coverage.LacksServices || n.coverage.coversAllPolicies()
+	resolver.awaitsPolicies = coversOtherPolicies && !list.Complete
 	r.addAbsent(r.shared, resolver)
 	r.addAbsent(r.pair, resolver)
 	return nil
 }
 
 // addOpenProblems adds to a report the open problems that the notifier covers and this director is responsible for.
-func (n *Notifier) addOpenProblems(r *report, open []problem.Problem) {
-	for _, p := range n.coverage.covered(open, n.env.Policy) {
+func (n *Notifier) addOpenProblems(r *report, open []problem.Problem, notified model.Notified) {
+	for _, p := range n.coverage.covered(open, n.env.Policy, notified) {
 		// The Part of this kind of problem is the unique name of the notifier that has failed.
 		isOwnFailure := p.Name == problem.NotifierFailed && p.Part == n.String()
 		if isOwnFailure {

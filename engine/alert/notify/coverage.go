@@ -27,6 +27,9 @@ type Coverage struct {
 	// Services is the Lua field "services". If it is empty, all virtual servers of the policy are covered.
 	Services []string
 
+	// LacksServices is true if that field is omitted. The notifier then also covers the policies without a notifier.
+	LacksServices bool
+
 	// OnlyCritical and Ignored are the Lua fields "min_severity" and "ignore".
 	OnlyCritical bool
 	Ignored      []problem.Name
@@ -36,9 +39,6 @@ type Coverage struct {
 
 	// names has both the name and the key of each covered virtual server of the policy. [Notifier.Watch] fills it in.
 	names map[string]bool
-
-	// isGlobal is set by [Notifier.CoverAllPolicies].
-	isGlobal bool
 }
 
 // IgnorableNames returns the names that [Coverage.Ignored] may have.
@@ -52,8 +52,12 @@ func IgnorableNames() (all []string) {
 	return append(all, string(belowQuorum), string(plannedFailover))
 }
 
-func (c *Coverage) coversAllPolicies() bool {
-	return c.isGlobal || slices.Contains(c.Services, allPolicies)
+func (c *Coverage) coversAllPolicies() bool { return slices.Contains(c.Services, allPolicies) }
+
+// coversOther reports whether the notifier covers what another policy declares.
+func (c *Coverage) coversOther(hasOwnNotifier bool) bool {
+	standsIn := c.LacksServices && !hasOwnNotifier
+	return standsIn || c.coversAllPolicies()
 }
 
 // Watch binds the notifier to the virtual servers that its policy declares; it starts nothing. The notifier covers
@@ -79,20 +83,18 @@ func (n *Notifier) Watch(declared []model.Service) error {
 	return nil
 }
 
-// CoverAllPolicies makes the notifier report the problems of every policy. It must precede the first [Notifier.Run].
-func (n *Notifier) CoverAllPolicies() { n.coverage.isGlobal = true }
-
 // covered returns the problems that a notifier in the given policy reports. Problems with the same key are merged into
 // one, which lists the covered virtual servers of all of them. That happens to findings (the problems that "luavs
 // doctor" detects) of one kind.
-func (c *Coverage) covered(all []problem.Problem, policy string) []problem.Problem {
+func (c *Coverage) covered(all []problem.Problem, policy string, notified model.Notified) []problem.Problem {
 	var covered []problem.Problem
 	indexOf := map[problem.Key]int{}
+	isExcluded := func(name string) bool { return !c.hasService(name, notified) }
 	for _, p := range all {
-		if !c.wants(p) || !c.hasSubject(p, policy) {
+		if !c.wants(p) || !c.hasSubject(p, policy, notified) {
 			continue
 		}
-		p.Services = slices.DeleteFunc(slices.Clone(p.Services), c.excludesService)
+		p.Services = slices.DeleteFunc(slices.Clone(p.Services), isExcluded)
 
 		i, isDuplicate := indexOf[p.Key()]
 		if isDuplicate {
@@ -121,20 +123,21 @@ func (c *Coverage) ignores(name problem.Name) bool { return slices.Contains(c.Ig
 
 // hasSubject reports whether a problem is about something that a notifier in the given policy covers. Every notifier
 // covers the director itself, and its own policy as a whole.
-func (c *Coverage) hasSubject(p problem.Problem, policy string) bool {
-	if c.coversAllPolicies() {
-		return true
-	}
+func (c *Coverage) hasSubject(p problem.Problem, policy string, notified model.Notified) bool {
 	// A problem without a policy concerns the director, and may list the virtual servers that it affects.
 	if p.Policy == "" {
-		affectsCovered := slices.ContainsFunc(p.Services, func(name string) bool { return c.names[name] })
-		return len(p.Services) == 0 || affectsCovered
+		isCovered := func(name string) bool { return c.hasService(name, notified) }
+		return len(p.Services) == 0 || slices.ContainsFunc(p.Services, isCovered)
 	}
-	coversService := p.Service == "" || len(c.Services) == 0 || c.names[p.Service]
-	return p.Policy == policy && coversService
+	if p.Policy != policy {
+		return c.coversOther(notified.Policies[p.Policy])
+	}
+	return p.Service == "" || len(c.Services) == 0 || c.names[p.Service] || c.coversAllPolicies()
 }
 
-func (c *Coverage) excludesService(name string) bool { return !c.names[name] && !c.coversAllPolicies() }
+func (c *Coverage) hasService(name string, notified model.Notified) bool {
+	return c.names[name] || c.coversOther(notified.Services[name])
+}
 
 // problemList returns the problems of the director, or nil if they are not known yet.
 func (n *Notifier) problemList() *model.ProblemList {

@@ -91,8 +91,9 @@ func (d *delivery) keepUrgentProblems(ctx context.Context) {
 	}
 	list = n.inhibit(ctx, list)
 	list = n.withoutRelieved(list)
+	list = n.withoutOldResults(list)
 	r.rows = list.Rows
-	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy) {
+	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy, list.Notified) {
 		t, id := n.responsibility.trackerFor(r, p), idOf(p.Key())
 		if t == nil || r.critical[id] || t.wasReported(id) || t.staysReported(id) {
 			continue
@@ -126,7 +127,7 @@ func (n *Notifier) isPreempted(r *report) bool {
 	}
 	list = n.coverage.withoutIgnoredQuorums(list)
 	isNew := func(p problem.Problem) bool { return isUrgent(p, r.urgentAge) && !r.critical[idOf(p.Key())] }
-	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy) {
+	for _, p := range n.coverage.covered(n.urgentProblems(list), n.env.Policy, list.Notified) {
 		hasEscalated := isOutage(p) && isNew(escalationOf(p))
 		if isNew(p) || hasEscalated {
 			return true

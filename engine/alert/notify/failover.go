@@ -14,7 +14,9 @@ import (
 // become ineligible for it. A director that becomes a backup sends nothing, because the new master reports the
 // failover. NoteFailover does not block.
 func (n *Notifier) NoteFailover(c vrrp.Change) {
-	isCovered := c.Policy == n.env.Policy || n.coverage.coversAllPolicies()
+	list := n.env.Handle.Problems()
+	hasOwnNotifier := list != nil && list.Notified.Policies[c.Policy]
+	isCovered := c.Policy == n.env.Policy || n.coverage.coversOther(hasOwnNotifier)
 	hasTakenOver := c.Kind == history.Master && !c.IsReturn
 	isNoteworthy := hasTakenOver || c.Kind == history.Unfit
 	isIgnored := c.IsPlanned && n.coverage.ignores(plannedFailover)

@@ -19,7 +19,7 @@ func (n *Notifier) gather(list *model.ProblemList) {
 	// The checksums are added up, so that the order of the problems does not matter.
 	var covered uint64
 	lostPeers := 0
-	for _, p := range n.coverage.covered(list.Open, n.env.Policy) {
+	for _, p := range n.coverage.covered(list.Open, n.env.Policy, list.Notified) {
 		covered += uint64(checksum(fmt.Sprint(p.Key(), p.Services, p.BelowQuorum, p.FailingOpen)))
 		if p.Name == problem.PeerGone {
 			lostPeers++

@@ -60,7 +60,7 @@ func (n *Notifier) coversOutage(list *model.ProblemList, vip vrrp.Status) bool {
 		isUnserved := p.Name == problem.VIPUnserved && p.VIP == vip.String()
 		return p.Name == problem.ServiceAffected || isUnserved
 	}
-	return slices.ContainsFunc(n.coverage.covered(list.Open, n.env.Policy), isAffected)
+	return slices.ContainsFunc(n.coverage.covered(list.Open, n.env.Policy, list.Notified), isAffected)
 }
 
 // addMissingPeers inhibits the problem of an unreachable peer if VRRP has lost that director too. Peers may have other

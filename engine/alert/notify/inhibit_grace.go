@@ -38,7 +38,7 @@ func (n *Notifier) withoutStarting(ctx context.Context, list *model.ProblemList)
 		case !isStarting:
 		case n.coverage.isInGrace(startup):
 			undecided[key] = true
-		case n.coverage.wants(p) && n.coverage.hasSubject(p, n.env.Policy):
+		case n.coverage.wants(p) && n.coverage.hasSubject(p, n.env.Policy, list.Notified):
 			lateStarts[key] = n.confirm(ctx, p, n.lateStarts[key])
 			if !lateStarts[key].isConfirmed {
 				undecided[key] = true

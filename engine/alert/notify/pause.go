@@ -3,6 +3,9 @@ package notify
 import (
 	"slices"
 	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
 // While an operator has paused a notifier, its reports leave out whatever would be news to the receiver, but still
@@ -28,6 +31,25 @@ func (n *Notifier) pause() {
 		n.gathering.start()
 	}
 	n.holdsNews = holdsNews
+}
+
+// maxResultWait limits how long an alert waits for its function after a pause, because the next run may be a day away.
+const maxResultWait = 5 * time.Minute
+
+// withoutOldResults returns a list in which an alert is undecided after a pause, until its function has run again. The
+// planned work that made it fire may have ended with the pause.
+func (n *Notifier) withoutOldResults(list *model.ProblemList) *model.ProblemList {
+	holdEnds := n.lastSeenPaused.Add(n.settings.GatherPeriod)
+	if n.isPaused() || time.Since(holdEnds) > maxResultWait {
+		return list
+	}
+	undecided := map[problem.Key]bool{}
+	for _, p := range list.Open {
+		if p.Name == problem.AlertFiring && p.EvaluatedAt.Before(holdEnds) {
+			undecided[p.Key()] = true
+		}
+	}
+	return withUndecided(list, undecided)
 }
 
 // mayBeRelayedInPause reports whether a request of another director only resolves or refreshes a delivered problem.

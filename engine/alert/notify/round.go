@@ -44,6 +44,7 @@ func (n *Notifier) runRound(ctx context.Context, open *model.ProblemList) error 
 	// These stages are part of every round, because what they notice makes a report due later.
 	list := n.inhibit(ctx, open)
 	list = n.assign(ctx, list)
+	list = n.withoutOldResults(list)
 	n.gather(list)
 	n.pause()
 	isDue := n.schedule(list)

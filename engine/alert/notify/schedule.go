@@ -91,6 +91,6 @@ func (n *Notifier) hasNewUrgentProblem(list *model.ProblemList) bool {
 	}
 	// Building a report that is never sent applies the same rules of coverage and responsibility as a real one.
 	trial := n.newReport(list)
-	n.addOpenProblems(trial, urgent)
+	n.addOpenProblems(trial, urgent, list.Notified)
 	return slices.ContainsFunc(trial.urgent, func(next urgentKey) bool { return !n.attemptedUrgent[next] })
 }

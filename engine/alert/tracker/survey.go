@@ -30,10 +30,11 @@ type Survey struct {
 	// passes it on to notifiers, in [model.ProblemList].
 	Startups map[problem.Key]model.Startup
 
-	// Rows, OnceJobs and PeerNames are passed on likewise.
+	// Rows, OnceJobs, PeerNames and Notified are passed on likewise.
 	Rows      map[string]model.RowSummary
 	OnceJobs  map[problem.Key]time.Time
 	PeerNames model.PeerNames
+	Notified  model.Notified
 
 	// Silences has the kinds of problem that policies do not want reported. Present already omits those. The tracker
 	// needs them to tell a problem that was silenced from one that was fixed.

@@ -103,6 +103,7 @@ func (t *Tracker) newList(survey Survey, now time.Time) model.ProblemList {
 		Rows:      survey.Rows,
 		OnceJobs:  survey.OnceJobs,
 		PeerNames: survey.PeerNames,
+		Notified:  survey.Notified,
 		Undecided: undecided,
 		Dismissed: t.stillDismissed(survey.Silences),
 		Diagnosed: !survey.Diagnosing,

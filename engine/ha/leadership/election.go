@@ -1,10 +1,12 @@
 package leadership
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
 )
 
 // electionOf returns the vrrp whose master is in charge of an address, and false if there is none. That is the vrrp
@@ -25,6 +27,31 @@ func electionOf(vips []vrrp.Status, addr netip.Addr) (vrrp.Status, bool) {
 		}
 	}
 	return vrrp.Status{}, false
+}
+
+// VRRPOfPolicy returns the vrrp that is in charge of a policy without one of its own, and false if there is none. That
+// is the first by name that is in charge of one of its addresses, or else the first of all.
+func VRRPOfPolicy(specs []vrrp.Spec, services []model.Service) (vrrp.Spec, bool) {
+	byName := map[string]vrrp.Spec{}
+	var vips []vrrp.Status
+	for _, spec := range specs {
+		byName[spec.Name] = spec
+		vips = append(vips, vrrp.Status{Name: spec.Name, ID: spec.ID, Addresses: spec.Addresses})
+	}
+	slices.SortFunc(vips, func(a, b vrrp.Status) int { return cmp.Compare(a.Name, b.Name) })
+
+	var names []string
+	for _, service := range services {
+		addr := service.Spec.Addr.Addr()
+		if vip, isElected := electionOf(vips, addr); isElected && addr.IsValid() && !addr.IsUnspecified() {
+			names = append(names, vip.Name)
+		}
+	}
+	if len(names) > 0 {
+		return byName[slices.Min(names)], true
+	}
+	first, exists := electionOf(vips, netip.Addr{})
+	return byName[first.Name], exists
 }
 
 // electsMaster reports whether a VIP was declared with vrrp. One from announce has no router ID and elects nobody.

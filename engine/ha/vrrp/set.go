@@ -95,6 +95,9 @@ type declared struct {
 	// lastState is the last master or backup event that was passed to the policy.
 	lastState event
 	repeat    masterRepeat
+
+	// followers are the other policies that get the events, by their names.
+	followers map[string]*follower
 }
 
 func (d *declared) eligibility() eligibility {
@@ -142,7 +145,9 @@ func (s *Set) updateWorker() {
 
 // Declare makes these the specs of the set. They must have no [Spec.Conflict]. One that was declared before,
 // by its name or by its interface and id, keeps its state.
-func (s *Set) Declare(specs []Spec) {
+//
+// A follower is a copy of one of the specs, with the name and the event functions of another policy.
+func (s *Set) Declare(specs []Spec, followers ...Spec) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isSealed {
@@ -164,6 +169,7 @@ func (s *Set) Declare(specs []Spec) {
 		}
 		hasChanged = hasChanged || !d.Spec.hasSameData(spec)
 		d.repeat.noteWithdrawn(s.withdrawn, d.Spec.Policy, spec.Policy)
+		d.replaceFollowers(spec.Name, followers)
 		d.replace(spec)
 		s.declared[spec.Name] = d
 		s.track(d)
@@ -207,16 +213,10 @@ func (s *Set) warnIfSimulated(spec Spec) {
 // replace takes the current spec. A reload cancels the handlers of the old version of a policy, so if they had not
 // finished, the new version is notified of the state again.
 func (d *declared) replace(spec Spec) {
-	wasInterrupted := d.Spec.Interrupted != nil && d.Spec.Interrupted()
+	wasInterrupted := d.Spec.wasInterrupted()
 	d.Spec = spec
-	if wasInterrupted && d.lastState.Kind != "" {
-		d.notifyPolicy(d.lastState)
-	}
-}
-
-func (d *declared) notifyPolicy(e event) {
-	if d.Spec.Notify != nil {
-		d.Spec.Notify(string(e.Kind), e.Reason)
+	if wasInterrupted {
+		spec.notify(d.lastState)
 	}
 }
 

@@ -1,6 +1,10 @@
 package vrrp
 
-import "luavs/engine/model/history"
+import (
+	"iter"
+
+	"luavs/engine/model/history"
+)
 
 // A Change is an event of a vrrp or an announce on this director.
 type Change struct {
@@ -75,7 +79,7 @@ func (s *Set) logEvent(title string, e event) {
 	}
 }
 
-// notify passes an event to the policy and the watchers. It holds the lock throughout, because a concurrent reload
+// notify passes an event to the policies and the watchers. It holds the lock throughout, because a concurrent reload
 // could otherwise lose the event.
 func (s *Set) notify(e event) {
 	s.mu.Lock()
@@ -87,8 +91,7 @@ func (s *Set) notify(e event) {
 	if e.Kind == history.Master || e.Kind == history.Backup {
 		d.lastState = e
 	}
-	d.repeat.noteEvent(d.Spec, e.Kind)
-	d.notifyPolicy(e)
+	d.notifyPolicies(e)
 
 	var vips []string
 	for _, a := range d.Spec.Addresses {
@@ -102,3 +105,61 @@ func (s *Set) notify(e event) {
 		(*watcher)(change)
 	}
 }
+
+// A follower is a policy that gets the events of a spec which another one declares.
+type follower struct {
+	spec   Spec
+	repeat masterRepeat
+}
+
+// listeners iterates over the declaring policy and the followers. Each has its own repeats of the event master, because
+// they make up for what its own handlers have stopped.
+func (d *declared) listeners() iter.Seq2[Spec, *masterRepeat] {
+	return func(yield func(Spec, *masterRepeat) bool) {
+		for _, f := range d.followers {
+			if !yield(f.spec, &f.repeat) {
+				return
+			}
+		}
+		yield(d.Spec, &d.repeat)
+	}
+}
+
+// replaceFollowers takes those of the followers that are copies of the named spec. A policy that is new to the spec is
+// notified of the state, as it would be at a start, and so is one whose handlers a reload has interrupted.
+func (d *declared) replaceFollowers(name string, all []Spec) {
+	next := map[string]*follower{}
+	for _, spec := range all {
+		if spec.Name != name {
+			continue
+		}
+		f := d.followers[spec.Policy]
+		if f == nil && spec.Policy == d.Spec.Policy {
+			// The declaration has moved out of this policy.
+			f = &follower{spec: d.Spec, repeat: d.repeat}
+		}
+		if f == nil || f.spec.wasInterrupted() {
+			f = &follower{}
+			spec.notify(d.lastState)
+		}
+		f.spec = spec
+		next[spec.Policy] = f
+	}
+	d.followers = next
+}
+
+func (d *declared) notifyPolicies(e event) {
+	for spec, repeat := range d.listeners() {
+		repeat.noteEvent(spec, e.Kind)
+		spec.notify(e)
+	}
+}
+
+// notify passes an event to the policy of the spec, unless it is the zero event.
+func (s Spec) notify(e event) {
+	if s.Notify != nil && e.Kind != "" {
+		s.Notify(string(e.Kind), e.Reason)
+	}
+}
+
+func (s Spec) wasInterrupted() bool { return s.Interrupted != nil && s.Interrupted() }

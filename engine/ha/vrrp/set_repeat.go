@@ -102,16 +102,18 @@ func (s *Set) repeatMasters(policy string) {
 		if d.Spec.Policy != policy {
 			continue
 		}
-		d.repeat.dropHandled()
-		d.repeat.limit.noteHandlers(d.Spec)
 		// The report alone would include a director that does not know yet whether it may keep its VIPs.
 		isMaster := d.lastState.Kind == history.Master && s.reported[name].State == Master
-		if isMaster && d.repeat.isDue(s.reported[name]) {
-			d.repeat.raise(d.Spec)
-		}
-		isSettled := s.reported[name].Fit && !d.repeat.awaitsFit && !d.repeat.isOwed
-		if isMaster && isSettled && d.Spec.RunPostponed != nil {
-			d.Spec.RunPostponed()
+		for spec, repeat := range d.listeners() {
+			repeat.dropHandled()
+			repeat.limit.noteHandlers(spec)
+			if isMaster && repeat.isDue(s.reported[name]) {
+				repeat.raise(spec)
+			}
+			isSettled := s.reported[name].Fit && !repeat.awaitsFit && !repeat.isOwed
+			if isMaster && isSettled && spec.RunPostponed != nil {
+				spec.RunPostponed()
+			}
 		}
 	}
 }

@@ -42,7 +42,11 @@ func (s *Set) status(d *declared) Status {
 	st.Group = spec.Group
 	st.Addresses = append([]Address{}, spec.Addresses...) // A nil slice would be null in JSON.
 	st.Tracked = d.tracked
-	st.MasterNotRepeated = d.lastState.Kind == history.Master && d.repeat.isWithheld() && spec.hasHandler(Master)
+	for listener, repeat := range d.listeners() {
+		if d.lastState.Kind == history.Master && repeat.isWithheld() && listener.hasHandler(Master) {
+			st.MasterNotRepeated = true
+		}
+	}
 	st.Simulated = s.isSimulated()
 	st.Since = cmp.Or(st.Since, d.since)
 	st.Reason = cmp.Or(st.Reason, "starting")

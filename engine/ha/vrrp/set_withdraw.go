@@ -25,7 +25,7 @@ func (s *Set) Withdraw(next []Spec) (withdrawn []Spec) {
 		delete(s.declared, name)
 		s.peers.forget(name)
 		s.updateWorker()
-		d.notifyPolicy(event{Kind: history.Backup, Reason: "it is no longer declared"})
+		d.notifyPolicies(event{Kind: history.Backup, Reason: "it is no longer declared"})
 		withdrawn = append(withdrawn, d.Spec)
 	}
 	s.withdrawn = withdrawn

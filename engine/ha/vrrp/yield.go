@@ -60,7 +60,9 @@ func (s *Set) Yield(name string, y Yield) error {
 		}
 		s.setYield(vip.Name, y)
 		if d := s.declared[vip.Name]; d != nil && !y.isActive() {
-			d.repeat.resume()
+			for _, repeat := range d.listeners() {
+				repeat.resume()
+			}
 		}
 	}
 	s.updateWorker()

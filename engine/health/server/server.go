@@ -90,6 +90,9 @@ type Server struct {
 	stillResponds  bool
 	hasWrongResult bool
 
+	// These fields are documented at [Server.IsZeroed] and [Server.SetZeroedByOperator].
+	isZeroed, isZeroedByOperator bool
+
 	// port is what the probes of the clients' port have found, and isProbingPort is true while one is running.
 	port          model.PortState
 	isProbingPort bool

@@ -39,6 +39,7 @@ type snapshot struct {
 	response        response
 	doubt           model.Doubt
 	effectiveWeight int
+	isZeroed        bool
 	isStarting      bool
 	isJoining       bool
 	fullWeight      int
@@ -58,6 +59,7 @@ func (srv *Server) snapshot() snapshot {
 		response:        srv.response(),
 		doubt:           srv.Doubt(),
 		effectiveWeight: srv.effectiveWeight,
+		isZeroed:        srv.isZeroed,
 		isStarting:      srv.registry.isStarting(),
 		isJoining:       srv.isJoining(),
 		fullWeight:      srv.fullWeight(),
@@ -108,6 +110,7 @@ func (srv *Server) Update(adminState model.AdminState, now time.Time) Change {
 	responseChanged := srv.response() != before.response
 	standbyChanged := roleChanged || srv.WasStandby() != before.wasStandby || srv.WasPromoted() != before.wasPromoted
 	weightChanged := srv.effectiveWeight != before.effectiveWeight || srv.fullWeight() != before.fullWeight
+	weightChanged = weightChanged || srv.isZeroed != before.isZeroed
 
 	// The policy may have named the server a standby on the basis of old results, so it must also see the new ones.
 	confirmedDown := justConfirmed && srv.state == model.StateDown

@@ -37,6 +37,7 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		Tags:        srv.decl.Tags,
 		Destination: srv.Destination(),
 		Configured:  srv.weight,
+		IsZeroed:    srv.isZeroed,
 		State:       srv.State(),
 		Since:       srv.since,
 		Reason:      srv.reason,

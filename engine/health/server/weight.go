@@ -15,6 +15,16 @@ func (srv *Server) SetWeight(weight int, now time.Time) {
 	srv.DropView()
 }
 
+// SetZeroedByOperator says whether an operator has set the weight to 0. The next [Server.SetWeight] applies that.
+func (srv *Server) SetZeroedByOperator(isZeroed bool) (hasChanged bool) {
+	hasChanged = srv.isZeroedByOperator != isZeroed
+	srv.isZeroedByOperator = isZeroed
+	return hasChanged
+}
+
+// IsZeroed reports whether an operator or an agent has asked for no new clients, which outweighs any computed weight.
+func (srv *Server) IsZeroed() bool { return srv.isZeroed }
+
 // Advice returns the adjustments of the weight that the server's checks and its Combiner currently ask for. It is
 // called at every update, so it allocates nothing in the usual case that there are none.
 func (srv *Server) Advice() []check.Advice {
@@ -33,13 +43,20 @@ func (srv *Server) Advice() []check.Advice {
 // updateWeight computes the effective weight from the configured weight, the advice of the checks and the slow start.
 func (srv *Server) updateWeight(now time.Time) {
 	sum := model.NewWeightSum(srv.weight)
+	isDrainAdvised := false
 	for _, advice := range srv.Advice() {
 		sum.Add(advice)
+		isDrainAdvised = isDrainAdvised || advice.IsDrain
 	}
 
 	// Weight 0 is one more way in which checks keep a server out, so a force overrules it.
 	if srv.IsForced() && sum.Weight() == 0 {
 		sum = model.NewWeightSum(srv.weight)
+		isDrainAdvised = false
+	}
+	srv.isZeroed = srv.isZeroedByOperator || isDrainAdvised
+	if srv.isZeroed {
+		sum = model.NewWeightSum(0)
 	}
 
 	weight := sum.Weight()

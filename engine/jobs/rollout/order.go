@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"slices"
+	"strings"
 
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -71,6 +72,26 @@ func (r *Roll) otherOwner(s server) model.Owner {
 	return ""
 }
 
+// stoppedWhyPrefix and the name of the rolled virtual server are the reason of the drains that "luavs roll" leaves
+// behind. Earlier releases give no name, and any roll takes over their drains.
+const stoppedWhyPrefix = "a roll stopped at this server while updating "
+
+// StoppedWhy returns the reason for those drains.
+func (r *Roll) StoppedWhy() string { return stoppedWhyPrefix + r.snapshot.rolled.Name }
+
+// keeperOf returns the owner because of which a machine is skipped, or "". That includes a roll of another virtual
+// server that has stopped there, because this roll would resume the broken release without repairing it.
+func (r *Roll) keeperOf(m machine) model.Owner {
+	for _, s := range m.servers() {
+		for _, state := range s.AdminStates() {
+			if r.isLeftover(state) && strings.HasPrefix(state.Why, stoppedWhyPrefix) && state.Why != r.StoppedWhy() {
+				return state.Owner
+			}
+		}
+	}
+	return r.otherOwner(m.server)
+}
+
 // skipFunc is documented at [Roll.Next].
 type skipFunc = func([]history.Subject, model.Owner)
 
@@ -102,7 +123,7 @@ func (r *Roll) firstBatch(queue []machine, skip skipFunc) (batch, remaining []ma
 		if len(batch) == r.Batch {
 			return batch, queue[i:]
 		}
-		if owner := r.otherOwner(m.server); owner != "" {
+		if owner := r.keeperOf(m); owner != "" {
 			skip(m.subjects(), owner)
 			continue
 		}

@@ -22,6 +22,7 @@ const (
 	RollStopped         Name = "roll-stopped"
 	ServerLeftOut       Name = "server-left-out"
 	RemedyGaveUp        Name = "remedy-gave-up"
+	WindowRefused       Name = "window-refused"
 )
 
 // These problems concern a virtual server.
@@ -210,6 +211,12 @@ var serviceProblemKinds = []Kind{
 		Meaning: "A remedy has used up its attempts.",
 		Effect:  "not repaired",
 		Advice:  "The server needs manual repair. luavs events shows what the remedy has tried.",
+	},
+	{
+		Name: WindowRefused, Severity: Warning, After: debounce, Joint: true,
+		Meaning: "`keep` forbids the maintenance of a window.",
+		Effect:  "keeps its clients during its window",
+		Advice:  "Repair the other servers, or lower keep. The maintenance begins as soon as keep allows it.",
 	},
 	{
 		Name: ServiceAffected, Severity: Critical, Shared: true, FollowsIsolation: true,

@@ -112,6 +112,9 @@ func JobRunOf(ctx context.Context) *Run {
 	return nil
 }
 
+// Returned returns a channel that is closed when the first function of the run has ended.
+func (run *Run) Returned() <-chan struct{} { return run.first.ended }
+
 // Begin is [Registry.Start] for the first function of a run. The engine cancels its contexts at a reload, so the run
 // follows parent only until then.
 func (r *Registry) Begin(parent context.Context, run Run, w model.Work) (context.Context, *Item) {

@@ -52,6 +52,7 @@ function Saved:write(case, searches)
   local saved = {
     runs = case.runs,
     all_runs = case.all_runs,
+    outage_runs = case.outage_runs,
     rest_until = case.rest_until,
     recovers_until = case.recovers_until,
     well_since = case.well_since,
@@ -91,6 +92,7 @@ function Saved:restore(case)
   for i, began in ipairs(saved.runs) do case.runs[i] = began + offset end
   case.all_runs = {}
   for i, began in ipairs(saved.all_runs or saved.runs) do case.all_runs[i] = began + offset end
+  case.outage_runs = saved.outage_runs or 0
   case.rest_until = saved.rest_until + offset
   case.recovers_until = saved.recovers_until and saved.recovers_until + offset
   case.well_since = saved.well_since and saved.well_since + offset

@@ -41,7 +41,7 @@ end
 ---@return string? refusal
 function Drains.confirm(machine, grace)
   for _, rs in ipairs(machine) do
-    local ok, refusal = rs:drain { why = Drains.WHY, owner = Drains.owner(), grace = grace }
+    local ok, refusal = rs:drain { why = Drains.WHY, owner = Drains.owner(), grace = grace, keep = 0 }
     if not ok then return refusal end
   end
 end
@@ -53,7 +53,7 @@ end
 function Drains.take_over(machine, grace)
   for _, rs in ipairs(machine) do
     local owners = owners_of(rs)
-    if #owners == 0 then rs:drain { why = Drains.WHY, owner = Drains.owner(), grace = grace } end
+    if #owners == 0 then rs:drain { why = Drains.WHY, owner = Drains.owner(), grace = grace, keep = 0 } end
     for _, owner in ipairs(owners) do
       if owner ~= Drains.owner() then rs:resume { owner = owner } end
     end

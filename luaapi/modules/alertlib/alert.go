@@ -42,10 +42,10 @@ type alert struct {
 
 func (a *alert) String() string { return fmt.Sprintf("alert %q", a.name) }
 
-func (a *alert) current() status {
+func (a *alert) current() (s status, lastRun time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.progress.status
+	return a.progress.status, a.progress.lastRun
 }
 
 func (a *alert) restore() {

@@ -45,8 +45,8 @@ type Notifier struct {
 	// problem.
 	Name string
 
-	// LacksServices is true if the Lua field services is omitted, and HasEmptyServices if it is an empty list.
-	LacksServices, HasEmptyServices bool
+	// HasEmptyServices is true if the Lua field services is an empty list.
+	HasEmptyServices bool
 
 	// ActiveVersion returns the same notifier in the active version of the policy, or nil if a reload has removed it.
 	ActiveVersion func() *Notifier
@@ -107,8 +107,7 @@ func (m *notifyModule) newNotifier(L *lua.LState, name string, readReceiver rece
 	n := &Notifier{What: name, At: host.Here(L), host: m.host}
 
 	coverage := readCoverage(f)
-	n.LacksServices = !f.Has("services")
-	n.HasEmptyServices = !n.LacksServices && len(coverage.Services) == 0
+	n.HasEmptyServices = !coverage.LacksServices && len(coverage.Services) == 0
 	settings := notify.Settings{
 		Kind:          name,
 		SendsResolved: f.Bool("resolved", true),
@@ -179,6 +178,7 @@ func increment(L *lua.LState, counts map[string]int, key string) int {
 // readCoverage reads the fields that select the problems to report.
 func readCoverage(f *args.Fields) notify.Coverage {
 	c := notify.Coverage{Services: f.Strings("services"), Grace: f.Duration("grace", defaultGrace, 0)}
+	c.LacksServices = !f.Has("services")
 	warning, critical := string(problem.Warning), string(problem.Critical)
 	c.OnlyCritical = f.Enum("min_severity", warning, warning, critical) == critical
 

@@ -38,9 +38,6 @@ type Set struct {
 // NewSet returns a set without alerts.
 func NewSet(env *callback.Env, election string) *Set { return &Set{env: env, election: election} }
 
-// IsEmpty reports whether the policy declares no alert.
-func (s *Set) IsEmpty() bool { return len(s.declared) == 0 }
-
 // Declare reads the table of alert NAME { ... }.
 func (s *Set) Declare(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
 	a := &alert{
@@ -156,7 +153,7 @@ func (s *Set) deletedNames(values *store.Values, prefix string) (names []string)
 // Problems returns a problem for each alert that is firing. It does not block.
 func (s *Set) Problems() (all []problem.Problem) {
 	for _, a := range s.declared {
-		current := a.current()
+		current, lastRun := a.current()
 		if !current.IsFiring {
 			continue
 		}
@@ -164,6 +161,7 @@ func (s *Set) Problems() (all []problem.Problem) {
 		p.Severity = a.severity
 		p.ServiceName = a.name
 		p.Since = current.Since
+		p.EvaluatedAt = lastRun
 		all = append(all, p)
 	}
 	return all

@@ -53,6 +53,8 @@ type Task struct {
 	cancel  context.CancelFunc
 	waiting atomic.Int64 // how many tasks wait for it
 
+	collected chan struct{} // holds a value once wait has returned its result
+
 	done    chan struct{} // closed when it has ended
 	results []lua.LValue  // what the function returned; valid once done is closed
 	err     error         // the function's error; valid once done is closed
@@ -156,11 +158,12 @@ func (ts *Tasks) SpawnAs(L *lua.LState, n int, register func() (context.Context,
 	for i := n + 1; i <= L.GetTop(); i++ {
 		given = append(given, L.Get(i))
 	}
-	t := &Task{name: taskName(L), done: make(chan struct{})}
+	t := &Task{name: taskName(L), done: make(chan struct{}), collected: make(chan struct{}, 1)}
 	ctx, item := register()
 	ctx, cancel := context.WithCancel(ctx)
 	t.item, t.ctx, t.cancel = item, ctx, cancel
 	siblings := ts.log.join(t.name)
+	results := misuse.ResultsOfCall(L)
 	ts.running.Add(1)
 	err := ts.env.VM.Go(ctx, func(L *lua.LState) (err error) {
 		t.results, err = vm.Call(L, f, given...)
@@ -172,7 +175,13 @@ func (ts *Tasks) SpawnAs(L *lua.LState, n int, register func() (context.Context,
 		item.End()
 		ended(err)
 		t.err = err
-		ts.log.leave(ctx, siblings, err, t.waiting.Load() > 0)
+		isAwaited := t.waiting.Load() > 0
+		mayBeCollected := results == misuse.ResultsRead && work.JobRunOf(ctx) != nil
+		if err != nil && !isAwaited && mayBeCollected && !errors.Is(err, vm.ErrCanceled) {
+			ts.running.Go(func() { ts.log.leave(ctx, siblings, err, t.awaitCollection()) })
+		} else {
+			ts.log.leave(ctx, siblings, err, isAwaited)
+		}
 		close(t.done)
 	})
 	if err != nil {
@@ -207,12 +216,30 @@ func (ts *Tasks) Wait(L *lua.LState) int {
 	idle(L, func(ctx context.Context) { ended = t.await(ctx, timeout) })
 	if ended {
 		t.item.NoteAwaited()
+		select {
+		case t.collected <- struct{}{}:
+		default:
+		}
 	}
 	// A timeout or a cancellation is the policy's own choice, and so no failure.
 	if ended && !errors.Is(t.err, vm.ErrCanceled) {
 		misuse.Awaited(L, t.ctx, t.err)
 	}
 	return t.pushResults(L, ended)
+}
+
+// collectionTime limits how long the error of a task waits for its job, which may be an endless loop.
+const collectionTime = time.Hour
+
+// awaitCollection reports whether the job of a failed task receives the error through wait before its function returns.
+func (t *Task) awaitCollection() bool {
+	select {
+	case <-t.collected:
+		return true
+	case <-work.JobRunOf(t.ctx).Returned():
+	case <-time.After(collectionTime):
+	}
+	return len(t.collected) > 0
 }
 
 // await waits for the task, and reports whether it ended in time.

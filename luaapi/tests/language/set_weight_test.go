@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/control/request"
 	"luavs/internal/testkit/policytest"
 )
 
@@ -34,6 +35,29 @@ virtual_server "10.0.0.1:80" {
 
 				l.ExpectMembers("after the check", "192.168.0.1:80*"+tt.wantWeight)
 			})
+		})
+	}
+}
+
+func TestAnOperatorsWeightZeroOutweighsAComputedWeight(t *testing.T) {
+	for _, field := range []string{
+		`policy = policy.weighted(function() return 50 end)`,
+		`check = check.lua { function() return true, "", 50 end }`,
+	} {
+		source := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "web1" }, ` + field + ` }`
+		policytest.WithActivePolicy(t, source, func(l *policytest.Live) {
+			l.Advance(5 * time.Second)
+			l.Order(request.Command{Do: request.DoWeight, Server: "web1", Weight: new(0)})
+			l.Advance(5 * time.Second)
+			l.ExpectMembers("at weight 0", "192.168.0.1:80*0")
+
+			l.Load(source)
+			l.Advance(5 * time.Second)
+			l.ExpectMembers("after a reload", "192.168.0.1:80*0")
+
+			l.Order(request.Command{Do: request.DoWeight, Server: "web1", Weight: new(3)})
+			l.Advance(5 * time.Second)
+			l.ExpectMembers("at another weight", "192.168.0.1:80*50")
 		})
 	}
 }

@@ -83,8 +83,8 @@ func loads(t *testing.T, path, text string) {
 	allow := host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, Env: []string{"SITE"}, Routes: true}
 	allow.AnySocket = true
 	allow.Networks = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}
-	// A policy must declare something; some examples only show a function.
-	p, err := policy.Load(t.Context(), path, []byte(text+"\non('start', function() end)"), policy.Options{Allow: allow, Log: quiet})
+	// A policy must declare something; some examples only show a function, or a handler for servers.
+	p, err := policy.Load(t.Context(), path, []byte(text+"\nevery('1h', function() end)"), policy.Options{Allow: allow, Log: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -72,6 +72,10 @@ var unreached = map[goal]string{
 
 	{rotationRule, "pace of weights"}: "The simulated kernel has no rate of connections, so this is left to the kernel tests.",
 
+	{rotationRule, "requested weight 0"}: "It only keeps a computed weight from overriding weight 0, which the stories of luavs test cover.",
+
+	unprovoked(problem.WindowRefused): "It only delays a maintenance, which the stories of luavs test cover.",
+
 	{rotationRule, "VRRP pin"}:    noPin,
 	unprovoked(problem.PinFailed): noPin,
 
