@@ -15,11 +15,12 @@ const MaxPercent = 25600
 
 // An Advice is the weight that a result proposes for its server. The zero Advice proposes none.
 type Advice struct {
-	Kind  AdviceKind
-	Value int
+	Kind AdviceKind
 
 	// IsDrain is true if weight 0 is an instruction and not a measurement, so that no computed weight overrides it.
 	IsDrain bool `json:",omitempty"`
+
+	Value int
 }
 
 // An AdviceKind says how the value of an [Advice] changes the weight.

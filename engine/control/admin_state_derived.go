@@ -109,7 +109,7 @@ func (l *loop) windowsChanged() {
 // applyWindowAdminStates gives the servers of a service the admin states of the active windows, and ends those of other
 // windows. Like an operator's command, a maintenance does not begin while keep forbids it; see [loop.retrySpared].
 func (l *loop) applyWindowAdminStates(s *service) {
-	s.spared = nil
+	delete(l.spared, s.key())
 	active := l.windows.Maintenance()
 	if len(active) == 0 && len(s.adminStates) == 0 {
 		return
@@ -123,7 +123,7 @@ func (l *loop) applyWindowAdminStates(s *service) {
 		after := active.AdminStates(s.subject(srv), before, time.Now())
 		begins := len(before) == 0 && len(after) > 0
 		if begins && !isClosed && s.needsForKeep(srv) {
-			s.spared = append(s.spared, srv)
+			l.spared[s.key()] = append(l.spared[s.key()], srv.Addr())
 			continue
 		}
 		if !slices.Equal(before, after) {
@@ -134,7 +134,7 @@ func (l *loop) applyWindowAdminStates(s *service) {
 
 // retrySpared begins the maintenance that keep has forbidden so far, if it allows it now.
 func (l *loop) retrySpared(s *service) {
-	if len(s.spared) > 0 {
+	if len(l.spared[s.key()]) > 0 {
 		s.cache.invalidate()
 		l.applyWindowAdminStates(s)
 		s.applyAdminStates()
@@ -142,13 +142,13 @@ func (l *loop) retrySpared(s *service) {
 }
 
 // sparedProblems returns a problem for each server that keeps its clients during its window.
-func (s *service) sparedProblems() (all []problem.Problem) {
+func (l *loop) sparedProblems(s *service) (all []problem.Problem) {
 	if !s.isSettled() {
 		return nil
 	}
-	for _, srv := range s.spared {
+	for _, addr := range l.spared[s.key()] {
 		p := problem.New(problem.WindowRefused, "too few servers would stay in rotation; keep is "+s.decl.Keep.String())
-		p.Addr = srv.Addr().String()
+		p.Addr = addr.String()
 		all = append(all, p)
 	}
 	return all

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"time"
 
 	"luavs/engine/ha/cluster"
@@ -46,7 +47,9 @@ type loop struct {
 	group    *cluster.Group
 	services serviceSet
 	// ignored says for each service why some of its added or discovered servers are invalid.
-	ignored   map[ipvs.ServiceKey]string
+	ignored map[ipvs.ServiceKey]string
+	// spared has the servers that an active window has yet to put in maintenance, because keep forbids it.
+	spared    map[ipvs.ServiceKey][]netip.AddrPort
 	monitors  *monitor.Set
 	tracks    track.Set
 	observing *observing
@@ -87,6 +90,7 @@ func newLoop(
 		stalls:  stalls,
 		shared:  reg,
 		ignored: map[ipvs.ServiceKey]string{},
+		spared:  map[ipvs.ServiceKey][]netip.AddrPort{},
 	}
 	l.services.declared = map[ipvs.ServiceKey]*service{}
 	l.services.removing = map[ipvs.ServiceKey]*service{}

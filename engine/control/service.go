@@ -35,8 +35,6 @@ type service struct {
 	closure *closure
 	// waiver is nil unless a drain is suspended because no other server can take the clients.
 	waiver *waiver
-	// spared has the servers that an active window has yet to put in maintenance, because keep forbids it.
-	spared server.List
 	// commands is lent by the store for as long as the loop is responsible for the service. It is nil in a preview.
 	commands *override.Service
 

@@ -85,11 +85,12 @@ func (h *handler) call() string {
 	return "on(" + events + ")"
 }
 
-// needsServers reports whether all events of the handler come from virtual servers and monitors.
+// needsServers reports whether only a declared virtual server or monitor can cause the events of the handler. A problem
+// may be the director's, and the servers of a deleted virtual server are still removed and drained.
 func (h *handler) needsServers() bool {
+	others := []model.EventKind{model.EventProblem, model.EventResolved, model.EventRemoved, model.EventDrained}
 	return !slices.ContainsFunc(h.kinds, func(kind model.EventKind) bool {
-		mayConcernDirector := kind == model.EventProblem || kind == model.EventResolved
-		return mayConcernDirector || !slices.Contains(serviceEvents, string(kind))
+		return slices.Contains(others, kind) || !slices.Contains(serviceEvents, string(kind))
 	})
 }
 

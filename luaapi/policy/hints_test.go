@@ -168,7 +168,7 @@ func TestANameIsSuggestedOnlyWhereAMixUpDoesHarm(t *testing.T) {
 		remedy + `virtual_server "10.0.0.1:80" { on = { down = remedy { print } } }`: none,
 		window + strings.Replace(window, "0 2", "0 3", 1):                            none,
 	} {
-		expectHints(t, code, want)
+		expectHints(t, code+` monitor "m" { check = lib.web, real_server "192.168.0.1:80" }`, want)
 	}
 }
 

@@ -301,12 +301,15 @@ func (ld *loader) run(ctx context.Context) error {
 			w.validate(ld.reporter, ld.services)
 		}
 		ld.validateShare()
-		ld.validateHandlers()
 	}
 	ld.reporter.reportRepeatedFields()
 	ld.reportIncomplete(runFailed)
 	if err := ld.validateNames(ctx, runFailed); err != nil {
 		return err
+	}
+	if len(ld.mistakes.List) == 0 {
+		// Another error may be the reason why a declaration is missing.
+		ld.validateHandlers()
 	}
 
 	if len(ld.mistakes.List) > 0 {

@@ -94,7 +94,7 @@ func TestOnlyCodeFromLoadIsCountedAndOnlyOnce(t *testing.T) {
 		"small functions":   {"kept = {} for i = 1, 1000 do kept[i] = load('return ' .. i) end", 900 * kB, 2000 * kB},
 		"dropped functions": {"for i = 1, 1000 do load('return ' .. i)() end", 0, 200 * kB},
 	} {
-		src := c.src + ` on("down", print)`
+		src := c.src + ` on("stop", print)`
 		got := policytest.Load(t, "policy.lua", src, policy.Options{}).Config().Usage().MemoryBytes
 		if got < c.least || got > c.most {
 			t.Errorf("%s: got %d bytes, want %d to %d", name, got, c.least, c.most)

@@ -146,10 +146,11 @@ func TestARefusalInOnePolicyChangesNoOther(t *testing.T) {
 	})
 }
 
-func TestKeepOfAPolicyIsItsOwnOption(t *testing.T) {
+func TestAPolicyCanOverrideTheDeclaredKeep(t *testing.T) {
 	onSite(t, 1, taggedWeb("keep = 6,"), func(s *site) {
 		s.lb[0].load(taggedWeb("keep = 6,") + `on("reload", function()
-			assert(web.servers[1]:drain())
+			assert(not web.servers[1]:drain())
+			assert(web.servers[1]:maintenance())
 			assert(web.servers[2]:drain { keep = 4 })
 			local ok, reason = web.servers[3]:maintenance { keep = "60%" }
 			did(tostring(ok) .. " " .. reason)

@@ -146,7 +146,7 @@ func TestARollSkipsTheMachineAtWhichThatOfAnotherVirtualServerHasStopped(t *test
 		fail := func(context.Context, Server) error { return errors.New("half deployed") }
 		w.expectRoll(d.runCommand(Options{Service: "www", Update: fail}), "", "half deployed")
 
-		w.expectRoll(d.runCommand(Options{Service: "all", Keep: "0"}), "2 3 4", "")
+		w.expectRoll(d.runCommand(Options{Service: "all", Keep: "0"}), "3 4 2", "")
 		w.expectRoll(d.runCommand(Options{Service: "www"}), "1 2", "")
 		w.expectNoAdminStates()
 	})

@@ -52,7 +52,7 @@ func TestWhichProblemsAreReported(t *testing.T) {
 			want:   []string{"10s test.lua fails: boom"},
 		},
 		{
-			rule:   "the problems of other policies are left out",
+			rule:   "the problems of a policy with its own notifier are left out",
 			script: openInOtherPolicy,
 		},
 		{
@@ -95,6 +95,11 @@ func TestWhichFindingsAreReported(t *testing.T) {
 		{
 			rule:   "a finding that affects no covered virtual server is left out",
 			script: func(r *rig) { r.setOpen(noRoute("other")) },
+		},
+		{
+			rule:   "a finding is reported for a virtual server whose file has no notifier",
+			script: func(r *rig) { r.setOpen(noRoute("other", "wiki")) },
+			want:   []string{"7.5s Clients of wiki are affected: no-route"},
 		},
 		{
 			rule: "a finding is reported again when it spreads, but not when it shrinks",

@@ -96,7 +96,8 @@ type rig struct {
 // web3.
 func newRig(t *testing.T) *rig {
 	r := &rig{t: t, bench: luatest.New(t), start: time.Now()}
-	r.list.Store(&model.ProblemList{Version: 1, Director: "lb1", Complete: true})
+	notified := model.Notified{Policies: map[string]bool{"other.lua": true}, Services: map[string]bool{"other": true}}
+	r.list.Store(&model.ProblemList{Version: 1, Director: "lb1", Complete: true, Notified: notified})
 	r.bench.Host.Handle.Connect(r)
 
 	for name, key := range serviceKeys {

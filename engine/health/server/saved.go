@@ -33,7 +33,7 @@ func (srv *Server) Saved(spare []model.SavedCheck) model.SavedServer {
 		Full:     srv.isFull,
 		Busy:     srv.IsBusy(),
 		Port:     srv.port,
-		Weight:   srv.weight,
+		Weight:   srv.Weight(),
 		Declared: srv.decl.Destination.Weight,
 		Drain:    srv.decl.Drain,
 		Checks:   slices.Grow(spare[:0], len(srv.checks)),
@@ -97,7 +97,7 @@ func Former(service *model.Service, d ipvs.Destination, saved *model.SavedServer
 	srv := &Server{
 		service: service,
 		decl:    &model.Server{Destination: d, Drain: saved.Drain},
-		weight:  d.Weight,
+		weight:  int32(d.Weight),
 		health:  saved.Health,
 	}
 	if saved.Overruled {
@@ -318,7 +318,7 @@ func (srv *Server) RestoreSettings(saved *model.SavedServer, now time.Time) {
 
 	// If the policy now declares another weight, that edit is newer than the command.
 	if saved.Declared == srv.decl.Destination.Weight {
-		srv.weight = saved.Weight
+		srv.weight = int32(saved.Weight)
 	}
 }
 

@@ -20,8 +20,11 @@ type Server struct {
 
 	// weight is the configured weight, which a command may have changed. effectiveWeight is that weight after the
 	// checks and the slow start have adjusted it.
-	weight          int
 	effectiveWeight int
+	weight          int32
+
+	// These fields are documented at [Server.IsZeroed] and [Server.SetZeroedByOperator].
+	isZeroed, isZeroedByOperator bool
 
 	// since is when the current state began, and reason explains that state.
 	since  time.Time
@@ -90,9 +93,6 @@ type Server struct {
 	stillResponds  bool
 	hasWrongResult bool
 
-	// These fields are documented at [Server.IsZeroed] and [Server.SetZeroedByOperator].
-	isZeroed, isZeroedByOperator bool
-
 	// port is what the probes of the clients' port have found, and isProbingPort is true while one is running.
 	port          model.PortState
 	isProbingPort bool
@@ -123,7 +123,7 @@ type Declaration struct {
 
 // New returns a server of unknown health. It has no checks until [Server.Assign] is called.
 func New(service *model.Service, d Declaration) *Server {
-	srv := &Server{service: service, decl: d.Server, weight: d.Destination.Weight}
+	srv := &Server{service: service, decl: d.Server, weight: int32(d.Destination.Weight)}
 	if d.Combiner != nil {
 		srv.combined = &combinerState{needsRerun: true}
 	}
@@ -136,7 +136,7 @@ func New(service *model.Service, d Declaration) *Server {
 // set stays in effect unless the declared weight has changed.
 func (srv *Server) Redeclare(service *model.Service, d Declaration) {
 	if d.Destination.Weight != srv.decl.Destination.Weight {
-		srv.weight = d.Destination.Weight
+		srv.weight = int32(d.Destination.Weight)
 	}
 
 	// This must precede the new declaration, whose rule may refer to checks that the server does not have yet.
@@ -236,7 +236,7 @@ func (srv *Server) setOrigin(origin string) {
 func (srv *Server) Checks() []*monitor.Monitor { return srv.checks }
 
 // Weight returns the configured weight: the declared one, unless [Server.SetWeight] has changed it.
-func (srv *Server) Weight() int { return srv.weight }
+func (srv *Server) Weight() int { return int(srv.weight) }
 
 // Destination returns the destination that the server has in rotation, with its effective weight.
 func (srv *Server) Destination() ipvs.Destination {
@@ -248,7 +248,7 @@ func (srv *Server) Destination() ipvs.Destination {
 // Configured is like [Server.Destination], but has the configured weight, without any adjustments.
 func (srv *Server) Configured() ipvs.Destination {
 	d := srv.decl.Destination
-	d.Weight = srv.weight
+	d.Weight = srv.Weight()
 	return d
 }
 

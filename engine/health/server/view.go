@@ -36,7 +36,7 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		Origin:      srv.Origin(),
 		Tags:        srv.decl.Tags,
 		Destination: srv.Destination(),
-		Configured:  srv.weight,
+		Configured:  srv.Weight(),
 		IsZeroed:    srv.isZeroed,
 		State:       srv.State(),
 		Since:       srv.since,

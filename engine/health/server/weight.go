@@ -10,7 +10,7 @@ import (
 
 // SetWeight sets the configured weight, and recomputes the effective weight from it.
 func (srv *Server) SetWeight(weight int, now time.Time) {
-	srv.weight = weight
+	srv.weight = int32(weight)
 	srv.updateWeight(now)
 	srv.DropView()
 }
@@ -42,7 +42,7 @@ func (srv *Server) Advice() []check.Advice {
 
 // updateWeight computes the effective weight from the configured weight, the advice of the checks and the slow start.
 func (srv *Server) updateWeight(now time.Time) {
-	sum := model.NewWeightSum(srv.weight)
+	sum := model.NewWeightSum(srv.Weight())
 	isDrainAdvised := false
 	for _, advice := range srv.Advice() {
 		sum.Add(advice)
@@ -51,7 +51,7 @@ func (srv *Server) updateWeight(now time.Time) {
 
 	// Weight 0 is one more way in which checks keep a server out, so a force overrules it.
 	if srv.IsForced() && sum.Weight() == 0 {
-		sum = model.NewWeightSum(srv.weight)
+		sum = model.NewWeightSum(srv.Weight())
 		isDrainAdvised = false
 	}
 	srv.isZeroed = srv.isZeroedByOperator || isDrainAdvised

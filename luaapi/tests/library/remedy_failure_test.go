@@ -90,10 +90,10 @@ virtual_server "10.0.0.1:80" {
 		l.Advance(2 * time.Minute)
 		l.RunLua(`primary_works = true`)
 		l.Advance(30 * time.Second)
-		expectRepairs(l, "since the reload, while the replica may still reconnect", "")
+		expectRepairs(l, "since the reload, while the replica may still reconnect", "primary")
 
 		l.Advance(time.Minute)
-		expectRepairs(l, "after the replica has had time to reconnect", "replica")
+		expectRepairs(l, "after the replica has had time to reconnect", "primary, replica")
 	})
 }
 

@@ -89,6 +89,7 @@ end)
 for declarations, is_error in pairs {
   [ [[on("down", remedy { function() end })]] ] = true,
   [ PAGER:format "" .. [[on({ "up", "quorum_lost" }, function() end)]] ] = true,
+  [ [[on("drained", function() end)]] ] = false,
   [ [[on({ "down", "problem" }, function() end)]] ] = false,
   [ [[on("down", function() end) every("1h", function() end)]] ] = false,
   [ [[on("down", function() end) ]] .. DB_VRRP ] = false,
