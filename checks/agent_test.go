@@ -32,6 +32,8 @@ func serveAgent(t testing.TB, lines ...string) (addr netip.AddrPort, connections
 
 func percent(value int) check.Advice { return check.Advice{Kind: check.ScaleWeight, Value: value} }
 
+var drained = check.Advice{Kind: check.SetWeight, IsDrain: true}
+
 func weight(value int) check.Advice { return check.Advice{Kind: check.SetWeight, Value: value} }
 
 // agentCases are the lines of an agent, one for each run, and the result of the last run. TestAgentLikeHAProxy uses
@@ -54,10 +56,10 @@ var agentCases = []struct {
 	{"down with a reason", "down #disk full", check.Fail, check.Advice{}, "agent: down: disk full"},
 	{"fail", "fail # no disk", check.Fail, check.Advice{}, "agent: fail: no disk"},
 	{"stopped", "stopped", check.Fail, check.Advice{}, "agent: stopped"},
-	{"drain", "drain", check.Pass, weight(0), "agent: drain"},
+	{"drain", "drain", check.Pass, drained, "agent: drain"},
 	{"maint", "maint", check.Fail, check.Advice{}, "maintenance"},
 	{"ready", "ready", check.Pass, check.Advice{}, "agent: ready"},
-	{"capitals", "DRAIN,Up", check.Pass, weight(0), "agent: DRAIN,Up"},
+	{"capitals", "DRAIN,Up", check.Pass, drained, "agent: DRAIN,Up"},
 	{"commas and tabs", "up,\tready\t40%,", check.Pass, percent(40), "agent: up, ready 40%,"},
 	{"a connection limit", "maxconn:30 up", check.Pass, check.Advice{}, "agent: maxconn:30 up"},
 	{"an empty line", "", check.Pass, check.Advice{}, "agent:"},
@@ -65,13 +67,13 @@ var agentCases = []struct {
 	{"ready ends drain", "drain|ready", check.Pass, check.Advice{}, "agent: ready"},
 	{"ready ends maint", "maint|ready", check.Pass, check.Advice{}, "agent: ready"},
 	{"up does not end maint", "maint|up", check.Fail, check.Advice{}, "maintenance"},
-	{"up does not end drain", "drain|up", check.Pass, weight(0), "agent: up"},
+	{"up does not end drain", "drain|up", check.Pass, drained, "agent: up"},
 	{"a weight does not end drain, but holds after it", "drain|50%|ready", check.Pass, percent(50), "agent: ready"},
 	{"up ends down", "down|up", check.Pass, check.Advice{}, "agent: up"},
 	{"a weight does not end down", "down #oops|50%", check.Fail, percent(50), "agent: down: oops"},
 	{"a weight that is not repeated stays", "50%|up|ready", check.Pass, percent(50), "agent: ready"},
 	{"100 percent restores the weight", "50%|100%", check.Pass, percent(100), "agent: 100%"},
-	{"an empty line changes nothing", "drain|", check.Pass, weight(0), "agent:"},
+	{"an empty line changes nothing", "drain|", check.Pass, drained, "agent:"},
 
 	{
 		"an unknown word beside known ones",
@@ -105,7 +107,7 @@ var agentCases = []struct {
 		"a line of another protocol after a valid one",
 		"drain|SSH-2.0-OpenSSH_9.2",
 		check.Unknown,
-		weight(0),
+		drained,
 		`agent: unknown word "ssh-2.0-openssh_9.2"`,
 	},
 	{
@@ -139,7 +141,7 @@ func TestAgentWeights(t *testing.T) {
 		{"75% weight:", percent(75)},
 		{"75% 50", percent(75)},
 		{"75% 25601%", percent(75)},
-		{"drain weight:50", weight(0)},
+		{"drain weight:50", drained},
 	}
 	for _, tt := range tests {
 		state, _ := parseAgentState(tt.line)
@@ -206,7 +208,7 @@ func TestUnreachableAgent(t *testing.T) {
 				Cause:   tt.cause,
 				Reason:  tt.reason,
 				Memory:  memory,
-				Advice:  weight(0),
+				Advice:  drained,
 			}
 			expectAgentResult(t, check.Target{Addr: tt.addr, Memory: memory}, want)
 		})

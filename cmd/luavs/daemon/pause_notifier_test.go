@@ -195,7 +195,8 @@ func TestAnAlertRunsAgainBeforeItPagesAfterAPause(t *testing.T) {
 		  return was_drained, "it lasts"
 		end }`}
 	site.run(t, func(lb1, _ *pausingDirector) {
-		lb1.pause(request.Pause{Names: []string{"pager"}, For: "3m"})
+		_, err := lb1.admin.Pause(lb1.Context(), request.Pause{Names: []string{"pager"}, For: "3m"})
+		must(lb1.T, err)
 		lb1.command(request.DoDrain, "web1")
 		advance(3 * time.Minute)
 		lb1.command(request.DoResume, "web1")

@@ -59,7 +59,7 @@ type Problem struct {
 	// WorsenedAt is when BelowQuorum or FailingOpen last became false, if it has. It is set only in a [model.ProblemList].
 	WorsenedAt time.Time `json:"-"`
 
-	// EvaluatedAt is when the function of a [AlertFiring] last began to run on this director, or zero.
+	// EvaluatedAt is when the function of a [AlertFiring] last began to run, or zero.
 	EvaluatedAt time.Time `json:"-"`
 
 	// Effect is a phrase that follows the subject, such as "cannot be checked". For a finding it is a whole sentence.

@@ -22,6 +22,7 @@ Outage.__index = Outage
 ---@return luavs.remedy.Outage|false
 function Outage.of(service, case_of)
   local servers = service.servers
+  if #servers < 2 then return false end
   for i, rs in ipairs(servers) do
     local now = loader.assess(rs)
     if not (now and now.failed) then return false end

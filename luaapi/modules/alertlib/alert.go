@@ -18,6 +18,9 @@ import (
 // tickInterval is how often an alert looks who is in charge, and whether its function is due.
 const tickInterval = time.Second
 
+// sharingDelay is how long a result may take to reach the other directors.
+const sharingDelay = 5 * time.Second
+
 // An alert is one declaration in one version of a policy.
 type alert struct {
 	env      *callback.Env
@@ -42,9 +45,14 @@ type alert struct {
 
 func (a *alert) String() string { return fmt.Sprintf("alert %q", a.name) }
 
+// current returns the status, and when the function has last run.
 func (a *alert) current() (s status, lastRun time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.progress.role == follower {
+		// The director in charge runs it at multiples of the interval.
+		return a.progress.status, time.Now().Add(-sharingDelay).Truncate(a.interval)
+	}
 	return a.progress.status, a.progress.lastRun
 }
 
