@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/health/server"
 	"luavs/engine/model"
+	"luavs/engine/model/problem"
 )
 
 // Operators and policies set admin states (drains and maintenance) with commands. The admin states of service discovery
@@ -106,20 +107,49 @@ func (l *loop) windowsChanged() {
 }
 
 // applyWindowAdminStates gives the servers of a service the admin states of the active windows, and ends those of other
-// windows.
+// windows. Like an operator's command, a maintenance does not begin while keep forbids it; see [loop.retrySpared].
 func (l *loop) applyWindowAdminStates(s *service) {
+	delete(l.spared, s.key())
 	active := l.windows.Maintenance()
 	if len(active) == 0 && len(s.adminStates) == 0 {
 		return
 	}
+	isClosed := len(active.Closing(s.key(), s.decl.Name)) > 0
 	for _, srv := range s.roster.All() {
 		before := s.adminStates[srv.Addr()]
 		if len(active) == 0 && len(before) == 0 {
 			continue
 		}
 		after := active.AdminStates(s.subject(srv), before, time.Now())
+		begins := len(before) == 0 && len(after) > 0
+		if begins && !isClosed && s.needsForKeep(srv) {
+			l.spared[s.key()] = append(l.spared[s.key()], srv.Addr())
+			continue
+		}
 		if !slices.Equal(before, after) {
 			l.takeOutServer(s, srv, after)
 		}
 	}
+}
+
+// retrySpared begins the maintenance that keep has forbidden so far, if it allows it now.
+func (l *loop) retrySpared(s *service) {
+	if len(l.spared[s.key()]) > 0 {
+		s.cache.invalidate()
+		l.applyWindowAdminStates(s)
+		s.applyAdminStates()
+	}
+}
+
+// sparedProblems returns a problem for each server that keeps its clients during its window.
+func (l *loop) sparedProblems(s *service) (all []problem.Problem) {
+	if !s.isSettled() {
+		return nil
+	}
+	for _, addr := range l.spared[s.key()] {
+		p := problem.New(problem.WindowRefused, "too few servers would stay in rotation; keep is "+s.decl.Keep.String())
+		p.Addr = addr.String()
+		all = append(all, p)
+	}
+	return all
 }

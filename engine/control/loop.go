@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"time"
 
 	"luavs/engine/ha/cluster"
@@ -46,7 +47,9 @@ type loop struct {
 	group    *cluster.Group
 	services serviceSet
 	// ignored says for each service why some of its added or discovered servers are invalid.
-	ignored   map[ipvs.ServiceKey]string
+	ignored map[ipvs.ServiceKey]string
+	// spared has the servers that an active window has yet to put in maintenance, because keep forbids it.
+	spared    map[ipvs.ServiceKey][]netip.AddrPort
 	monitors  *monitor.Set
 	tracks    track.Set
 	observing *observing
@@ -88,6 +91,7 @@ func newLoop(
 		stalls:  stalls,
 		shared:  reg,
 		ignored: map[ipvs.ServiceKey]string{},
+		spared:  map[ipvs.ServiceKey][]netip.AddrPort{},
 	}
 	l.services.declared = map[ipvs.ServiceKey]*service{}
 	l.services.removing = map[ipvs.ServiceKey]*service{}
@@ -232,6 +236,7 @@ func (l *loop) resync(now time.Time) {
 	l.monitors.Refresh(now)
 	l.observing.refresh(now)
 	for _, s := range l.services.declared {
+		l.retrySpared(s)
 		// A server may have used up the time that it is given to start.
 		l.applyRegistryHealth(s, now)
 		for _, srv := range s.roster.Listed() {

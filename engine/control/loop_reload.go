@@ -81,6 +81,7 @@ func (l *loop) replaceCode(c config.Config, isFirst bool) {
 	l.config.console = c.Console
 	l.config.remedies = c.Remedies
 	l.config.notifiers = c.Notifiers
+	l.config.hasNotifier = c.HasNotifier
 	l.config.isUnedited = c.IsUnedited
 	l.config.emptying = c.Emptying
 
@@ -124,6 +125,7 @@ func (l *loop) declare(decls []model.Service) {
 	for key, s := range dropped {
 		delete(l.services.declared, key)
 		delete(l.ignored, key)
+		delete(l.spared, key)
 		for _, srv := range s.roster.All() {
 			l.stopRecovery(srv)
 		}

@@ -200,6 +200,7 @@ func newRuntime(name string, chunk *compile.Chunk, o Options) (*runtime, *loader
 		sources:   sourcelib.New(env),
 		objects:   newObjects(),
 		tags:      map[ipvs.ServiceKey]*serviceTags{},
+		keeps:     map[ipvs.ServiceKey]model.Reserve{},
 		vips:      o.VIPs,
 		hasPeers:  o.Share != nil && len(o.Share.Peers) > 0,
 		following: o.Following,
@@ -300,7 +301,6 @@ func (ld *loader) run(ctx context.Context) error {
 		ld.reporter.reportRunError(runErr)
 	} else {
 		// These steps compare declarations with each other, so they need the whole file.
-		ld.chooseCoverage()
 		connectNotifiers(ld.reporter, ld.notifiers, ld.services)
 		for _, w := range ld.windows {
 			w.validate(ld.reporter, ld.services)
@@ -312,6 +312,10 @@ func (ld *loader) run(ctx context.Context) error {
 	if err := ld.validateNames(ctx, runFailed); err != nil {
 		return err
 	}
+	if len(ld.mistakes.List) == 0 {
+		// Another error may be the reason why a declaration is missing.
+		ld.validateHandlers()
+	}
 
 	if len(ld.mistakes.List) > 0 {
 		ld.mistakes.NoServices = !runFailed && !ld.mayDeclareServices()
@@ -319,6 +323,7 @@ func (ld *loader) run(ctx context.Context) error {
 		return &ld.mistakes
 	}
 
+	ld.hints.inspectNotifiers(&ld.draft)
 	ld.hints.inspectQuorumHandlers(&ld.draft)
 	traits := ld.hints.inspectObjects()
 	for _, d := range ld.services {
