@@ -13,11 +13,10 @@ type Policy struct {
 	Advice []string // what the user does next, one line each
 	Needs  Needs
 
-	text        strings.Builder
-	depth       int  // open tables
-	wrapsTables bool // see maxMainFunction
-	told        map[Note]bool
-	services    map[ipvs.ServiceKey]Position
+	text     strings.Builder
+	depth    int // open tables
+	told     map[Note]bool
+	services map[ipvs.ServiceKey]Position
 }
 
 // Text returns what was written.
@@ -49,19 +48,8 @@ func (p *Policy) linesOf(code, comment string) []string {
 // Entry writes a line of code that is an entry of the innermost table, such as a field.
 func (p *Policy) Entry(code, comment string) { p.Line(code+",", comment) }
 
-// maxMainFunction is how many bytes of a policy stay in its main function. A Lua function can have 10,000 different
-// constants, and the importer writes more than 20 bytes for each. Every later table gets a function of its own.
-const maxMainFunction = 200_000
-
-// Open writes a line that opens a table, such as "x = {". It must not declare a local variable.
+// Open writes a line that opens a table, such as "x = {".
 func (p *Policy) Open(code, comment string) {
-	if p.depth == 0 && p.text.Len() > maxMainFunction {
-		if !p.wrapsTables {
-			p.Line("", "Lua limits the size of a function, so each of the remaining blocks has its own.")
-		}
-		p.wrapsTables = true
-		p.Line("do (function()", "")
-	}
 	p.Line(code, comment)
 	p.depth++
 }
@@ -74,9 +62,6 @@ func (p *Policy) Close(comment string) {
 		end = "},"
 	}
 	p.Line(end, comment)
-	if p.depth == 0 && p.wrapsTables {
-		p.Line("end)() end", "")
-	}
 }
 
 // Note tells what became of a line of the original, here in the policy and in p.Notes.

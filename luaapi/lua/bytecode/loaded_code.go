@@ -13,12 +13,8 @@ import (
 // a set of the marked functions would keep them alive.
 var mark = lua.DbgCall{Pc: -1}
 
-// MarkLoaded marks a function that has just been compiled, and those inside it. It also frees the 17 kB that the compiler
-// has reserved for each of them.
+// MarkLoaded marks a function that has just been compiled, and those inside it.
 func MarkLoaded(p *lua.FunctionProto) {
-	p.Code = slices.Clone(p.Code)
-	p.Constants = slices.Clone(p.Constants)
-	p.DbgSourcePositions = slices.Clone(p.DbgSourcePositions)
 	p.DbgCalls = slices.Concat(p.DbgCalls, []lua.DbgCall{mark})
 	for _, inner := range p.FunctionPrototypes {
 		MarkLoaded(inner)

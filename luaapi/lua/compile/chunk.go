@@ -92,6 +92,9 @@ func (c *Chunk) compile(text string, asFunction bool) Errors {
 	if cerr != nil {
 		return Errors{compileError(cerr)}
 	}
+	if err := n.hidden.restore(proto); err != nil {
+		return Errors{err}
+	}
 	repairCode(proto)
 	qualifyCallNames(proto)
 	if asFunction {

@@ -69,7 +69,7 @@ func plain(text string) string {
 func TestKnownDifferencesAreDocumented(t *testing.T) {
 	section := doctest.Snippet(t, "reference/lua.md", "lua-differences")
 	for _, word := range []string{"`#`", "bounds of a loop", "`%`", "tonumber(\"inf\")", "tonumber(\"-3\", 8)", "%s", "%c", "recursion", "`pcall`", "1 MiB",
-		"goto", "loadstring", "setfenv", "__mode", "table.sort", "string.byte", "xpcall", "2^53", "integer key", "data.load", "math.randomseed", "collectgarbage",
+		"goto", "loadstring", "setfenv", "__mode", "table.sort", "string.byte", "xpcall", "2^53", "integer key", "math.randomseed", "collectgarbage",
 		"table.foreach", "string.gfind", "t[n] = f()", "form feed", "isdst"} {
 		if !strings.Contains(section, word) {
 			t.Errorf("%s is not in the section", word)

@@ -118,7 +118,7 @@ func TestLimits(t *testing.T) {
 	}
 	var constants strings.Builder
 	for i := range maxConstants + 1 {
-		fmt.Fprintf(&constants, "f(%d) ", i)
+		fmt.Fprintf(&constants, "f(a%d) ", i)
 	}
 	for _, tt := range []struct{ name, src, want string }{
 		{"a large file", strings.Repeat(" ", MaxSize+1), "1:0 the file has 16777217 bytes; the limit is 16777216"},
@@ -132,7 +132,7 @@ func TestLimits(t *testing.T) {
 		{"a long sum", "x = 1" + strings.Repeat("+a", 5000), "this is too long for one statement: split it"},
 		{"a long chain", "x = a" + strings.Repeat(".b", 5000), "this is too long for one statement: split it"},
 		{"a long elseif", "if a then" + strings.Repeat(" elseif a then", 5000) + " end", "this is too long for one statement: split it"},
-		{"many constants", constants.String(), "more than 10000 different values are written in one function: compute them in a loop, or split it into several functions"},
+		{"many names", constants.String(), "one function uses more than 10000 different names and operands"},
 		{"many entries", "t = {" + strings.Repeat("0,", maxItems+1) + "}", "more than 25000 entries in one table: compute them in a loop"},
 		{"many local variables", strings.Repeat("local a; ", 300), "too many local variables"},
 	} {

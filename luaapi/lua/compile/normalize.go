@@ -9,7 +9,7 @@ import (
 // Limits on what gopher-lua compiles well.
 const (
 	maxTreeDepth = 3000   // its compiler is recursive
-	maxConstants = 10_000 // different ones in a function: it searches them all for each
+	maxConstants = 10_000 // that it sees in a function: it searches them all for each; see hiddenLiterals
 	maxItems     = 25_000 // without a key, in a table constructor: it cannot count more
 )
 
@@ -19,9 +19,10 @@ const (
 //
 // The names of new variables contain a parenthesis, so they cannot clash with others.
 type normalizer struct {
-	depth int
-	funcs []*funcInfo // enclosing functions, innermost last
-	err   *Error
+	depth  int
+	funcs  []*funcInfo // enclosing functions, innermost last
+	hidden hiddenLiterals
+	err    *Error
 }
 
 // funcInfo collects facts about a function.
@@ -71,12 +72,12 @@ func (n *normalizer) fail(at ast.PositionHolder, format string, args ...any) {
 	}
 }
 
-// constant counts the different constants of a function.
+// constant counts the different constants that the compiler sees in a function.
 func (n *normalizer) constant(at ast.PositionHolder, value string) {
 	c := n.current().constants
 	c[value] = struct{}{}
 	if len(c) > maxConstants {
-		n.fail(at, "more than %d different values are written in one function: compute them in a loop, or split it into several functions", maxConstants)
+		n.fail(at, "one function uses more than %d different names and operands: put them into a table, or split the function", maxConstants)
 	}
 }
 

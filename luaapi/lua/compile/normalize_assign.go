@@ -13,7 +13,14 @@ import (
 // `up = t.ok and t.body` keeps the old value if t.ok is nil, and `x = (...)` overwrites
 // the variables after x.
 func (n *normalizer) assign(s *ast.AssignStmt) ast.Stmt {
-	s.Lhs, s.Rhs = n.exprs(s.Lhs), n.exprs(s.Rhs)
+	for _, target := range s.Lhs {
+		if field, ok := target.(*ast.AttrGetExpr); ok {
+			field.Object, field.Key = n.singleExpr(field.Object), adjustToOne(n.value(field.Key))
+		} else {
+			n.expr(target)
+		}
+	}
+	s.Rhs = n.exprs(s.Rhs)
 	if needsSplit(s) {
 		return split(s)
 	}

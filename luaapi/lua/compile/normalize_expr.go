@@ -8,7 +8,7 @@ import (
 
 func (n *normalizer) exprs(exprs []ast.Expr) []ast.Expr {
 	for i, e := range exprs {
-		exprs[i] = n.expr(e)
+		exprs[i] = n.value(e)
 	}
 	return exprs
 }
@@ -71,11 +71,11 @@ func (n *normalizer) operation(expr ast.Expr) ast.Expr {
 func (n *normalizer) table(e *ast.TableExpr) {
 	items := 0
 	for _, f := range e.Fields {
-		f.Value = n.expr(f.Value)
+		f.Value = n.value(f.Value)
 		if f.Key == nil {
 			items++
 		} else {
-			f.Key, f.Value = n.singleExpr(f.Key), adjustToOne(f.Value)
+			f.Key, f.Value = adjustToOne(n.value(f.Key)), adjustToOne(f.Value)
 		}
 	}
 	if items > maxItems {

@@ -24,9 +24,18 @@ func repairCode(proto *lua.FunctionProto) {
 		const argAndSpare = 2 // A tail call loses the last register, which must not be that of `arg`.
 		proto.NumUsedRegisters = max(proto.NumUsedRegisters, proto.NumParameters+argAndSpare)
 	}
+	freeReserve(proto)
 	for _, p := range proto.FunctionPrototypes {
 		repairCode(p)
 	}
+}
+
+// freeReserve frees the 17 kB that the compiler reserves for each function, however small it is.
+func freeReserve(proto *lua.FunctionProto) {
+	proto.Code = slices.Clone(proto.Code)
+	proto.Constants = slices.Clone(proto.Constants)
+	proto.DbgSourcePositions = slices.Clone(proto.DbgSourcePositions)
+	proto.DbgCalls = slices.Clone(proto.DbgCalls)
 }
 
 const gotoName = "(goto)"
