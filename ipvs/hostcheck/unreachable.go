@@ -3,7 +3,6 @@ package hostcheck
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
@@ -35,8 +34,10 @@ func ServerHints(of ipvs.Service, servers []ipvs.Destination) (all []string) {
 
 // addrsOf returns the addresses of the servers that a function selects, each once.
 func addrsOf(servers []ipvs.Destination, selects func(ipvs.Destination) bool) (all []netip.AddrPort) {
+	seen := map[netip.AddrPort]bool{}
 	for _, d := range servers {
-		if selects(d) && !slices.Contains(all, d.Addr) {
+		if !seen[d.Addr] && selects(d) {
+			seen[d.Addr] = true
 			all = append(all, d.Addr)
 		}
 	}

@@ -156,8 +156,8 @@ func (s *service) attach(route passedRoute) (to *destination, refused []*destina
 
 // findOrGone returns the destination with an address, or else a deleted one. The caller holds the lock.
 func (s *service) findOrGone(addr netip.AddrPort) *destination {
-	if i := s.index(addr); i >= 0 {
-		return s.destinations[i]
+	if d := s.byAddr[addr]; d != nil {
+		return d
 	}
 	d := &destination{addr: addr}
 	d.gone.Store(true)

@@ -123,11 +123,11 @@ func (p *Proxy) RestoreClients(from Snapshot) {
 func (s *service) restoreClients(saved destinationSnapshot, now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	i := s.index(saved.Addr)
-	if i < 0 {
+	d := s.byAddr[saved.Addr]
+	if d == nil {
 		return
 	}
 	for client, seconds := range saved.Clients {
-		s.known[client] = visit{s.destinations[i], now + seconds}
+		s.known[client] = visit{d, now + seconds}
 	}
 }
