@@ -61,6 +61,8 @@ type loop struct {
 	steps     plan.StepLog
 	counters  model.PolicyCounters
 
+	// sharedChecks holds the work of updateSharers in this cycle.
+	sharedChecks sharedChecks
 	// commandsDue is the timer that ends the commands that have expired.
 	commandsDue schedule.Func
 	// assumedUp counts the servers that became up without a check in this cycle.
@@ -263,6 +265,7 @@ func (l *loop) nextWake(lastFired, nextFlush time.Time) time.Time {
 func (l *loop) runCycle() {
 	l.reader.readDue()
 	l.updateMembership()
+	l.updateSharers()
 	l.updateCommands()
 	for s := range l.changes.needing(stepReconcile) {
 		l.resolveDoubts(s)

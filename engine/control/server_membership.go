@@ -137,7 +137,7 @@ func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now t
 	l.events.record(event{kind: model.EventAdded, service: s, server: srv, reason: originText(srv)})
 	if s.isManaged() {
 		l.updateServer(srv, s, now)
-		l.updateSharers(srv, s, now)
+		l.sharedChecks.add(srv)
 		l.catchUpCombiner(srv, s)
 	}
 	return srv

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
@@ -159,16 +160,38 @@ func (l *loop) logOmitted() {
 	l.steps.Flush()
 }
 
-// updateSharers updates the servers of other services that share a check with a server of s.
-func (l *loop) updateSharers(srv *server.Server, s *service, now time.Time) {
+// sharedChecks lists the shared checks to which a new or restored server may have given a state, each once.
+type sharedChecks struct {
+	inOrder []*monitor.Monitor
+	has     map[*monitor.Monitor]bool
+}
+
+// add adds the checks that a server shares with others.
+func (c *sharedChecks) add(srv *server.Server) {
+	if c.has == nil {
+		c.has = map[*monitor.Monitor]bool{}
+	}
 	for _, m := range srv.Checks() {
+		if len(m.Servers()) > 1 && !c.has[m] {
+			c.has[m] = true
+			c.inOrder = append(c.inOrder, m)
+		}
+	}
+}
+
+// updateSharers updates the servers of those checks. It does so once in a cycle, because a thousand services may have
+// got the same server.
+func (l *loop) updateSharers() {
+	for _, m := range l.sharedChecks.inOrder {
+		now := time.Now()
 		for _, user := range m.Servers() {
 			sharer := user.(*server.Server)
-			if other := l.services.serviceOf(sharer); other != s && other.isManaged() {
-				l.updateAndRequestDecision(sharer, other, now)
+			if s := l.services.serviceOf(sharer); s.isManaged() {
+				l.updateAndRequestDecision(sharer, s, now)
 			}
 		}
 	}
+	l.sharedChecks = sharedChecks{}
 }
 
 // updateAndRequestDecision calls updateServer, and requests a decision if the server has changed.

@@ -57,7 +57,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	}
 	for _, srv := range s.roster.All() {
 		l.restoreServer(srv, s, saved.Server(srv.Addr()), now)
-		l.updateSharers(srv, s, now)
+		l.sharedChecks.add(srv)
 		l.updateServer(srv, s, now)
 		l.catchUpCombiner(srv, s)
 	}
