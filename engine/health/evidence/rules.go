@@ -9,6 +9,7 @@ import "luavs/engine/model/reason"
 // during isolation (monitor/overdue.go).
 var runRules = [...][]runRule{
 	Screen: {
+		{name: "early run", apply: discardEarlyFailure},
 		{name: "stall", apply: discardAfterStall},
 		{name: "spoiled run", apply: discardSpoiled},
 		{name: "unfinished file", apply: awaitWriter},

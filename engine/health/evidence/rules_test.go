@@ -52,6 +52,10 @@ type runCase struct {
 }
 
 var runCases = map[string]runCase{
+	"early run": {
+		arrange:   func(r *Run) { r.UsualStart = noon.Add(time.Second) },
+		hasEffect: func(r Run) bool { return r.Repeat == AtUsualTime && r.RepeatAt.After(noon) },
+	},
 	"stall": {
 		arrange:   func(r *Run) { r.LastStall = stallUntilNoon },
 		hasEffect: func(r Run) bool { return r.Repeat == AsAtStartup },

@@ -29,6 +29,9 @@ type Run struct {
 	Result             check.Result
 	StartedAt, EndedAt time.Time
 
+	// UsualStart is zero unless this is a first run that was brought forward from that time.
+	UsualStart time.Time
+
 	// Service and Server are those of the first server that shares the check.
 	Check   *model.Check
 	Service *model.Service
@@ -57,7 +60,8 @@ type Run struct {
 	LastStall stall.Stall
 	Isolation Isolation
 
-	// These are the conclusions. RepeatAt belongs to [AfterWriter]. An ignored result is shown, but not counted.
+	// These are the conclusions. RepeatAt belongs to [AfterWriter] and [AtUsualTime]. An ignored result is shown, but
+	// not counted.
 	Repeat    Repeat
 	RepeatAt  time.Time
 	IsIgnored bool
@@ -95,6 +99,9 @@ const (
 
 	// AfterWriter repeats the run at [Run.RepeatAt].
 	AfterWriter
+
+	// AtUsualTime repeats an early first run at [Run.RepeatAt].
+	AtUsualTime
 
 	// AsSecondTry repeats a first run, with a short timeout.
 	AsSecondTry

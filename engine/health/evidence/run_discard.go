@@ -38,6 +38,15 @@ func discardSpoiled(r *Run) {
 	}
 }
 
+// discardEarlyFailure discards a first run that was ahead of its time, unless it has passed. The network, or a server
+// that starts together with the director, may need that time.
+func discardEarlyFailure(r *Run) {
+	if !r.UsualStart.IsZero() && !IsPassing(r.Result.Outcome) {
+		r.Repeat = AtUsualTime
+		r.RepeatAt = r.UsualStart
+	}
+}
+
 // askForSecondTry discards the first result of a check if it got no reply, and would take the check down by itself. One
 // lost packet, or one slow response on a busy machine, is too little evidence for that.
 func askForSecondTry(r *Run) {

@@ -118,6 +118,9 @@ func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state 
 
 	m := s.newMonitor(server, check, now)
 	s.inherit(m, old, state, now)
+	if old == nil {
+		s.bringForward(m, now)
+	}
 	s.shareable.add(m, m.addr())
 	return m
 }
@@ -319,6 +322,7 @@ func (s *Set) stop(m *Monitor) {
 
 	m.stopped = true
 	delete(s.upBeforeStart, m)
+	delete(s.early, m)
 	s.unwatchFiles(m)
 	s.updateVoting(m, time.Now())
 	s.Queue.Remove(m)

@@ -55,6 +55,7 @@ func (s *Set) start(m *Monitor, due, now time.Time) {
 	delay := now.Sub(due)
 	s.recordLateness(delay, now)
 	s.Counters.CountRun(delay, now)
+	s.early.begin(m, now)
 
 	target, err := s.targetWithPath(m)
 	if err != nil {
@@ -83,10 +84,11 @@ func (s *Set) runEnded(m *Monitor, result check.Result, now time.Time) {
 	screened := s.weigh(evidence.Screen, m, result, now)
 	switch screened.Repeat {
 	case evidence.NoRepeat:
+		s.early.end(m)
 		s.handleResult(m, result, now)
 	case evidence.AsAtStartup:
 		s.Queue.Schedule(m, m.schedule().First(now))
-	case evidence.AfterWriter:
+	case evidence.AfterWriter, evidence.AtUsualTime:
 		s.Queue.Schedule(m, screened.RepeatAt)
 	case evidence.AsSecondTry:
 		s.scheduleSecondTry(m, result, now)

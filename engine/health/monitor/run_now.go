@@ -24,6 +24,8 @@ func (m *Monitor) RunNow() {
 		m.rerunRequested = true
 		return
 	}
+	// Somebody is waiting for this result, so a failure counts too.
+	delete(m.owningSet().early, m)
 	m.owningSet().scheduleExtraRun(m, now)
 }
 

@@ -22,6 +22,9 @@ func (s *Set) scheduleSecondTry(m *Monitor, first check.Result, now time.Time) {
 
 // timeout returns the time limit of the next run.
 func (m *Monitor) timeout() time.Duration {
+	if usual, isEarly := m.owningSet().early[m]; isEarly {
+		return min(m.check.Timeout, max(time.Until(usual), time.Millisecond))
+	}
 	isSecondTry := m.triedTwice && !m.hasResult
 	if isSecondTry {
 		return min(m.check.Timeout, maxSecondTryTimeout)

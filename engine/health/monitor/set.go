@@ -104,6 +104,8 @@ type Set struct {
 	generation   *generation
 	serviceCount int
 
+	early earlyRuns
+
 	// shareable is valid only during an assignment. See [Set.BeginAssign].
 	shareable sharingIndex
 
@@ -142,6 +144,7 @@ func New(owner Owner, env Env) *Set {
 		Env:         env,
 		owner:       owner,
 		results:     resultCache{},
+		early:       earlyRuns{},
 		limiter:     newLimiter(defaultConcurrency),
 		writerWaits: map[*Monitor]*evidence.WriterWait{},
 

@@ -15,6 +15,7 @@ func (s *Set) weigh(stage evidence.RunStage, m *Monitor, result check.Result, no
 		Result:      result,
 		StartedAt:   timesOf(result, now).startedAt(),
 		EndedAt:     now,
+		UsualStart:  s.early[m],
 		Check:       m.check,
 		Service:     m.servers[0].Service(),
 		Server:      m.servers[0].Declared(),

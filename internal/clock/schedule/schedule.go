@@ -9,6 +9,13 @@ import (
 // checks everything at once nor anything late.
 const firstWindow = 2 * time.Second
 
+// A first run that is brought forward is due within earlyWindow after earlyDelay. The delay lets a test break a server
+// that it has just declared.
+const (
+	earlyDelay  = 20 * time.Millisecond
+	earlyWindow = 100 * time.Millisecond
+)
+
 // Checks with the same interval start together, in steps, because waking the process costs as much as several checks.
 // A run is moved back to its step, so no check starts later for it. See [step].
 const (
@@ -60,6 +67,9 @@ func (r Runs) First(now time.Time) time.Time {
 	}
 	return Latest(now, onStep(now.Add(r.part(window)), window))
 }
+
+// Early is like First for the few checks that need not be spread widely.
+func (r Runs) Early(now time.Time) time.Time { return now.Add(earlyDelay + r.part(earlyWindow)) }
 
 // Second returns when the second run is due: at the phase of the check, which the first run does not
 // wait for.

@@ -1,0 +1,20 @@
+test("healthy servers get clients at once", function(t)
+  t:load "first_check.lua"
+  t:expect("web", { "a", "b", "c" }, { within = "200ms" })
+end)
+
+test("a server that is broken right after the start gets no clients", function(t)
+  t:load "first_check.lua"
+  t:server("a"):refuses()
+  t:expect("web", { "b", "c" }, { within = "200ms" })
+  t:wait "3s"
+  t:expect("web", { "b", "c" }, { within = "1ms" })
+end)
+
+test("servers that start a little late do not wait for their second check", function(t)
+  t:load "first_check.lua"
+  for _, name in ipairs { "a", "b", "c" } do t:server(name):refuses() end
+  t:wait "150ms"
+  for _, name in ipairs { "a", "b", "c" } do t:server(name):recovers() end
+  t:expect("web", { "a", "b", "c" }, { within = "2s" })
+end)
