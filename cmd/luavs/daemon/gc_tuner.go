@@ -18,7 +18,7 @@ const readLimitEvery = 5 * time.Second
 // A GCTuner sets up the garbage collector. The zero value is ready for use.
 type GCTuner struct{}
 
-// Run keeps the minimum heap and follows the memory limit until ctx ends. Call it once.
+// Run keeps the minimum heap, follows the memory limit and returns unused memory until ctx ends. Call it once.
 func (t *GCTuner) Run(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -29,13 +29,15 @@ func (t *GCTuner) Run(ctx context.Context) {
 	readLimit := time.Tick(readLimitEvery)
 	limit := memoryLimit(os.DirFS("/"))
 	collected := nextCollection()
+	var trimmer trimmer
 	for {
 		keepMinHeap(limit)
 		select {
 		case <-ctx.Done():
 			return
-		case <-readLimit:
+		case now := <-readLimit:
 			limit = memoryLimit(os.DirFS("/"))
+			trimmer.trim(now)
 		case <-collected:
 			collected = nextCollection()
 		}
