@@ -38,6 +38,7 @@ func (u globalUse) variable() nameInFile { return nameInFile{file: u.file, name:
 func (ld *loader) validateNames(ctx context.Context, runFailed bool) error {
 	var uses []globalUse
 	for _, chunk := range ld.files {
+		uses = slices.Grow(uses, len(chunk.Globals()))
 		for _, u := range chunk.Globals() {
 			uses = append(uses, globalUse{Use: u, file: chunk.Name()})
 		}

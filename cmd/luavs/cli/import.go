@@ -39,6 +39,7 @@ func importCommand() command {
 }
 
 func (o *importOptions) run(paths []string, env Env) error {
+	defer tuneCollector()()
 	if o.From != "" && !slices.Contains(importer.Formats(), o.From) {
 		return usagef("import: --from %s: expected %s", o.From, strings.Join(importer.Formats(), ", "))
 	}

@@ -62,6 +62,7 @@ func planCommand() command {
 }
 
 func (o *planOptions) run(paths []string, env Env) error {
+	defer tuneCollector()()
 	simulates := o.outage.Down != nil
 	hasTimes := !o.outage.At.IsZero() || o.outage.For != 0
 	lacksOutage := hasTimes && !simulates

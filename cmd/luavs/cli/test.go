@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/urfave/cli/v3"
 
-	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/simulate"
 	"luavs/cmd/luavs/terminal"
 	"luavs/internal/secret"
@@ -56,10 +54,7 @@ func (o *testOptions) run(paths []string, env Env) error {
 	run := testRun{testOptions: o, out: env.Out}
 	secret.Use(secret.Key{}) // when a check runs follows from its name, and so from the key
 
-	// A simulation has little live memory and much garbage, so the daemon's minimum heap saves a third of its time.
-	ctx, stopTuning := context.WithCancel(context.Background())
-	defer stopTuning()
-	go new(daemon.GCTuner).Run(ctx)
+	defer tuneCollector()()
 
 	if o.faults {
 		return o.searchFaults(paths, &run, env.Err)

@@ -32,7 +32,7 @@ func (c *checker) expectCloser(open token, closer string) {
 	certain := len(c.opened) >= c.uncertain
 	c.uncertain = min(c.uncertain, len(c.opened))
 	if c.misindented == nil && t.first && t.indent < open.indent && certain {
-		c.misindented = &open
+		c.misindented = new(open)
 	}
 }
 

@@ -30,7 +30,8 @@ func scan(src string) ([]token, []*Error) {
 }
 
 func scanAll(src string) *scanner {
-	s := &scanner{src: src, line: 1, tokens: make([]token, 0, 16+len(src)/6)}
+	const bytesPerToken = 4 // in a dense list of declarations
+	s := &scanner{src: src, line: 1, tokens: make([]token, 0, 16+len(src)/bytesPerToken)}
 	for len(s.errs) < maxErrors && s.next() {
 	}
 	s.guessed = s.guessed || len(s.errs) == maxErrors // not the real end of the text

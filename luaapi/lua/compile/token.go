@@ -3,7 +3,7 @@ package compile
 import "fmt"
 
 // A kind is the kind of a token. Keywords and operators differ by their text.
-type kind int
+type kind uint8
 
 const (
 	endToken kind = iota // of the text
@@ -16,13 +16,13 @@ const (
 
 // A token is a word, operator or constant.
 type token struct {
-	kind      kind
 	text      string // as in the file
 	line, col int    // of its start; both from 1, col in bytes
 	lastLine  int    // of its end; long strings can span lines
-	first     bool   // the first of its line
 	indent    int    // spaces before the first token of its line
-	guessed   bool   // the scanner reported a mistake in it or just before it
+	kind      kind
+	first     bool // the first of its line
+	guessed   bool // the scanner reported a mistake in it or just before it
 }
 
 // is reports whether t is the keyword or operator s.

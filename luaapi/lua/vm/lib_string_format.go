@@ -220,5 +220,7 @@ func withPoint(s string) string {
 
 // quote returns s as a Lua string constant.
 func quote(s string) string {
-	return `"` + strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", "\\\n", "\r", `\r`, "\x00", `\000`).Replace(s) + `"`
+	return `"` + quoteEscapes.Replace(s) + `"`
 }
+
+var quoteEscapes = strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", "\\\n", "\r", `\r`, "\x00", `\000`)

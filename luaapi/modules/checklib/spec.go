@@ -2,6 +2,7 @@ package checklib
 
 import (
 	"net/netip"
+	"sync"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -161,8 +162,10 @@ func readsNoResponse(p Probe) bool {
 
 // PortCheck returns check.tcp {}, which only connects to the server's own port. It has the short default timeout, because
 // the server's kernel completes the handshake however busy the application is.
-func PortCheck() model.Check {
+func PortCheck() model.Check { return portCheck() }
+
+var portCheck = sync.OnceValue(func() model.Check {
 	tcp := Kind{route: ReadTCPRoute, probe: readTCP, onDemand: true}
 	spec := tcp.Read(args.Table(nil, nil, "check.tcp"), "check.tcp")
 	return spec.Check()
-}
+})
