@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"syscall"
 
 	"luavs/checks/program"
@@ -35,5 +36,7 @@ func RunWorker(in io.Reader, out io.Writer) error {
 	// A signal may go to the whole process group, but the worker must keep running until the daemon has released the
 	// VIPs. Nor must a report to a dead daemon end it, because it may have to release them in the daemon's place.
 	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	// The worker has little to do, and Go would wake a second thread for each packet and timer.
+	runtime.GOMAXPROCS(1)
 	return vrrp.Work(in, out)
 }
