@@ -9,7 +9,7 @@
 #   go test -run '^$' -bench Hostile ./luaapi/reload
 
 ##@ Benchmarks
-.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-schedulers bench-share bench-switchover bench-weights
+.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-schedulers bench-share bench-site bench-switchover bench-weights
 
 # These report times by the clock of the guest, which must not make its CPU seem faster than it is.
 bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switchover: export LUAVS_KERNEL_SPEED := 1
@@ -61,6 +61,12 @@ bench-schedulers: ## the share that wlc, wrr and sed give a server in slow start
 bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then faults with a real etcd (ten minutes)
 	go test -count=1 -v -timeout 30m -run TenDirectors ./engine/control -targets 100000
 	LUAVS_KERNEL_TIMEOUT=1500 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelShare -exec '"$(KERNELEXEC)"' $(E2E)
+
+# Memory is only watched, so it runs beside the other rows.
+bench-site: build ## whether costs grow linearly, and a large site and an idle pair beside HAProxy and keepalived (under five minutes); ROWS='Check|Reload', Top, IdlePair, Memory or Growth/pool; PEER=another/luavs
+	go test -c -tags soak -o build/bench-site ./cmd/luavs/tests/sitebench
+	@bench() { unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh build/bench-site -test.benchtime 1x -test.bench "$$1" -program $(abspath $(or $(PEER),build/luavs)); }; \
+		$(if $(ROWS),bench '$(ROWS)',bench Memory >build/bench-site.log & bench 'Growth|Check|Reload|Top|IdlePair'; status=$$?; wait $$! || status=1; cat build/bench-site.log; exit $$status)
 
 bench-switchover: ## the gap in writes when Redis or PostgreSQL switches over, with both data planes, beside HAProxy; CLOCK=real
 	LUAVS_KERNEL_CLOCK=$(CLOCK) LUAVS_KERNEL_TIMEOUT=1800 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelSwitchoverGap -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
