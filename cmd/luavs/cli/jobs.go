@@ -71,7 +71,7 @@ func (o *jobsOptions) run(_ []string, env Env) error {
 	if o.dismisses {
 		return o.dismiss(client, env.Out)
 	}
-	all, err := client.StatusOf(context.Background(), summary.Query{Trouble: true, Brief: true}) // it needs no services
+	all, err := client.StatusOf(context.Background(), summary.Query{NoServices: true})
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func reloadCommand() command {
 func noteUndone(client *api.Client, began time.Time, w io.Writer) {
 	ctx, cancel := context.WithTimeout(context.Background(), noteTimeout)
 	defer cancel()
-	all, _ := client.StatusOf(ctx, summary.Query{Trouble: true, Brief: true}) // the result of the reload matters more
+	all, _ := client.StatusOf(ctx, summary.Query{NoServices: true}) // the result of the reload matters more
 	// The daemon may have another clock.
 	began = all.Now.Add(-time.Since(began))
 	for _, p := range all.Policies {

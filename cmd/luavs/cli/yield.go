@@ -78,7 +78,7 @@ func (o *yieldOptions) run(client *api.Client, args []string, env Env) error {
 // warnIfUnsaved warns if a restart would undo the command that was just given to a vrrp or an announce. The reply to
 // that has no server to carry a warning.
 func warnIfUnsaved(ctx context.Context, client *api.Client, w io.Writer) {
-	current, err := client.StatusOf(ctx, summary.Query{Trouble: true, Brief: true})
+	current, err := client.StatusOf(ctx, summary.Query{NoServices: true})
 	if err != nil {
 		return // the command has worked even if the status does not
 	}

@@ -2,7 +2,7 @@
 //
 //	GET  /             the page (in page/; it has no data, and needs no key)
 //	GET  /v1/outlook   a summary.View, for a query as on the admin socket
-//	GET  /v1/events    the same once a second, as server-sent events
+//	GET  /v1/events    the same at each refresh, as server-sent events
 //	POST /v1/forecast  a request.Forecast of a command, which changes nothing
 //	POST /v1/order     an operator's command, with a reason and the fingerprint of the forecast that the operator saw
 //

@@ -15,7 +15,7 @@ import (
 
 const (
 	maxStreams   = 32 // later pages poll
-	refresh      = time.Second
+	maxViewAge   = time.Second
 	writeTimeout = 10 * time.Second // for each view
 )
 
@@ -27,8 +27,9 @@ type viewCache struct {
 }
 
 type cachedView struct {
-	text json.RawMessage
-	at   time.Time
+	text    json.RawMessage
+	at      time.Time
+	refresh time.Duration
 }
 
 func (c *viewCache) clear() {
@@ -37,35 +38,38 @@ func (c *viewCache) clear() {
 	c.all = nil
 }
 
-func (s *Server) view(ctx context.Context, q summary.Query) (json.RawMessage, error) {
+func (s *Server) view(ctx context.Context, q summary.Query) (cachedView, error) {
 	c := &s.views
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.all, func(_ summary.Query, v cachedView) bool { return time.Since(v.at) >= refresh })
+	maps.DeleteFunc(c.all, func(_ summary.Query, v cachedView) bool { return time.Since(v.at) >= maxViewAge })
 	if v, ok := c.all[q]; ok {
-		return v.text, nil
+		return v, nil
 	}
 	v, err := s.View(ctx, q)
 	if err != nil {
-		return nil, err
+		return cachedView{}, err
 	}
 	text, err := json.Marshal(v)
 	if c.all == nil {
 		c.all = map[summary.Query]cachedView{}
 	}
-	c.all[q] = cachedView{text, time.Now()}
-	return text, err
+	c.all[q] = cachedView{text, time.Now(), v.Refresh()}
+	return c.all[q], err
 }
 
 // A frame is a view, and what the key of its reader may do.
-type frame struct{ key, view json.RawMessage }
+type frame struct {
+	key  json.RawMessage
+	view cachedView
+}
 
 // write writes the frame as a JSON object. An encoder would parse and copy the view again for each reader.
 func (f frame) write(w io.Writer) {
 	io.WriteString(w, `{"key":`)
 	w.Write(f.key)
 	io.WriteString(w, `,"view":`)
-	w.Write(f.view)
+	w.Write(f.view.text)
 	io.WriteString(w, "}")
 }
 
@@ -118,7 +122,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, key api.Key) {
 		select {
 		case <-r.Context().Done():
 			return
-		case <-time.After(refresh):
+		case <-time.After(f.view.refresh):
 		}
 	}
 }

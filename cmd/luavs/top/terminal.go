@@ -26,7 +26,7 @@ type Daemon interface {
 }
 
 const (
-	refresh = time.Second
+	keyWait = time.Second / 4
 	timeout = 5 * time.Second // for the daemon
 )
 
@@ -94,7 +94,7 @@ func Run(ctx context.Context, d Daemon, in, out *os.File) error {
 	var shown []string
 	for asked := time.Now(); !s.ended && ctx.Err() == nil; {
 		shown = s.show(out, shown)
-		keys, err := readKeys(in, refresh/4)
+		keys, err := readKeys(in, keyWait)
 		if err != nil {
 			return fmt.Errorf("top: read the terminal: %w", err)
 		}
@@ -105,7 +105,7 @@ func Run(ctx context.Context, d Daemon, in, out *os.File) error {
 				s.exchange(ctx, d)
 			}
 		}
-		if !s.held && !s.ended && time.Since(asked) >= refresh {
+		if !s.held && !s.ended && time.Since(asked) >= s.view.Refresh() {
 			s.exchange(ctx, d)
 			asked = time.Now()
 		}

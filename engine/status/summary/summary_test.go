@@ -182,6 +182,15 @@ func TestRowsOfAQuery(t *testing.T) {
 	}
 }
 
+func TestOnlyALargeSiteIsRefreshedLessOften(t *testing.T) {
+	for servers, want := range map[int]time.Duration{0: time.Second, 2000: time.Second, 5000: 3 * time.Second} {
+		v, _ := Look(status.StreamOf(site(strings.Repeat(".", servers))), nil, Query{})
+		if got := v.Refresh(); got != want {
+			t.Errorf("%d servers: got %v, want %v", servers, got, want)
+		}
+	}
+}
+
 func TestAViewFindsWhatARowShows(t *testing.T) {
 	pools := []status.ServiceStatus{service("a", ".x"), service("b", ".d"), service("c", ".v"), service("e", ".w")}
 	s := status.Status{Now: now, Policies: []status.PolicyStatus{{Services: pools}}}

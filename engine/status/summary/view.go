@@ -28,6 +28,9 @@ type Query struct {
 	Events  int    // entries of the journal
 	Explain bool   // a status has the last decision of each virtual server
 
+	// NoServices is for a status of only the director and its policies, which costs the same on any site.
+	NoServices bool
+
 	// NamesPeers is for people: the texts of a view name VRRP peers, where scripts expect their addresses.
 	NamesPeers bool
 
@@ -73,6 +76,9 @@ type View struct {
 	Details  *Details              `json:"details,omitempty"` // of Service
 	Events   []Event               `json:"events"`            // the newest first
 
+	// RefreshSeconds is for [View.Refresh]. It is zero on most sites.
+	RefreshSeconds int `json:"refresh_seconds,omitempty"`
+
 	// Small is true if the site is so small that each of Rows has its Lines.
 	Small bool `json:"small,omitempty"`
 
@@ -86,6 +92,16 @@ type View struct {
 	Windows  []status.WindowStatus `json:"windows,omitempty"`
 	MoreWork int                   `json:"more_work,omitempty"` // work and windows that are left out
 }
+
+// The verdict of a view needs the status of all servers. So a display waits a second for each serversPerSecond of them,
+// and then takes about a hundredth of a core.
+const (
+	serversPerSecond  = 1500
+	maxRefreshSeconds = 10
+)
+
+// Refresh returns how long a display waits before it asks for the next view.
+func (v View) Refresh() time.Duration { return time.Duration(max(1, v.RefreshSeconds)) * time.Second }
 
 // An Event is an entry of the history in words.
 type Event struct {
@@ -130,6 +146,7 @@ func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
 	v.Jobs, v.MoreJobs = jobsToShow(s.Status)
 	v.Work, v.Windows, v.MoreWork = workToShow(s.Status)
 	v.Summary = tally.Summary(s.Status)
+	v.RefreshSeconds = min(v.Summary.Totals.Servers/serversPerSecond, maxRefreshSeconds)
 	v.Summary.addGlance(s.Status, site.rows)
 	v.Summary.PeerNames = assess.PeerNamesOf(s.Status)
 	site.showIn(&v, q)

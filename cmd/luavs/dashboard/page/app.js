@@ -63,7 +63,9 @@ async function readStream(reader) {
   for (let text = "", part; !isUnseen() && !(part = await reader.read()).done;) {
     const events = (text + part.value).split("\n\n");
     text = events.pop();
-    if (events.length) receive(JSON.parse(events.at(-1).slice("data: ".length)), SECOND);
+    if (!events.length) continue;
+    const next = JSON.parse(events.at(-1).slice("data: ".length));
+    receive(next, (next.view.refresh_seconds ?? 1) * SECOND);
   }
   reader.cancel();
   return SECOND;
