@@ -58,7 +58,9 @@ var shapes = []struct {
 	{"hints", inOneFile(func(i int) string {
 		return strings.Replace(site(i, fmt.Sprintf("real_server '%s:8080' { weight = 5 }, real_server '%s:8080',", server(2*i), server(2*i+1))), "wrr", "rr", 1)
 	})},
-	{"functions", inOneFile(func(i int) string { return site(i, "policy = function(vs) return vs.servers end,"+servers(2*i, 2, 8080)) })},
+	{"functions", inOneFile(func(i int) string {
+		return site(i, "policy = function(vs) return vs.servers end,"+servers(2*i, 2, 8080))
+	})},
 	{"pool", func(b *testing.B, dir string, units int) {
 		write(b, filepath.Join(dir, "site.lua"), site(0, servers(0, 4*units, 8080)))
 	}},
