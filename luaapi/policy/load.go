@@ -301,6 +301,7 @@ func (ld *loader) run(ctx context.Context) error {
 		ld.reporter.reportRunError(runErr)
 	} else {
 		// These steps compare declarations with each other, so they need the whole file.
+		ld.chooseCoverage()
 		connectNotifiers(ld.reporter, ld.notifiers, ld.services)
 		for _, w := range ld.windows {
 			w.validate(ld.reporter, ld.services)

@@ -100,6 +100,19 @@ func (rt *runtime) forwardFailovers(notifiers []*alertlib.Notifier) (stop func()
 // Notifiers returns the notifiers that the policy declares.
 func (p *Policy) Notifiers() []*alertlib.Notifier { return p.events.notifiers }
 
+// chooseCoverage lets the notifiers of a file that has nothing of its own to report cover all files, so that a team's own
+// chat does not silence the site's pager. It must be called after the whole file has run.
+func (ld *loader) chooseCoverage() {
+	// With data.follow, virtual servers may still arrive later.
+	hasOwnSubjects := len(ld.services) > 0 || len(ld.followers) > 0 || !ld.rt.alerts.IsEmpty()
+	if hasOwnSubjects {
+		return
+	}
+	for _, n := range ld.notifiers {
+		n.CoverAllPoliciesByDefault()
+	}
+}
+
 // inspectNotifiers warns of an empty list of virtual servers in a file that has some.
 func (h *hintList) inspectNotifiers(d *draft) {
 	for _, n := range d.notifiers {

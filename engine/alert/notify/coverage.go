@@ -39,6 +39,9 @@ type Coverage struct {
 
 	// names has both the name and the key of each covered virtual server of the policy. [Notifier.Watch] fills it in.
 	names map[string]bool
+
+	// isGlobal is set by [Notifier.CoverAllPoliciesByDefault].
+	isGlobal bool
 }
 
 // IgnorableNames returns the names that [Coverage.Ignored] may have.
@@ -52,7 +55,9 @@ func IgnorableNames() (all []string) {
 	return append(all, string(belowQuorum), string(plannedFailover))
 }
 
-func (c *Coverage) coversAllPolicies() bool { return slices.Contains(c.Services, allPolicies) }
+func (c *Coverage) coversAllPolicies() bool {
+	return c.isGlobal || slices.Contains(c.Services, allPolicies)
+}
 
 // coversOther reports whether the notifier covers what another policy declares.
 func (c *Coverage) coversOther(hasOwnNotifier bool) bool {
@@ -82,6 +87,10 @@ func (n *Notifier) Watch(declared []model.Service) error {
 	}
 	return nil
 }
+
+// CoverAllPoliciesByDefault makes a notifier without services report the problems of every policy. It must precede the
+// first [Notifier.Run].
+func (n *Notifier) CoverAllPoliciesByDefault() { n.coverage.isGlobal = n.coverage.LacksServices }
 
 // covered returns the problems that a notifier in the given policy reports. Problems with the same key are merged into
 // one, which lists the covered virtual servers of all of them. That happens to findings (the problems that "luavs

@@ -16,7 +16,8 @@ end
 for _, c in ipairs {
   { "a notifier covers a file without one", PAGER:format "" .. DB, "", 1 },
   { "a notifier that names services covers no other file", PAGER:format 'services = "db"' .. DB, "", 0 },
-  { "a notifier in a file of its own leaves another to its own", PAGER:format "", 'notify.slack { url = "http://chat/" }', 0 },
+  { "a notifier in a file of its own covers a file that has one too", PAGER:format "", 'notify.slack { url = "http://chat/" }', 1 },
+  { "a notifier beside a virtual server leaves a file to its own", PAGER:format "" .. DB, 'notify.slack { url = "http://chat/" }', 0 },
   { "a notifier for * covers a file that has its own", PAGER:format 'services = "*"', 'notify.slack { url = "http://chat/" }', 1 },
 } do
   test(c[1], function(t)
