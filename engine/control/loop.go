@@ -275,6 +275,7 @@ func (l *loop) runCycle() {
 	l.updateMembership()
 	l.updateSharers()
 	l.updateCommands()
+	l.updateSharers() // A command may have added a server.
 	for s := range l.changes.needing(stepReconcile) {
 		l.resolveDoubts(s)
 	}

@@ -179,14 +179,17 @@ func (c *sharedChecks) add(srv *server.Server) {
 	}
 }
 
-// updateSharers updates the servers of those checks. It does so once in a cycle, because a thousand services may have
-// got the same server.
+// updateSharers updates the servers of those checks. It does so for a whole step of the cycle, because a thousand
+// services may have got the same server.
 func (l *loop) updateSharers() {
 	for _, m := range l.sharedChecks.inOrder {
+		if m.IsStopped() {
+			continue // A reload has come between.
+		}
 		now := time.Now()
 		for _, user := range m.Servers() {
 			sharer := user.(*server.Server)
-			if s := l.services.serviceOf(sharer); s.isManaged() {
+			if s := l.services.serviceOf(sharer); s != nil && s.isManaged() {
 				l.updateAndRequestDecision(sharer, s, now)
 			}
 		}

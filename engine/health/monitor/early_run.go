@@ -10,17 +10,17 @@ import (
 const maxEarlyRuns = 100
 
 // earlyRuns holds the checks whose first run is brought forward, so that a few new servers get clients at once. The
-// values are the usual times of those runs. An early run can only gain: it ends by the usual time, a failure is
+// values are the usual times of those runs. An early run ends by the usual time, a failure is
 // discarded (see package evidence), and all later runs keep their times.
 type earlyRuns map[*Monitor]time.Time
 
-// bringForward lets a new check run early, if its server is waiting for the result. The user's code is left alone,
-// because an early run may be cut short.
+// bringForward lets a new check run early, if its server is waiting for the result. The user's code and programs are
+// left alone, because an early run may be cut short.
 func (s *Set) bringForward(m *Monitor, now time.Time) {
-	isBuiltIn := m.check.BuiltIn && m.check.Evaluator == nil
+	onlyAsks := m.check.BuiltIn && m.check.OnDemand && m.check.Evaluator == nil
 	isAwaited := m.hasInterval() && !m.isPassive() && m.health.State != model.StateUp
 	usual, early := s.Queue.When(m), m.schedule().Early(now)
-	if isBuiltIn && isAwaited && early.Before(usual) && len(s.early) < maxEarlyRuns {
+	if onlyAsks && isAwaited && early.Before(usual) && len(s.early) < maxEarlyRuns {
 		s.early[m] = usual
 		s.Queue.Schedule(m, early)
 	}

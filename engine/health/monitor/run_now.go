@@ -38,6 +38,9 @@ func (m *Monitor) RunNewCode() {
 	}
 }
 
+// IsStopped reports whether the check has ended, so that its servers may be gone.
+func (m *Monitor) IsStopped() bool { return m.stopped }
+
 // AwaitsNewCode reports whether the run of [Monitor.RunNewCode] has yet to end.
 func (m *Monitor) AwaitsNewCode() bool { return m.awaitsNewCode }
 

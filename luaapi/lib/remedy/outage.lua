@@ -43,7 +43,12 @@ function Outage.of(service, case_of)
     end
     if i % Queue.BATCH == 0 then sleep(0) end
   end
-  if last then self.rest_until = last:backoff_began() + last.o.backoff * 2 ^ (self.runs - 1) end
+  if last then
+    local backoff = last.o.backoff * 2 ^ (self.runs - 1)
+    -- The option retry promises a further attempt after the time within.
+    if last.o.retry then backoff = math.min(backoff, math.max(last.o.within, last.o.backoff)) end
+    self.rest_until = last:backoff_began() + backoff
+  end
   return count > 1 and self
 end
 

@@ -14,7 +14,7 @@ const maxNamed = 10
 // other policy files, so loading one file cannot tell. Hints does not block.
 func (s *Set) Hints() (hints []string) {
 	masters := s.env.Elections().Masters()
-	if len(s.declared) == 0 || len(masters) == 0 {
+	if s.IsEmpty() || len(masters) == 0 {
 		return nil
 	}
 	if !s.env.Candidate.Group.IsDeclared() {

@@ -38,6 +38,9 @@ type Set struct {
 // NewSet returns a set without alerts.
 func NewSet(env *callback.Env, election string) *Set { return &Set{env: env, election: election} }
 
+// IsEmpty reports whether the policy declares no alert.
+func (s *Set) IsEmpty() bool { return len(s.declared) == 0 }
+
 // Declare reads the table of alert NAME { ... }.
 func (s *Set) Declare(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
 	a := &alert{

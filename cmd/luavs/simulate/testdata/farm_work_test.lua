@@ -57,6 +57,15 @@ for name, disturb in pairs {
   end)
 end
 
+test("with retry, the shared backoff grows no longer than within", function(t)
+  local commands = start(t, REMEDY:format [[retry = true, backoff = "1m", within = "2m",]])
+  fail_all(t)
+  t:wait "9m"
+  commands()
+  t:wait "3m"
+  assert(commands() ~= "", "want another attempt")
+end)
+
 test("a server that the remedy spares does not keep the turn", function(t)
   local commands = start(t, REMEDY:format [[only_if = function(ev) return ev.server.name == "web2" end,]])
   fail_all(t)

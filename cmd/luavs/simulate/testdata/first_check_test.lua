@@ -18,3 +18,12 @@ test("servers that start a little late do not wait for their second check", func
   for _, name in ipairs { "a", "b", "c" } do t:server(name):recovers() end
   t:expect("web", { "a", "b", "c" }, { within = "2s" })
 end)
+
+test("a program gets no early run, which might be cut short", function(t)
+  t:load "first_check.lua"
+  t:edit('check.tcp { every = "1m" }', 'check.exec { "probe", every = "1m" }')
+  t:wait "5s"
+  t:reboot()
+  t:wait "150ms"
+  assert(not pcall(t.expect, t, "web", { "a", "b", "c" }, { within = "1ms" }))
+end)
