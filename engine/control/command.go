@@ -39,6 +39,27 @@ func (c command) adminState(now time.Time) model.AdminState {
 	return m
 }
 
+// adminStateOn returns the drain or maintenance that a valid command gives a server that has some already. An amendment
+// returns one without a kind if there is nothing to amend.
+func (c command) adminStateOn(all model.AdminStateSet, now time.Time) model.AdminState {
+	asked := c.adminState(now)
+	if c.Amends == nil {
+		return asked
+	}
+	m := all.Without(func(o model.Owner) bool { return o.Kind() != model.OwnerOperator }).InEffect()
+	m.Until = asked.Until
+	if c.Amends.Kind && m.Kind != "" {
+		m.Kind = asked.Kind
+	}
+	if c.Amends.Why {
+		m.Why, m.By = asked.Why, asked.By
+	}
+	if c.Amends.For {
+		m.Expires = asked.Expires
+	}
+	return m
+}
+
 const wholePercent = 100
 
 // weight returns the weight that a valid command of that verb gives a server.

@@ -117,7 +117,11 @@ func (r *commandRun) checkLimits(l *policyLoop, targets []commandTarget) error {
 	leaving := map[*service]map[netip.AddrPort]bool{}
 	for _, t := range targets {
 		s := l.services.declared[t.key.service]
-		if err := s.commands.Admit(t.key.addr, r.adminState(time.Now()), l.groupStatus); err != nil {
+		m := r.adminStateOn(s.allAdminStates(t.key.addr), time.Now())
+		if m.Kind == "" {
+			return fmt.Errorf("%s no longer has a drain or maintenance of an operator to change", t.serverLabel())
+		}
+		if err := s.commands.Admit(t.key.addr, m, l.groupStatus); err != nil {
 			return err
 		}
 		if leaving[s] == nil {
@@ -178,7 +182,9 @@ func (r *commandRun) apply(t *commandTarget) error {
 	}
 	switch v.sets {
 	case override.AdminStates:
-		r.warnings[t.key] = r.adminStateWarnings(s, *t, before, s.allAdminStates(t.key.addr))
+		after := s.allAdminStates(t.key.addr)
+		displaced := r.author().Displacements(t.Subject, t.serverLabel(), before, after)
+		r.warnings[t.key] = append(displaced, r.adminStateWarnings(s, *t, before, after)...)
 	case override.Force:
 		r.warnings[t.key] = forceWarnings(s.server(t.key.addr), *t)
 	}
@@ -207,8 +213,7 @@ func (c command) roundingWarnings(s *service, t commandTarget) []string {
 }
 
 // adminStateWarnings returns what the operator should know if the command changes the admin states of a server.
-func (c command) adminStateWarnings(s *service, t commandTarget, before, after model.AdminStateSet) []string {
-	warnings := c.author().Displacements(t.Subject, t.serverLabel(), before, after)
+func (c command) adminStateWarnings(s *service, t commandTarget, before, after model.AdminStateSet) (warnings []string) {
 	if c.Do == request.DoResume && len(after) > 0 {
 		warnings = append(warnings, t.serverLabel()+" stays out of rotation because of "+override.Describe(after))
 	}

@@ -13,8 +13,8 @@ import (
 	"luavs/ipvs"
 )
 
-// Forecast says what a drain, maintenance, force, resume, close or reopen would do, and changes nothing. The targets,
-// the limits and the warnings come from the code that [Engine.Command] runs.
+// Forecast says what a drain, maintenance, force, weight, resume, close or reopen would do, and changes nothing. The
+// targets, the limits and the warnings come from the code that [Engine.Command] runs.
 func (e *Engine) Forecast(ctx context.Context, asked request.Command) (request.Forecast, error) {
 	c := command{asked}
 	// The reason changes nothing, and an operator types it after reading the forecast.
@@ -55,12 +55,14 @@ func (e *Engine) Forecast(ctx context.Context, asked request.Command) (request.F
 func fingerprintOf(f request.Forecast, effects []effect) string {
 	h := fnv.New64a()
 	fmt.Fprintln(h, f.Refusal, f.AtRisk)
+	departing := map[fate]int{}
 	for _, e := range effects {
-		if e.gist != "" {
+		if e.fate == "" {
 			fmt.Fprintln(h, e.Condition, e.gist)
 		}
+		departing[e.fate] += e.destinations
 	}
-	return fmt.Sprintf("%x", h.Sum64())
+	return fmt.Sprintf("%x.%d.%d.%d", h.Sum64(), departing[mayFinish], departing[cutLater], departing[cutNow])
 }
 
 // suppose returns each virtual server as the command would leave it, or the error with which the command would be
@@ -69,7 +71,7 @@ func (c command) suppose(ctx context.Context, loops loopSet) (all []*supposition
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	if sets := handlings[c.Do].sets; sets != override.AdminStates && sets != override.Force {
+	if handlings[c.Do].sets == override.Membership {
 		return nil, fmt.Errorf("there is no forecast for %s", c.Do)
 	}
 	targets, err := c.targets(ctx, loops)

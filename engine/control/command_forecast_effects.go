@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"luavs/engine/control/request"
+	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/rotation"
 	"luavs/engine/status/assess"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
 
 // This file puts a supposition into the sentences of a forecast.
@@ -24,28 +26,45 @@ import (
 type effect struct {
 	request.Effect
 
-	// gist is the part of the effect that does not change by itself, with complete lists. It is empty if no change of
-	// the effect is a reason to refuse the command.
+	// gist is the part of the effect that does not change by itself, with complete lists.
 	gist string
+
+	// A sentence about open connections has their fate and the number of their destinations instead.
+	fate         fate
+	destinations int
 }
 
-// warn adds one of the warnings that the command would return.
-func (p *supposition) warn(warning, gist string) {
-	sentence := request.Effect{Condition: assess.Warn, Text: "Warning: " + warning}
-	p.warnings = append(p.warnings, effect{sentence, gist})
+// A fate is what becomes of open connections.
+type fate string
+
+const (
+	mayFinish fate = "may finish"
+	cutLater  fate = "will be cut within"
+	cutNow    fate = "will be cut immediately"
+)
+
+// warn adds some of the warnings that the command would return.
+func (p *supposition) warn(warnings ...string) {
+	for _, warning := range warnings {
+		sentence := request.Effect{Condition: assess.Warn, Text: "Warning: " + warning}
+		p.warnings = append(p.warnings, effect{Effect: sentence, gist: warning})
+	}
 }
 
-// effects says who would get new clients and what would become of open connections, and adds the warnings.
+// effects says who would get new clients, and what would become of open connections and other commands. It adds the
+// warnings, and finds out whether the virtual server is at risk.
 func (p *supposition) effects(ctx context.Context) (all []effect, err error) {
+	others := append(p.displacements(), p.warnings...)
 	if p.facts.Decl.Spec.IsMonitor() {
-		return append(p.warnings, p.effect("", "%s only checks its servers, and has no clients.")), nil
+		return append(others, p.effect("", "%s only checks its servers, and has no clients.")), nil
 	}
 	if p.view.Foreign {
-		return append(p.warnings, p.effect("", "%s belongs to another program, so its clients are not affected.")), nil
+		return append(others, p.effect("", "%s belongs to another program, so its clients are not affected.")), nil
 	}
 	d := p.decide(ctx)
 	err = p.loop.callBeforeCycle(ctx, func() {
 		var r rotation.Rotation
+		p.isAtRisk = p.leavesTooFew || !slices.ContainsFunc(p.facts.Servers, p.mayServe)
 		switch {
 		case d == nil:
 			all = append(all, p.unknown("Only the policy function of %s knows who gets new clients afterwards, and which other connections end."))
@@ -53,18 +72,62 @@ func (p *supposition) effects(ctx context.Context) (all []effect, err error) {
 			all = append(all, p.unknown("Further health checks decide who gets new clients of %s afterwards."))
 		default:
 			r, _ = rotation.ApplyAll(p.facts, *d)
+			p.isAtRisk = !slices.ContainsFunc(p.facts.Servers, func(srv *server.Server) bool {
+				return canServe(srv) && plan.HasWeight(r.Entry, srv.Addr())
+			})
 			all = append(all, p.newClients(r))
 		}
-		all = append(all, p.openConnections(r.Departures)...)
-		if p.returnsServers {
-			// Whichever servers pass their checks meanwhile, the operator wants them back.
-			for i := range all {
-				all[i].gist = ""
-			}
-		}
-		all = append(all, p.warnings...)
+		all = slices.Concat(all, p.openConnections(r.Departures), others)
 	})
 	return all, err
+}
+
+// canServe reports whether a server is healthy, or an operator vouches for it. One that fail_open keeps is neither.
+func canServe(srv *server.Server) bool {
+	return srv.State() == model.StateUp && !srv.Failed() && srv.Destination().Weight > 0
+}
+
+// mayServe reports whether a server can be expected to serve although the decision is unknown. It must run in the loop.
+func (p *supposition) mayServe(srv *server.Server) bool {
+	isTarget := p.servers[srv.Addr()] != nil
+	isWanted := isTarget || p.service.promotesStandbys() || plan.HasWeight(p.service.actual, srv.Addr())
+	return isWanted && canServe(srv)
+}
+
+// displacements has a sentence for each command that would end or be replaced, with all its servers.
+func (p *supposition) displacements() (all []effect) {
+	type sentence struct {
+		condition   assess.Condition
+		action, end string
+	}
+	servers, gists := map[sentence][]string{}, map[sentence][]string{}
+	for _, d := range p.displaced {
+		s := sentence{action: "ends " + d.what}
+		if p.command.Amends != nil {
+			s.action = "changes " + d.what
+		} else if d.isReplaced {
+			s.action = "replaces " + d.what
+		}
+		if d.by != p.command.By {
+			s.condition = assess.Warn
+		}
+		if !d.expires.IsZero() {
+			s.end = ", which lasts until " + d.expires.Local().Format("2006-01-02 15:04 MST")
+		}
+		gist := s.action + d.server
+		// A policy may renew its command at every run of a job, and means the same by it.
+		if d.owner.Kind() == model.OwnerOperator || d.owner == model.OwnerClosure {
+			gist += fmt.Sprint(d.expires.Unix(), d.deadline.Unix())
+		}
+		servers[s], gists[s] = append(servers[s], d.server), append(gists[s], gist)
+	}
+	for s, names := range servers {
+		e := p.effect(s.condition, "In %s, this %s on %s%s.", s.action, shortList(names), s.end)
+		e.gist = strings.Join(gists[s], ",")
+		all = append(all, e)
+	}
+	slices.SortFunc(all, func(a, b effect) int { return cmp.Compare(a.gist, b.gist) })
+	return all
 }
 
 // effect returns a sentence whose first argument is the name of the virtual server.
@@ -79,7 +142,7 @@ func (p *supposition) unknown(format string) effect {
 	e := p.effect("", format)
 	var states strings.Builder
 	for _, srv := range p.view.Servers {
-		fmt.Fprintln(&states, srv.Destination.Addr, srv.State)
+		fmt.Fprintln(&states, srv.Destination.Addr, srv.State, srv.Destination.Weight > 0)
 	}
 	e.gist += states.String()
 	return e
@@ -114,7 +177,7 @@ func (p *supposition) newClients(r rotation.Rotation) effect {
 		pool := textfmt.Count(len(p.facts.Servers), "server")
 		e = p.effect(assess.Warn, "New clients of %s will go to %d of %s: %s.", servers, pool, shortList(names))
 	}
-	if healthy == len(names) && r.Quorum != model.QuorumLost && !p.isAtRisk {
+	if healthy == len(names) && r.Quorum != model.QuorumLost && !p.leavesTooFew {
 		e.Condition = assess.Well
 	}
 	e.gist = p.facts.Decl.Name + strings.Join(names, ",")
@@ -150,16 +213,16 @@ func (p *supposition) openConnections(decided []rotation.Departure) (all []effec
 	}
 
 	for _, limit := range slices.Sorted(maps.Keys(names)) {
-		condition, fate, within := assess.Hand, "may finish", ""
+		condition, fate, within := assess.Hand, mayFinish, ""
 		switch {
 		case limit == 0:
-			condition, fate = assess.Warn, "will be cut immediately"
+			condition, fate = assess.Warn, cutNow
 		case limit != neverCut:
-			fate, within = "will be cut within ", textfmt.ShortDuration(limit.Round(time.Second))
+			fate, within = cutLater, " "+textfmt.ShortDuration(limit.Round(time.Second))
 		}
 		const format = "Open connections of %s to %s (%d now) %s%s."
 		e := p.effect(condition, format, shortList(names[limit]), active[limit], fate, within)
-		e.gist = fate + strings.Join(names[limit], ",")
+		e.fate, e.destinations = fate, len(names[limit])
 		all = append(all, e)
 	}
 	return all

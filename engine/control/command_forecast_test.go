@@ -4,12 +4,15 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
+	"luavs/ipvs/sorrypage"
 )
 
 // forecastText returns the refusal or the sentences of a forecast.
@@ -39,7 +42,8 @@ func TestAForecastChangesNothing(t *testing.T) {
 			"but keep is 9":           {Do: request.DoDrain, Server: "b", Keep: "9"},
 			"is neither drained":      {Do: request.DoResume, Server: "b"},
 			"unknown server":          {Do: request.DoDrain, Server: "b", Within: &[]string{"other"}},
-			"no forecast for weight":  {Do: request.DoWeight, Server: "b", Weight: new(1)},
+			"go to 1 of 2 servers: a": {Do: request.DoWeight, Server: "b", Weight: new(0)},
+			"no forecast for remove":  {Do: request.DoRemove, Server: "b"},
 		} {
 			if got := forecastText(t, e, o); !strings.Contains(got, want) {
 				t.Errorf("the forecast of %+v is %q, want %q", o, got, want)
@@ -75,9 +79,11 @@ func TestAForecastCallsOnlyAPurePolicyFunction(t *testing.T) {
 }
 
 func TestTheFingerprintOfAForecastIgnoresTheTimeThatRemains(t *testing.T) {
-	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		advance(time.Second)
+		must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(2), 1, 0))
 		drain := request.Command{Do: request.DoDrain, Server: "b", By: "maria"}
 		forecast := func() request.Forecast {
 			f, err := e.Forecast(t.Context(), drain)
@@ -85,7 +91,7 @@ func TestTheFingerprintOfAForecastIgnoresTheTimeThatRemains(t *testing.T) {
 			return f
 		}
 		alone := forecast()
-		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", By: "alice", For: "1h"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", By: "alice", For: "1h", Deadline: "1h"})
 		must(t, err)
 		first := forecast()
 
@@ -123,23 +129,36 @@ func TestWithoutAForecastOfTheClientsAnyOtherServerChangesTheFingerprint(t *test
 	})
 }
 
-func TestOtherServersDoNotChangeTheFingerprintOfAReopen(t *testing.T) {
-	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-		mustLoad(t, e, farm(passes))
-		advance(time.Second)
-		_, err := e.Command(t.Context(), request.Command{Do: request.DoClose, Service: "web"})
-		must(t, err)
-		reopen := request.Command{Do: request.DoReopen, Service: "web"}
-		before, err := e.Forecast(t.Context(), reopen)
-		must(t, err)
+func TestAForecastKnowsWhenClientsGetTheSorryPage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kernel, config := ipvs.NewMemory(), farm(passes)
+		e := New(Options{Kernel: kernel, Log: discardLog, Simulated: true})
+		startEngine(t, e)
+		config.Services[0].SorryPage = &sorrypage.Page{}
+		mustLoad(t, e, config)
 
-		_, err = e.Command(t.Context(), request.Command{Do: request.DoMaintenance, Server: "b"})
-		must(t, err)
-		after, err := e.Forecast(t.Context(), reopen)
-		must(t, err)
+		for _, step := range []struct {
+			command  request.Command
+			getsPage bool
+		}{
+			{request.Command{Do: request.DoClose, Service: "web"}, true},
+			{request.Command{Do: request.DoReopen, Service: "web"}, false},
+			{request.Command{Do: request.DoDrain, Server: "a"}, false},
+			{request.Command{Do: request.DoWeight, Server: "b", Weight: new(0)}, true},
+			{request.Command{Do: request.DoResume, Server: "a"}, false},
+		} {
+			advance(3 * time.Second)
+			f, err := e.Forecast(t.Context(), step.command)
+			must(t, err)
 
-		if reflect.DeepEqual(before.Effects, after.Effects) || after.Fingerprint != before.Fingerprint {
-			t.Errorf("got %+v and then %+v, want other effects with the same fingerprint", before, after)
+			mustCommand(t, e, step.command)
+			advance(3 * time.Second)
+
+			getsPage := plan.HasWeight(&mustTable(t, kernel)[0], sorrypage.Destination(ipvstest.VIP(1)).Addr)
+			namesPage := strings.Contains(f.Effects[0].Text, "the sorry page")
+			if getsPage != step.getsPage || namesPage != getsPage || (f.AtRisk != "") != getsPage {
+				t.Errorf("%s: the table is %v, but the forecast was %+v", step.command.Do, kernel, f)
+			}
 		}
 	})
 }

@@ -3,8 +3,11 @@ package control
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 
+	"luavs/engine/health/server"
 	"luavs/engine/model"
+	"luavs/engine/rotation"
 )
 
 // A capacity describes the effect of taking some servers of a service out of rotation.
@@ -18,6 +21,8 @@ type capacity struct {
 	losesQuorum bool
 	// mayFailOpen is true if fail_open could give the clients to failed servers.
 	mayFailOpen bool
+	// hasStandby is true if a healthy server takes the place of the last ones.
+	hasStandby bool
 }
 
 // capacityWithout returns the capacity that would remain without the leaving servers.
@@ -41,6 +46,10 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 
 	c.losesLast = c.before > 0 && c.after == 0
 	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && remainingWeight < s.floor().Weight
+	isStandby := func(srv *server.Server) bool {
+		return !leaving[srv.Addr()] && available.weights[srv.Addr()] == 0 && rotation.CanTakeClients(srv)
+	}
+	c.hasStandby = c.losesLast && s.promotesStandbys() && slices.ContainsFunc(s.roster.Listed(), isStandby)
 	hasSorryServer := len(s.decl.SorryServers) > 0 || s.decl.SorryPage != nil
 	c.mayFailOpen = c.losesLast && s.facts().FailOpen().MayReplace(leaving, hasSorryServer)
 	if c.losesQuorum && hasSorryServer {
@@ -50,9 +59,16 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 	return c
 }
 
+// promotesStandbys reports whether the policy is known to turn to a healthy server when it has no other. A function of
+// the user may never do so, as with the idle half of a blue-green deployment.
+func (s *service) promotesStandbys() bool {
+	return s.decl.Decider == nil || s.decl.DeciderTraits.IsPure || s.decl.DeciderTraits.SelectsOne
+}
+
 // warning returns a warning for the operator if the service loses its last server or its quorum, and otherwise "".
 func (c capacity) warning(service string) string {
 	switch {
+	case c.hasStandby:
 	case c.mayFailOpen:
 		return "this takes the last healthy server of " + service + " out of rotation; fail_open may give its clients to failed servers"
 	case c.losesLast:

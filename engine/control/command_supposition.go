@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math"
 	"net/netip"
 	"time"
@@ -13,12 +14,14 @@ import (
 	"luavs/engine/pool/override"
 	"luavs/engine/rotation"
 	"luavs/engine/rotation/drain"
+	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
 )
 
 // A supposition is a virtual server as a command would leave it. It has copies of the servers, so that the real
 // decision and the real rules of rotation can run on it without changing anything.
 type supposition struct {
+	command command
 	loop    *policyLoop
 	service *service
 	now     time.Time
@@ -30,15 +33,25 @@ type supposition struct {
 	failOpen rotation.FailOpen
 
 	// takenOut has the targets that are drained or in maintenance afterwards.
-	takenOut map[netip.AddrPort]bool
-	warnings []effect
-	isAtRisk bool
+	takenOut  map[netip.AddrPort]bool
+	displaced []displacement
+	warnings  []effect
 
-	// returnsServers is true for a resume and a reopen.
-	returnsServers bool
+	// leavesTooFew is true if the command takes the last healthy server or the quorum, and isAtRisk if no client may be
+	// served afterwards.
+	leavesTooFew, isAtRisk bool
 
 	// awaitsChecks is true if results of checks that are still to come decide who gets the clients.
 	awaitsChecks bool
+}
+
+// A displacement is an earlier command for a server, which the supposed one ends or replaces.
+type displacement struct {
+	what, server      string
+	by                string
+	owner             model.Owner
+	expires, deadline time.Time
+	isReplaced        bool
 }
 
 // newSupposition applies a command to copies of its targets, which are all in one service. It must run in their loop.
@@ -46,14 +59,13 @@ func newSupposition(c command, targets []commandTarget, left capacity) *supposit
 	first := targets[0]
 	s := first.loop.services.declared[first.key.service]
 	p := &supposition{
-		loop: first.loop, service: s, now: time.Now(),
+		command: c, loop: first.loop, service: s, now: time.Now(),
 		servers: map[netip.AddrPort]*server.Server{}, takenOut: map[netip.AddrPort]bool{},
-		returnsServers: c.Do == request.DoResume || c.Do == request.DoReopen,
 	}
 	tooFew := left.warning(first.serviceLabel())
-	p.isAtRisk = tooFew != "" || c.Do == request.DoClose
-	if tooFew != "" {
-		p.warn(tooFew, tooFew)
+	p.leavesTooFew = tooFew != ""
+	if p.leavesTooFew {
+		p.warn(tooFew)
 	}
 	for _, t := range targets {
 		if t.key.addr == override.AllServers {
@@ -98,43 +110,57 @@ func (p *supposition) find(addr netip.AddrPort) *server.Server {
 
 // changeAll applies a close or a reopen.
 func (p *supposition) changeAll(c command) {
-	isClosure := func(owner model.Owner) bool { return owner.Kind() == model.OwnerClosure }
-	closure := p.service.continuingClosure(c.closure(p.now))
-	for _, srv := range p.service.roster.All() {
-		before := p.service.allAdminStates(srv.Addr())
-		after := before.Without(isClosure)
+	change := func(all model.AdminStateSet) model.AdminStateSet {
 		if c.Do == request.DoClose {
-			after = before.With(closure)
+			return all.With(p.service.continuingClosure(c.closure(p.now)))
 		}
-		p.set(srv, after, p.service.commands.Force(srv.Addr()))
+		return all.Without(func(owner model.Owner) bool { return owner.Kind() == model.OwnerClosure })
+	}
+	closures := p.service.commands.Closures()
+	p.displaceAdminStates("all servers", closures, change(closures), model.OwnerClosure)
+	for _, srv := range p.service.roster.All() {
+		p.set(srv, change(p.service.allAdminStates(srv.Addr())), p.service.commands.Force(srv.Addr()))
 	}
 }
 
 // change applies a command to one server, which may be absent.
 func (p *supposition) change(c command, t commandTarget) {
-	before := p.service.allAdminStates(t.key.addr)
+	s, addr := p.service, t.key.addr
+	before, force := s.allAdminStates(addr), s.commands.Force(addr)
 	after := before
-	var force *override.Record
+	var rewritten model.Owner
 	switch {
 	case c.TakesOut():
-		after = before.With(continuing(before, c.adminState(p.now)))
+		m := continuing(before, c.adminStateOn(before, p.now))
+		after, rewritten = before.With(m), m.Owner
 	case c.Do == request.DoResume:
-		after = c.resumed(before)
+		after = s.resumedAdminStates(addr, c.resumed)
+		if c.endsForce(t) {
+			force = nil
+		}
 	case c.Do == request.DoForce:
 		force = &override.Record{Override: c.force(t)}
 	}
-	if srv := p.service.roster.Find(t.key.addr); srv != nil {
+	p.displaceAdminStates(t.Server, before, after, rewritten)
+	if srv := s.roster.Find(addr); srv != nil {
 		p.set(srv, after, force)
 	}
 
-	// Such a warning can end with a time that remains, so the admin states stand for it.
-	for _, warning := range c.adminStateWarnings(p.service, t, before, after) {
-		p.warn(warning, t.Addr+override.Describe(before))
+	p.warn(c.adminStateWarnings(s, t, before, after)...)
+	switch c.Do {
+	case request.DoForce:
+		p.warn(forceWarnings(p.servers[addr], t)...)
+	case request.DoWeight:
+		p.setWeight(t, c.weight(s.declaredWeight(addr)))
 	}
-	if force != nil {
-		for _, warning := range forceWarnings(p.servers[t.key.addr], t) {
-			p.warn(warning, warning)
-		}
+}
+
+func (p *supposition) setWeight(t commandTarget, weight int) {
+	if old := p.service.commands.Get(override.Key{Server: t.key.addr, Setting: override.Weight}); old != nil {
+		p.displaceRecord(t.Server, fmt.Sprint("weight ", old.Weight), old, true)
+	}
+	if srv := p.servers[t.key.addr]; srv != nil {
+		srv.SetWeight(weight, p.now)
 	}
 }
 
@@ -144,7 +170,27 @@ func (p *supposition) set(srv *server.Server, all model.AdminStateSet, force *ov
 		force = nil
 		p.takenOut[srv.Addr()] = true
 	}
-	p.servers[srv.Addr()] = srv.Supposing(all.InEffect(), force, p.now)
+	if old := p.service.commands.Force(srv.Addr()); old != nil && old != force {
+		p.displaceRecord(srv.Name(), "force", old, force != nil)
+	}
+	p.servers[srv.Addr()] = srv.Supposing(all, force, p.now)
+}
+
+// displaceAdminStates counts that of the rewritten owner even if it stays the same, so that the duration or the reason
+// that an operator is typing does not change the fingerprint.
+func (p *supposition) displaceAdminStates(server string, before, after model.AdminStateSet, rewritten model.Owner) {
+	for _, old := range before {
+		remains := after.Of(old.Owner).Kind != ""
+		if !remains || old.Owner == rewritten {
+			what := override.Describe(model.AdminStateSet{old})
+			p.displaced = append(p.displaced, displacement{what, server, old.By, old.Owner, old.Expires, old.Until, remains})
+		}
+	}
+}
+
+func (p *supposition) displaceRecord(server, setting string, old *override.Record, isReplaced bool) {
+	what := override.DescribeCommand(setting, old.By, old.Why)
+	p.displaced = append(p.displaced, displacement{what, server, old.By, old.Owner, old.Expires(), old.Until(), isReplaced})
 }
 
 // decide returns the decision that would follow. It returns nil if the policy function may have state or side effects,
@@ -170,19 +216,16 @@ const neverCut time.Duration = math.MaxInt64
 
 // timeToFinish returns how long the connections of a destination that leaves the rotation could last at most.
 func (p *supposition) timeToFinish(d rotation.Departure) time.Duration {
-	s, addr := p.service, d.Destination.Addr
-	srv := cmp.Or(p.servers[addr], s.roster.Find(addr))
-	removal, limit := s.newRemoval(addr, srv), neverCut
-	if p.takenOut[addr] && s.leavesWhileDown(srv) {
-		removal.Health, limit = model.StateUnknown, p.facts.TimeToFinish(srv)
-	}
+	addr := d.Destination.Addr
+	removal, endBy := p.service.drainTerms(addr, cmp.Or(p.servers[addr], p.service.roster.Find(addr)), p.now)
 	until, whyImmediately := removal.Deadline(p.now)
+	until = schedule.Earliest(until, endBy)
 	drains := d.MayDrain && whyImmediately == ""
 	switch {
 	case drains && until.IsZero():
-		return limit
+		return neverCut
 	case drains:
-		return min(limit, until.Sub(p.now))
+		return until.Sub(p.now)
 	case d.GraceCause == drain.NoCause:
 		return 0
 	case p.facts.Grace(addr) == drain.ShortGrace:

@@ -188,11 +188,11 @@ func (s *service) cutOffIfDue(srv *server.Server, now time.Time) {
 
 // isInListedMaintenance reports whether only its source has a server in maintenance. Whoever sets that cannot know when
 // the director follows, whereas a command or a window may rely on the connections being gone.
-func (s *service) isInListedMaintenance(srv *server.Server) bool {
+func isInListedMaintenance(srv *server.Server) bool {
 	isOtherMaintenance := func(m model.AdminState) bool { return m.Kind == model.AdminMaintenance && m.Owner != model.OwnerSource }
 	inEffect := srv.AdminState()
 	isListed := inEffect.Kind == model.AdminMaintenance && inEffect.Owner == model.OwnerSource && srv.Origin() != model.OriginAdded
-	return isListed && !slices.ContainsFunc(s.adminStates[srv.Addr()], isOtherMaintenance)
+	return isListed && !slices.ContainsFunc(srv.OtherAdminStates(), isOtherMaintenance)
 }
 
 // sorryPageDrain is how long the sorry page may finish its requests once a server is up again.
@@ -216,7 +216,7 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 	if hasOwnDrain || s.removing || s.server(addr) != nil {
 		r.Drain = srv.Declared().Drain
 	}
-	if s.isInListedMaintenance(srv) && s.facts().FinishesRequests(srv) {
+	if isInListedMaintenance(srv) && s.facts().FinishesRequests(srv) {
 		r.Drain = cmp.Or(r.Drain, drain.GraceTime)
 	}
 	// A server that is down is removed without a drain. Its health is left unknown in two cases, so that its
@@ -228,24 +228,30 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 	return r
 }
 
+// drainTerms returns the facts from which a drain gets its deadline, and the time by which it ends in any case, or zero.
+// The server is nil if the address does not belong to one.
+func (s *service) drainTerms(addr netip.AddrPort, srv *server.Server, now time.Time) (removal drain.Removal, endBy time.Time) {
+	removal = s.newRemoval(addr, srv)
+	// A server that is down but still responds may finish. If it is merely deselected, startGraces sees to that.
+	isDeselected := srv != nil && !srv.IsTakenOut() && !srv.Removed()
+	if s.leavesWhileDown(srv) && !isDeselected {
+		removal.Health = model.StateUnknown
+		// A command does not prolong the grace of a server that is down, because its repair waits for the drain.
+		endBy = cmp.Or(s.drains.Deadline(addr), now.Add(s.facts().TimeToFinish(srv)))
+	}
+	return removal, endBy
+}
+
 // startDrain starts the drain of a destination, unless there is nothing to wait for. The server is nil if the address
 // does not belong to one.
 func (s *service) startDrain(d ipvs.Destination, srv *server.Server, now time.Time) {
-	removal := s.newRemoval(d.Addr, srv)
-	// A server that is down but still responds may finish. If it is merely deselected, startGraces sees to that.
-	isDeselected := srv != nil && !srv.IsTakenOut() && !srv.Removed()
-	mayFinish := s.leavesWhileDown(srv) && !isDeselected
-	if mayFinish {
-		removal.Health = model.StateUnknown
-	}
-	endOfGrace := s.drains.Deadline(d.Addr)
+	removal, endBy := s.drainTerms(d.Addr, srv, now)
 	started := s.ensureDrains().Start(d, removal, now)
 	if started == nil {
 		return
 	}
-	if mayFinish {
-		// A command does not prolong the grace of a server that is down, because its repair waits for the drain.
-		s.drains.EndBy(d.Addr, cmp.Or(endOfGrace, now.Add(s.facts().TimeToFinish(srv))))
+	if !endBy.IsZero() {
+		s.drains.EndBy(d.Addr, endBy)
 	}
 	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil {
 		started.Count(inKernel, s.isSticky())

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine/model"
+	"luavs/internal/clock/schedule"
 	"luavs/ipvs/plan"
 )
 
@@ -56,17 +57,21 @@ func (s ServerStatus) IsDrained() bool {
 	return s.State == model.StateDraining && s.AdminState != nil && !s.AdminState.Out.IsZero()
 }
 
-// StateSince returns since when the server is suspect, or else in its State. The other words of
-// [ServerStatus.StateText] only describe that state, and have no time of their own.
+// StateSince returns since when the server has been as displays describe it, such as suspect, forced, degraded or at
+// weight 0. All displays use it.
 func (s ServerStatus) StateSince() time.Time {
-	if s.Suspect != nil {
-		return s.Suspect.Since
-	}
 	hasOlderAdminState := s.AdminState != nil && !s.AdminState.Since.IsZero() && s.AdminState.Since.Before(s.Since)
-	if hasOlderAdminState && s.State.IsTakenOut() {
-		return s.AdminState.Since // A drain or maintenance outlasts a restart, whereas Since begins anew.
+	switch {
+	case s.Suspect != nil:
+		return s.Suspect.Since
+	case hasOlderAdminState && s.State.IsTakenOut():
+		return s.AdminState.Since // A command outlasts a restart, whereas Since begins anew.
+	case s.Force != nil && s.State == model.StateUp && !s.Failed:
+		return s.Force.Since
+	case s.IsWeightless() && s.Weight == 0 && s.WeightOverride != nil:
+		return s.WeightOverride.Since
 	}
-	return s.Since
+	return schedule.Latest(s.Since, s.ImpairedSince)
 }
 
 // StateReason returns the texts of Why in one line. Without any, it returns Reason and WeightReason.

@@ -55,3 +55,18 @@ func TestFirstConnectionsOfAnIdleServiceAreCounted(t *testing.T) {
 	s := r.Status()
 	expect(t, "the service and its server", []uint64{s.RecentConnections, s.Members[0].RecentConnections}, []uint64{24, 4})
 }
+
+func TestCountedConnectionsAreThoseOfTheLastTwentySeconds(t *testing.T) {
+	server := ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80"), Weight: 1}
+	var h Recorder
+	var counts []uint64
+	for i, total := range []uint64{0, 10, 20, 30, 40, 50, 50, 50, 50, 50} {
+		stats := ipvs.Stats{Connections: total}
+		h.Observe(&ipvs.Entry{Stats: stats, Destinations: []ipvs.DestinationEntry{{Destination: server, Stats: stats}}}, time.Unix(int64(5*i), 0))
+
+		r := Reading{View: &model.ServiceView{Members: []ipvs.Destination{server}}}
+		h.AddTo(&r)
+		counts = append(counts, r.Status().Members[0].CountedConnections)
+	}
+	expect(t, "at each reading", counts, []uint64{0, 10, 20, 30, 40, 40, 30, 20, 10, 0})
+}

@@ -27,6 +27,8 @@ type ServerStatus struct {
 	AdminState *model.AdminState `json:"mark,omitempty"`
 	Force      *Force            `json:"force,omitempty"`
 
+	ImpairedSince time.Time `json:"impaired_since,omitzero"`
+
 	// Why lists the rules that apply to the server: first to its state, then to its weight, then to its rotation. It is
 	// empty if the server is simply up and in rotation at its declared weight.
 	Why []Reason `json:"why,omitempty"`
@@ -158,6 +160,7 @@ func serverStatus(v *model.ServerView, declaredTags model.Tags) ServerStatus {
 		NoChecks:    len(v.Checks) == 0,
 		InSlowStart: v.InSlowStart,
 	}
+	s.ImpairedSince = v.ImpairedSince
 	if v.Declared != v.Configured {
 		s.DeclaredWeight = &v.Declared
 	}

@@ -60,7 +60,7 @@ func (h *Recorder) AddTo(r *Reading) {
 
 // Observe takes in a reading of the kernel, which is nil if that does not have the service.
 func (h *Recorder) Observe(e *ipvs.Entry, now time.Time) {
-	h.recent = h.recent.after(e, now.Sub(h.ReadAt), h.ReadAt.IsZero())
+	h.recent = h.recent.after(e, h.ReadAt, now)
 	h.ReadAt = now
 	passed := now.Sub(h.stepBegan)
 	if passed < trafficStep-trafficStep/20 { // readings are not exactly on time
@@ -127,6 +127,7 @@ func (r Reading) Status() ServiceStatus {
 	for i, m := range r.View.Serving() {
 		s.Members[i].Guest = r.View.Server(m.Addr) == nil
 		s.Members[i].RecentConnections = r.recent.byServer[m.Addr].rounded()
+		s.Members[i].CountedConnections = r.recent.byServer[m.Addr].counted()
 		if d := plan.DestinationAt(r.Kernel, m.Addr); d != nil {
 			s.Members[i].Active = d.Active
 		}

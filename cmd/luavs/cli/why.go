@@ -14,7 +14,6 @@ import (
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/terminal"
-	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
@@ -290,15 +289,11 @@ func (s serverStory) printChecks(w *page, now time.Time) {
 	}
 }
 
-// stateWithAge returns a text such as "down for 4m2s". Only the time since a server came up is known of its impairments.
+// stateWithAge returns a text such as "down for 4m2s".
 func stateWithAge(srv status.ServerStatus, now time.Time) string {
 	age := since(srv.StateSince(), now)
-	isPlainlyUp := srv.State == model.StateUp && srv.Suspect == nil
-	switch {
-	case srv.IsWeightless():
-		return "up for " + age + ", now at weight 0"
-	case isPlainlyUp && srv.Degraded:
-		return "up for " + age + ", now degraded"
+	if srv.IsWeightless() {
+		return "at weight 0 for " + age
 	}
 	return srv.StateText() + " for " + age
 }

@@ -58,9 +58,9 @@ func TestWhyShowsAnOverrideUnlessRulesExplainTheServer(t *testing.T) {
 
 func TestOnlyAServerThatIsUpIsCalledDegraded(t *testing.T) {
 	for want, server := range map[string]status.ServerStatus{
-		"up for 0s":               {State: model.StateUp},
-		"up for 0s, now degraded": {State: model.StateUp, Degraded: true},
-		"down for 0s":             {State: model.StateDown, Degraded: true},
+		"up for 0s":       {State: model.StateUp},
+		"degraded for 0s": {State: model.StateUp, Degraded: true},
+		"down for 0s":     {State: model.StateDown, Degraded: true},
 	} {
 		server.Since = time.Unix(1, 0)
 

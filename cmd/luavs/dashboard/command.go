@@ -15,12 +15,25 @@ import (
 )
 
 var offeredVerbs = []string{
-	request.DoDrain, request.DoMaintenance, request.DoForce, request.DoResume, request.DoClose, request.DoReopen,
+	request.DoDrain, request.DoMaintenance, request.DoForce, request.DoWeight, request.DoResume, request.DoClose, request.DoReopen,
 }
+
+// withoutFlags rewords the advice that the engine gives to users of the command line, because a dialog has no flags.
+var withoutFlags = strings.NewReplacer(
+	"add --keep 0", "override keep",
+	"add --for", "extend it by a duration",
+	"--deadline limits", "a deadline limits",
+	"--sessions waits for them, and ", "",
+	"--sessions has", "waiting for sticky clients has",
+	"--sessions needs", "waiting for sticky clients needs",
+)
 
 // A command is a [request.Command] with what the operator saw before confirming it.
 type command struct {
 	request.Command
+
+	// Changes is [request.Command.Amends], which only the dashboard offers.
+	Changes *request.Amendment `json:"changes"`
 
 	// Forecast is a [request.Forecast.Fingerprint].
 	Forecast string `json:"forecast"`
@@ -36,11 +49,11 @@ func readCommand(w http.ResponseWriter, r *http.Request, key api.Key) (cmd comma
 	err := json.NewDecoder(r.Body).Decode(&cmd)
 	lacksTarget := cmd.Service == "" && cmd.Servers == nil
 	if err != nil || lacksTarget || !slices.Contains(offeredVerbs, cmd.Do) {
-		http.Error(w, "expected JSON with the keys do (drain, maintenance, force, resume, close or reopen), and servers or service",
+		http.Error(w, "expected JSON with the keys do (drain, maintenance, force, weight, resume, close or reopen), and servers or service",
 			http.StatusBadRequest)
 		return command{}, false
 	}
-	cmd.By, cmd.Within = key.Name, key.Services
+	cmd.By, cmd.Within, cmd.Amends = key.Name, key.Services, cmd.Changes
 	return cmd, true
 }
 
@@ -55,6 +68,7 @@ func (s *Server) forecast(w http.ResponseWriter, r *http.Request, key api.Key) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
+	f.Refusal = withoutFlags.Replace(f.Refusal)
 	w.Header().Set("Content-Type", "application/json")
 	json.NewEncoder(w).Encode(f)
 }
@@ -68,7 +82,9 @@ func (s *Server) command(w http.ResponseWriter, r *http.Request, key api.Key) {
 	if !ok {
 		return
 	}
-	if cmd.Forecast == "" || strings.TrimSpace(cmd.Why) == "" {
+	keepsReason := cmd.TakesOut() && cmd.Amends != nil && !cmd.Amends.Why
+	lacksReason := !keepsReason && strings.TrimSpace(cmd.Why) == ""
+	if cmd.Forecast == "" || lacksReason {
 		http.Error(w, "expected a reason in why, and the fingerprint from /v1/forecast in forecast", http.StatusBadRequest)
 		return
 	}
@@ -85,7 +101,7 @@ func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, cmd comman
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	if current.Fingerprint != cmd.Forecast {
+	if !current.Matches(cmd.Forecast) {
 		http.Error(w, "the forecast has changed in the meantime; read it, and confirm again", http.StatusConflict)
 		return
 	}
@@ -93,12 +109,12 @@ func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, cmd comman
 	servers, err := s.Command(ctx, cmd.Command)
 	switch {
 	case errors.Is(err, model.ErrKeep):
-		http.Error(w, err.Error(), http.StatusConflict)
+		http.Error(w, withoutFlags.Replace(err.Error()), http.StatusConflict)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	default:
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		io.WriteString(w, strings.Join(warningsOf(servers), "\n"))
+		io.WriteString(w, withoutFlags.Replace(strings.Join(warningsOf(servers), "\n")))
 	}
 }
 

@@ -56,9 +56,20 @@ type Command struct {
 	// OwnOnly makes a resume without Owner end only the drain or maintenance that an operator has set without Owner.
 	OwnOnly bool `json:"-"`
 
+	// Amends makes a drain or maintenance change the one that an operator has set on each server, whatever its owner's
+	// name. It is nil for any other command.
+	Amends *Amendment `json:"-"`
+
 	// Within restricts the command to some services, which are named as in Service. The servers of other services are
 	// treated as unknown. If it is nil, there is no restriction.
 	Within *[]string `json:"-"`
+}
+
+// An Amendment says which parts of a drain or maintenance a [Command] replaces. The others stay as each server has them.
+type Amendment struct {
+	Kind bool `json:"do"`
+	Why  bool `json:"why"`
+	For  bool `json:"for"`
 }
 
 // TakesOut reports whether the command takes servers out of rotation until they are resumed.

@@ -22,6 +22,14 @@ func (srv *Server) AdminState() model.AdminState {
 	return srv.marks.inEffect
 }
 
+// OtherAdminStates returns the admin states that are not in effect.
+func (srv *Server) OtherAdminStates() []model.AdminState {
+	if srv.marks == nil {
+		return nil
+	}
+	return srv.marks.others
+}
+
 // AdminStateOf returns the admin state of owner, whether or not it is the one in effect. It returns the zero AdminState if
 // there is none.
 func (srv *Server) AdminStateOf(owner model.Owner) model.AdminState {

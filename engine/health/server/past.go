@@ -1,8 +1,11 @@
 package server
 
 import (
+	"slices"
 	"time"
 
+	"luavs/checks/check"
+	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 )
@@ -26,6 +29,10 @@ type history struct {
 	// force is here because few servers have one, and a field of its own would make every Server larger.
 	force force
 
+	// impairment has been as it is since impairedSince.
+	impairment    impairment
+	impairedSince time.Time
+
 	// overload is documented at [Server.overload].
 	overload *overload
 
@@ -43,6 +50,31 @@ type history struct {
 
 	// isJoining is [model.ServerView.Joining] as of the last update. It is true only while startup is set.
 	isJoining bool
+}
+
+// An impairment is what displays say of a server in place of "up".
+type impairment struct{ isDegraded, isUnchecked, isWeightless bool }
+
+// updateImpairment dates each change of the impairment, because the state stays up meanwhile.
+func (srv *Server) updateImpairment(now time.Time) {
+	var current impairment
+	if srv.state == model.StateUp {
+		current = impairment{srv.hasOutcome(check.Degraded), srv.hasOutcome(check.Unknown), srv.effectiveWeight == 0}
+	}
+	if srv.history == nil && current == (impairment{}) {
+		return
+	}
+	if h := srv.ensureHistory(); current != h.impairment {
+		h.impairment, h.impairedSince = current, now
+	}
+}
+
+// hasOutcome reports whether the last run of a check or of the Combiner had an outcome.
+func (srv *Server) hasOutcome(outcome check.Outcome) bool {
+	if c := srv.combined; c != nil && c.hasResult && c.result.Outcome == outcome {
+		return true
+	}
+	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool { return !m.At().IsZero() && m.Result().Outcome == outcome })
 }
 
 // ensureHistory returns the server's history, allocating it on first use.

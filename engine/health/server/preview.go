@@ -19,10 +19,10 @@ func (srv *Server) UseResults(ctx context.Context, checks []*monitor.Monitor) {
 	srv.Update(model.AdminState{}, time.Now())
 }
 
-// Supposing returns a copy of the server as it would be with another admin state and force, which may be zero and nil,
+// Supposing returns a copy of the server as it would be with other admin states and another force, which may be nil,
 // if its checks confirmed their present results. The copy shares the checks, so it may only be read, and only in the
 // loop.
-func (srv *Server) Supposing(adminState model.AdminState, force *model.OverrideRecord, now time.Time) *Server {
+func (srv *Server) Supposing(all model.AdminStateSet, force *model.OverrideRecord, now time.Time) *Server {
 	supposed := *srv
 	supposed.history = copyOf(srv.history)
 	supposed.recovery = copyOf(srv.recovery)
@@ -31,13 +31,14 @@ func (srv *Server) Supposing(adminState model.AdminState, force *model.OverrideR
 	}
 
 	supposed.resumedAt = nil
-	supposed.SetAdminState(adminState)
+	supposed.SetAdminState(all.InEffect())
+	supposed.SetOtherAdminStates(all.Others())
 	supposed.SetForce(force)
 	supposed.updateForceEffect()
 	if supposed.IsForced() {
 		supposed.history.force.isDead = supposed.IsDead()
 	}
-	supposed.state = adminState.State(supposed.Health())
+	supposed.state = all.InEffect().State(supposed.Health())
 	supposed.updateResponse(srv.state, now)
 	supposed.updateWeight(now)
 	return &supposed

@@ -15,7 +15,12 @@ import (
 func (srv *Server) Reasons(now time.Time) reason.List {
 	switch {
 	case srv.IsTakenOut():
-		return reason.List{ruleOfAdminState(srv.AdminState()).With(srv.reason)}
+		adminState := srv.AdminState()
+		rule := ruleOfAdminState(adminState).With(srv.reason)
+		if !adminState.Expires.IsZero() && !adminState.Owner.IsDerived() {
+			rule.Until = "the command expires, or " + rule.Until
+		}
+		return reason.List{rule}
 	case srv.HasForce():
 		return reason.List{reason.Forced.With(srv.reason)}
 	}

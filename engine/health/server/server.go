@@ -44,7 +44,7 @@ type Server struct {
 	// suspension is nil unless passive health checks suspect the server.
 	suspension *model.Suspension
 
-	// history is nil until the server is added at run time, gets an admin state or a force, times out or fails.
+	// history is nil until the server is added at run time, gets an admin state or a force, is impaired, times out or fails.
 	history *history
 
 	// registry is nil unless the server's registry lists it as failing, or did so recently.

@@ -70,9 +70,7 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 	if srv.HasForce() {
 		v.Force = srv.history.force.command
 	}
-	if srv.marks != nil {
-		v.OtherAdminStates = srv.marks.others
-	}
+	v.OtherAdminStates = srv.OtherAdminStates()
 	if c := srv.combined; c != nil && c.hasResult {
 		v.Combined = new(c.result)
 	}
@@ -87,6 +85,9 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		v.Returned = h.returned
 		v.WasStandby = h.wasStandby
 		v.Promoted = h.promoted
+		if h.impairment != (impairment{}) {
+			v.ImpairedSince = h.impairedSince
+		}
 	}
 	if r := srv.recovery; r != nil {
 		v.Flaps = r.flaps

@@ -59,6 +59,7 @@ func (srv *Server) updateWeight(now time.Time) {
 		srv.effectiveWeight = weight
 		srv.DropView()
 	}
+	srv.updateImpairment(now)
 }
 
 // reweighting relies on commands and reloads to have updated the weight before the snapshot.

@@ -15,6 +15,7 @@ var summaryDelays = feed.Backoff{First: time.Minute, Max: time.Hour}
 
 // eventKinds has the kind of event for each way to lose a run.
 var eventKinds = map[status.JobResult]history.Kind{
+	status.JobFailed:      history.JobFailed,
 	status.JobMissed:      history.JobMissed,
 	status.JobSkipped:     history.JobSkipped,
 	status.JobInterrupted: history.JobInterrupted,
@@ -62,7 +63,7 @@ type losses struct {
 	quietUntil time.Time
 }
 
-// lose counts runs that did not start or did not finish, and reports them now or in the next summary.
+// lose counts runs that did not start or did not succeed, and reports them now or in the next summary.
 func (r *Record) lose(result status.JobResult, runs span, reason string, now time.Time) {
 	if runs.count == 0 {
 		return

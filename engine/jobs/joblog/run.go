@@ -186,8 +186,6 @@ func (r *Record) finish(run status.JobRun, now time.Time) {
 	case status.JobOK:
 		r.state.LastSuccess = run.Started
 		r.runs[run.Result]++
-	case status.JobFailed:
-		r.runs[run.Result]++
 	default:
 		r.lose(run.Result, singleRun(run.Started), run.Error, now)
 	}

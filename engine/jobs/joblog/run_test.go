@@ -25,6 +25,7 @@ func TestTheResultOfARunIsCountedAndSaved(t *testing.T) {
 			r.End(err, at(1, 1))
 
 			expect(t, "counts", r.Status().Runs, map[status.JobResult]uint64{want: 1})
+			expect(t, "is an event", len(events(r)) == 1, err != nil)
 			saved := d.boot(at(1, 2), hourly(0)).Status()
 			expect(t, "result", saved.Last.Result, want)
 			expect(t, "duration", saved.Last.Took(), time.Minute)

@@ -62,6 +62,7 @@ const (
 
 // What happens to the runs of a job, and to other work of a policy.
 const (
+	JobFailed      Kind = "job_failed"
 	JobMissed      Kind = "job_missed"
 	JobSkipped     Kind = "job_skipped"
 	JobInterrupted Kind = "job_interrupted"
@@ -144,6 +145,7 @@ var kinds = map[Kind]struct {
 	Abstains: {text: "abstains", plural: "abstain"},
 	Votes:    {text: "votes again", plural: "vote again"},
 
+	JobFailed:      {text: "failed", class: ofJobs},
 	JobMissed:      {text: "missed its schedule", plural: "missed their schedules", class: ofJobs},
 	JobSkipped:     {text: "skipped", class: ofJobs},
 	JobInterrupted: {text: "interrupted", class: ofJobs},

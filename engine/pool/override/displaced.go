@@ -90,7 +90,12 @@ func describeAdminState(m model.AdminState) string {
 	} else if m.Owner.Name() != "" && !m.Owner.IsDerived() {
 		who += " as " + m.Owner.Name()
 	}
-	return fmt.Sprintf("the %s by %s (%s)", what, who, cmp.Or(m.Why, "no reason given"))
+	return DescribeCommand(what, who, m.Why)
+}
+
+// DescribeCommand returns a phrase such as "the force by alice (broken health page)".
+func DescribeCommand(what, by, why string) string {
+	return fmt.Sprintf("the %s by %s (%s)", what, cmp.Or(by, history.ByPolicy), cmp.Or(why, "no reason given"))
 }
 
 // restoringCommand returns the command line that takes a server out of rotation as an admin state did.

@@ -3,6 +3,7 @@ package assess
 import (
 	"fmt"
 
+	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/internal/textfmt"
 )
@@ -12,6 +13,7 @@ type Totals struct {
 	Servers     int     `json:"servers"`
 	Up          int     `json:"up"`
 	Unchecked   int     `json:"unchecked,omitempty"` // those of Up whose state proves nothing
+	Forced      int     `json:"forced,omitempty"`    // the others of Up that are up only by force
 	Connections int     `json:"connections"`         // active ones
 	Rate        float32 `json:"rate"`                // new connections per second
 	ByteRate    float32 `json:"byte_rate"`
@@ -28,6 +30,8 @@ func totalsOf(s *status.ServiceStatus) Totals {
 		t.Up++
 		if srv.Unchecked {
 			t.Unchecked++
+		} else if srv.Force != nil && srv.Health != model.StateUp {
+			t.Forced++
 		}
 	}
 	for _, m := range s.Members {
@@ -41,7 +45,7 @@ func totalsOf(s *status.ServiceStatus) Totals {
 // Plus returns the sum of two totals.
 func (t Totals) Plus(o Totals) Totals {
 	return Totals{
-		Servers: t.Servers + o.Servers, Up: t.Up + o.Up, Unchecked: t.Unchecked + o.Unchecked,
+		Servers: t.Servers + o.Servers, Up: t.Up + o.Up, Unchecked: t.Unchecked + o.Unchecked, Forced: t.Forced + o.Forced,
 		Connections: t.Connections + o.Connections, Rate: t.Rate + o.Rate, ByteRate: t.ByteRate + o.ByteRate,
 	}
 }
@@ -53,11 +57,15 @@ func (t Totals) UpText() string {
 
 // ProvenText says how many servers are known to be up, and how many only count as up.
 func (t Totals) ProvenText() string {
-	switch {
-	case t.Unchecked == 0:
-		return t.UpText()
-	case t.Unchecked == t.Servers:
+	if t.Unchecked > 0 && t.Unchecked == t.Servers {
 		return textfmt.Count(t.Unchecked, "server") + " unchecked"
 	}
-	return fmt.Sprintf("%d of %s up, %d unchecked", t.Up-t.Unchecked, textfmt.Count(t.Servers, "server"), t.Unchecked)
+	text := fmt.Sprintf("%d of %s up", t.Up-t.Unchecked-t.Forced, textfmt.Count(t.Servers, "server"))
+	if t.Unchecked > 0 {
+		text += fmt.Sprintf(", %d unchecked", t.Unchecked)
+	}
+	if t.Forced > 0 {
+		text += fmt.Sprintf(", %d forced", t.Forced)
+	}
+	return text
 }

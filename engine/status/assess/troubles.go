@@ -43,7 +43,7 @@ func (t Trouble) Group() phrase.ServerGroup {
 	return phrase.ServerGroup{State: t.StateText() + t.ByText(), Reason: t.Reason, Names: t.Names, Count: t.Count}
 }
 
-// AgeText returns how long the trouble has lasted, to follow its state. It is not known since when a weight is 0.
+// AgeText returns how long the trouble has lasted, to follow its state. Servers at weight 0 are given without it.
 func (t Trouble) AgeText(now time.Time) string {
 	if t.State == model.StateUp {
 		return ""

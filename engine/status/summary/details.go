@@ -22,6 +22,7 @@ type Details struct {
 type ServerDetails struct {
 	State     string           `json:"state"`               // see [status.ServerStatus.StateText]
 	Condition assess.Condition `json:"condition,omitempty"` // as in its [ServerLine]
+	Since     time.Time        `json:"since,omitzero"`      // likewise
 	Reason    string           `json:"reason"`              // see [status.ServerStatus.StateReason]
 	Checks    []string         `json:"checks,omitempty"`    // see [status.CheckStatus.Label]
 	Outages   int              `json:"outages"`             // in the last week
@@ -32,7 +33,8 @@ func detailsOf(r ServiceSummary, s *status.ServiceStatus, now time.Time) *Detail
 	d := &Details{Problems: r.Problems, Closure: r.Closure, Servers: make(map[string]ServerDetails, len(s.Servers)), Notes: map[string]string{}}
 	notes := newNoteWriter(s, now)
 	for _, srv := range s.Servers {
-		server := ServerDetails{State: srv.StateText(), Condition: lineOfServer(&srv).Condition, Reason: srv.StateReason()}
+		line := lineOfServer(&srv)
+		server := ServerDetails{State: srv.StateText(), Condition: line.Condition, Since: line.Since, Reason: srv.StateReason()}
 		for _, c := range srv.Checks {
 			server.Checks = append(server.Checks, c.Label())
 		}

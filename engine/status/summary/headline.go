@@ -2,7 +2,6 @@ package summary
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -157,10 +156,7 @@ func (o *Summary) directorTitles() []string {
 // clientsText says whether clients are served, and how many servers are up.
 func (o *Summary) clientsText(s status.Status, rows []ServiceSummary) string {
 	servers := o.Totals.ProvenText()
-	forced, stillServing := forcedAgainstChecks(rows)
-	if forced > 0 {
-		servers += fmt.Sprintf(", %d only by force", forced)
-	}
+	stillServing := forcedAgainstChecks(rows)
 	switch master := o.otherMaster(); {
 	case o.topic == aboutStart, len(s.Policies) == 0:
 		return o.textOfNoProblem()
@@ -180,20 +176,16 @@ func (o *Summary) clientsText(s status.Status, rows []ServiceSummary) string {
 	return "Clients are served; " + servers
 }
 
-// forcedAgainstChecks counts the servers that are up although their checks fail, and names those that get clients.
-func forcedAgainstChecks(rows []ServiceSummary) (count int, withClients []string) {
+// forcedAgainstChecks names the servers that get clients although their checks fail.
+func forcedAgainstChecks(rows []ServiceSummary) (names []string) {
 	for _, r := range rows {
 		for _, l := range r.Lines {
-			if l.State != forcedState || l.checked != model.StateDown {
-				continue
-			}
-			count++
-			if l.Clients == getsClients {
-				withClients = append(withClients, l.Name)
+			if l.State == forcedState && l.checked == model.StateDown && l.Clients == getsClients {
+				names = append(names, l.Name)
 			}
 		}
 	}
-	return count, phrase.Distinct(withClients)
+	return phrase.Distinct(names)
 }
 
 // textOfNoProblem returns Text, unless that is the error of a file, which displays show in full below.

@@ -72,7 +72,7 @@ func viewOfAll(t *testing.T, s status.Status) View {
 func TestHeadlines(t *testing.T) {
 	forced := machines("..")
 	web := &forced.Policies[0].Services[0]
-	web.Servers[1].Force = &status.Force{}
+	web.Servers[1].Force, web.Servers[1].Health = &status.Force{}, model.StateUp
 	web.Reported = []problem.Problem{problem.New(problem.ServerForced, "forced")}
 	web.Reported[0].Server, web.Reported[0].Addr = "web2", web.Servers[1].Addr
 	stopped := func(vip *vrrp.Status, peer *cluster.Peer) { vip.Peer, peer.State = netip.Addr{}, cluster.PeerStopped }
@@ -153,9 +153,9 @@ func TestOnlyPassingChecksProveThatClientsAreServed(t *testing.T) {
 	for want, s := range map[string]status.Status{
 		"web1 and web2 are down. 0 of 2 servers up": silenced,
 		"web3 is down. 2 of 3 servers up":           machines("..X"),
-		"web1 is forced up although its checks fail. web1 still gets clients; 1 of 1 server up, 1 only by force":  withForce(machines("."), false),
-		"web1 is forced up although its checks fail. web1 still gets clients; 2 of 2 servers up, 1 only by force": withForce(machines(".."), false),
-		"web1 is down but forced up. 2 of 3 servers up":                                                           withForce(machines("..."), true),
+		"web1 is forced up although its checks fail. web1 still gets clients; 0 of 1 server up, 1 forced":  withForce(machines("."), false),
+		"web1 is forced up although its checks fail. web1 still gets clients; 1 of 2 servers up, 1 forced": withForce(machines(".."), false),
+		"web1 is down but forced up. 2 of 3 servers up":                                                    withForce(machines("..."), true),
 	} {
 		h := viewOfAll(t, s).Summary.Headline
 		if got := h.Title + ". " + h.Text; got != want {

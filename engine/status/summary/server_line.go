@@ -17,8 +17,8 @@ type ServerLine struct {
 	Name string `json:"name"`
 	Addr string `json:"addr"`
 
-	// State is [status.ServerStatus.StateText], or "primary", "forced" or "failing" in place of "up", or "closed" in
-	// place of "maintenance". A guest is "serving" or "draining".
+	// State is [status.ServerStatus.StateText], or "primary", "forced", "weight 0" or "failing" in place of "up", or
+	// "closed" in place of "maintenance". A guest is "serving" or "draining".
 	// Condition is empty for a server that neither works nor has failed, such as a standby.
 	State     string           `json:"state"`
 	Condition assess.Condition `json:"condition,omitempty"`
@@ -29,10 +29,13 @@ type ServerLine struct {
 	Serving bool   `json:"serving"`
 	Clients string `json:"clients,omitempty"`
 
+	// NoChecks is true if nothing confirms that it works.
+	NoChecks bool `json:"no_checks,omitempty"`
+
 	// Guest is true for a destination that is not among the real servers.
 	Guest bool `json:"guest,omitempty"`
 
-	// Recent is [status.MemberStatus.RecentConnections] while it is in rotation.
+	// Recent is [status.MemberStatus.CountedConnections] while it is in rotation.
 	Active uint32 `json:"active_connections"`
 	Recent uint64 `json:"recent_connections"`
 
@@ -63,8 +66,8 @@ const (
 func LinesOf(s *status.ServiceStatus, now time.Time) []ServerLine {
 	recent := map[string]uint64{}
 	for _, m := range s.Members {
-		if m.Weight > 0 && m.RecentConnections > 0 {
-			recent[m.Addr] = m.RecentConnections
+		if m.Weight > 0 && m.CountedConnections > 0 {
+			recent[m.Addr] = m.CountedConnections
 		}
 	}
 	notes := newNoteWriter(s, now)
@@ -73,7 +76,6 @@ func LinesOf(s *status.ServiceStatus, now time.Time) []ServerLine {
 	for i := range servers {
 		l := lineOfServer(&servers[i])
 		l.Note = notes.noteOn(&servers[i])
-		l.takeAgeOfImpairment(s.Open)
 		lines = append(lines, l)
 	}
 	lines = append(lines, linesOfGuests(s, notes)...)
@@ -93,18 +95,18 @@ func lineOfServer(srv *status.ServerStatus) ServerLine {
 	l := ServerLine{
 		Name: srv.Name, Addr: srv.Addr, State: srv.StateText(), Condition: conditionOfServer(srv), Since: srv.StateSince(),
 		Serving: srv.Serving, Active: srv.Active, AdminState: srv.AdminState, OtherAdminStates: srv.OtherAdminStates, Force: srv.Force,
-		checked: stateByChecks(srv),
+		NoChecks: srv.NoChecks, checked: stateByChecks(srv),
 	}
 	switch {
 	case srv.Force != nil && assess.IsUp(srv):
-		l.State, l.Since, l.summary = forcedState, srv.Force.Since, "is forced up"
+		l.State, l.summary = forcedState, "is forced up"
 		if srv.Health == model.StateDown {
 			l.summary += " although its checks fail"
 		}
 	case l.showsFutileForce():
 		l.summary = "is down but forced up"
 	case srv.IsWeightless():
-		l.summary = "is at weight 0"
+		l.State, l.summary = "weight 0", "is at weight 0"
 	case srv.State == model.StateMaintenance && hasRule(srv, reason.Closed):
 		l.State = "closed"
 	case l.Condition == assess.Well && hasRule(srv, reason.Isolated):
@@ -141,23 +143,6 @@ func stateByChecks(srv *status.ServerStatus) model.State {
 // showsFutileForce reports whether the note tells of a force on a dead server. An admin state takes its place there.
 func (l *ServerLine) showsFutileForce() bool {
 	return l.Force != nil && l.AdminState == nil && l.Condition == assess.Bad
-}
-
-// impairments has the problem behind each state that a server gets while it stays up.
-var impairments = map[string]problem.Name{"degraded": problem.ServerDegraded, "unchecked": problem.CheckBroken}
-
-// takeAgeOfImpairment corrects Since, because the server itself knows only when it came up.
-func (l *ServerLine) takeAgeOfImpairment(open []problem.Problem) {
-	name, isImpaired := impairments[l.State]
-	if !isImpaired {
-		return
-	}
-	for _, p := range open {
-		if p.Name == name && p.Addr == l.Addr && p.Since.After(l.Since) {
-			l.Since = p.Since
-			return
-		}
-	}
 }
 
 func conditionOfServer(srv *status.ServerStatus) assess.Condition {

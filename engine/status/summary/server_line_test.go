@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"luavs/engine/model"
-	"luavs/engine/model/problem"
 	"luavs/engine/model/reason"
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
@@ -60,12 +59,27 @@ func TestLineOfAServer(t *testing.T) {
 	}
 }
 
-func TestADegradedServerHasTheAgeOfItsProblem(t *testing.T) {
+func TestADegradedServerHasTheAgeOfItsImpairment(t *testing.T) {
 	s := machines(".").Policies[0].Services[0]
-	s.Servers[0].Degraded = true
-	s.Open = []problem.Problem{{Name: problem.ServerDegraded, Addr: s.Servers[0].Addr, Since: now.Add(-time.Second)}}
-	if l := LinesOf(&s, now)[0]; !l.Since.Equal(s.Open[0].Since) {
+	s.Servers[0].Degraded, s.Servers[0].ImpairedSince = true, now.Add(-time.Second)
+	if l := LinesOf(&s, now)[0]; !l.Since.Equal(s.Servers[0].ImpairedSince) {
 		t.Errorf("degraded since %v", l.Since)
+	}
+}
+
+func TestASearchReturnsTheServersThatItFinds(t *testing.T) {
+	for find, want := range map[string]string{"WEB1": "web1 up", "drained": "web3 draining", "draining": "web3 draining", "": ""} {
+		v, err := Look(status.StreamOf(machines(".Xv")), nil, Query{Find: find, Limit: 1})
+		if err != nil || len(v.Rows) != 1 {
+			t.Fatalf("%q finds %+v, %v", find, v.Rows, err)
+		}
+		got := ""
+		for _, l := range v.Rows[0].Matches {
+			got += l.Name + " " + l.State
+		}
+		if got != want {
+			t.Errorf("%q finds %q, want %q", find, got, want)
+		}
 	}
 }
 

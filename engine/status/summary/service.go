@@ -42,6 +42,10 @@ type ServiceSummary struct {
 	// Lines is empty unless the site is small; see [View.Small].
 	Lines []ServerLine `json:"lines,omitempty"`
 
+	// Matches has the first of the servers that [Query.Find] has found, and MoreMatches counts the others.
+	Matches     []ServerLine `json:"matches,omitempty"`
+	MoreMatches int          `json:"more_matches,omitempty"`
+
 	// outcome is that of an outage, and empty if it is not known.
 	outcome assess.Outcome
 

@@ -43,6 +43,9 @@ type Summary struct {
 
 	Domain phrase.Domain `json:"domain,omitempty"`
 
+	// Starting counts the virtual servers that wait for their first results, and have no other condition.
+	Starting int `json:"starting,omitempty"`
+
 	// PeerNames is for displays that print other texts about VIPs. Only [Look] sets it.
 	PeerNames model.PeerNames `json:"peer_names,omitempty"`
 
@@ -111,7 +114,7 @@ func (t *Tally) Add(r ServiceSummary) {
 	t.problems.add(r.Open)
 	t.closed.add(r)
 	t.names.Merge(r.names)
-	if r.Starting {
+	if r.Starting && r.Condition == assess.Well {
 		t.starting++
 	}
 	if r.hasOutage() {
@@ -157,6 +160,7 @@ func (t *Tally) Summary(s status.Status) Summary {
 	for c, g := range t.groups {
 		o.Services[c] = g.count
 	}
+	o.Starting = t.starting
 	o.Readiness = ReadinessText(s.Share)
 	o.Lacks = ownLosses(s.Share)
 	o.Pauses = pauseLines(s)

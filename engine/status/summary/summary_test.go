@@ -186,7 +186,7 @@ func TestAViewFindsWhatARowShows(t *testing.T) {
 	pools := []status.ServiceStatus{service("a", ".x"), service("b", ".d"), service("c", ".v"), service("e", ".w")}
 	s := status.Status{Now: now, Policies: []status.PolicyStatus{{Services: pools}}}
 	for find, want := range map[string]string{
-		"down": "a", "drained": "b", "Maria": "c", " maria ": "c", " b2 ": "b", "weight 0": "e", "nobody": "",
+		"down": "a", "drained": "bc", "Maria": "c", " maria ": "c", " b2 ": "b", "weight 0": "e", "nobody": "",
 	} {
 		v, err := Look(status.StreamOf(s), nil, Query{Find: find, Limit: len(pools)})
 		got := ""

@@ -120,6 +120,7 @@ func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
 			v.Details = detailsOf(r, &service, s.Now)
 		}
 		if q.selectsRow(&r, &service) {
+			r.addMatches(&service, q.typed(), s.Now)
 			v.Rows = append(v.Rows, r)
 			if len(v.Rows) > 2*q.Limit {
 				v.trim(q)
@@ -188,13 +189,46 @@ func (r *ServiceSummary) shows(s *status.ServiceStatus, lower string) bool {
 		words = append(words, t.StateText()+t.ByText(), t.Reason, t.Did)
 	}
 	for i := range s.Servers {
-		line := lineOfServer(&s.Servers[i])
-		words = append(words, line.State)
-		if line.AdminState != nil {
-			words = append(words, line.AdminState.By)
+		words = append(words, stateWords(&s.Servers[i])...)
+	}
+	return anyContains(words, lower)
+}
+
+// stateWords returns the state of a server and its operator. Either word for a drain finds it at any stage.
+func stateWords(srv *status.ServerStatus) []string {
+	words := []string{lineOfServer(srv).State}
+	if srv.State == model.StateDraining {
+		words = append(words, "draining", "drained")
+	}
+	if srv.AdminState != nil {
+		words = append(words, srv.AdminState.By)
+	}
+	return words
+}
+
+func anyContains(texts []string, lower string) bool {
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), lower) })
+}
+
+const maxMatches = 5
+
+// addMatches adds the servers that have a text, unless that is empty or finds the virtual server by its own name.
+func (r *ServiceSummary) addMatches(s *status.ServiceStatus, lower string, now time.Time) {
+	if anyContains([]string{s.Name}, lower) {
+		return
+	}
+	notes, address := newNoteWriter(s, now), history.Canonical(lower)
+	for i := range s.Servers {
+		srv := &s.Servers[i]
+		isMatch := anyContains(append(stateWords(srv), srv.Name, srv.StateReason()), lower) || strings.Contains(srv.Addr, address)
+		if isMatch && len(r.Matches) == maxMatches {
+			r.MoreMatches++
+		} else if isMatch {
+			line := lineOfServer(srv)
+			line.Note = notes.noteOn(srv)
+			r.Matches = append(r.Matches, line)
 		}
 	}
-	return slices.ContainsFunc(words, func(text string) bool { return strings.Contains(strings.ToLower(text), lower) })
 }
 
 // Fingerprint returns a text that changes with the state of any server of a virtual server, and with its

@@ -9,12 +9,17 @@ let heard = Date.now(), due = heard;    // when it came, and when the next one s
 let locked = false;                     // the daemon does not accept the key
 let hiddenSince = Date.now();
 let connection = new AbortController();
+let drawn = {};                         // the view below the verdict, and the connection that has brought it
+let pointedAt = 0;                      // when the pointer last moved over the rows
+let listScroll = 0;                     // where the user was in the overview
 
-// isPointedAt reports whether somebody may be about to choose something in the elements of a selector.
-const isPointedAt = (selector) => Boolean(document.querySelector(`${selector}:is(:hover, :has(:focus-visible))`));
+// While the pointer moves over the rows, somebody is about to choose one. Nothing moves then, and only the verdict changes.
+const isHolding = () => Date.now() - pointedAt < 2 * SECOND && drawn.source === frame?.source;
 
 function show() {
+  if (locked && !frame && Date.now() < due + SECOND) return; // Another tab may be about to lend its key.
   const stale = Date.now() - due > 3 * SECOND, view = frame?.view;
+  $("verdict").style.height = isHolding() ? `${$("verdict").getBoundingClientRect().height}px` : "";
   const modes = { stale, open: query.service, small: view && showsEveryServer(view, query), locked: locked || !view };
   document.body.className = Object.keys(modes).filter((mode) => modes[mode]).join(" ");
   $("live").textContent = !view ? "disconnected" : `${stale || locked ? "disconnected since" : "live,"} ${clock(view.now, "hh:mm:ss".length)} ${zoneName()}`;
@@ -30,14 +35,21 @@ function show() {
   }
   if (!view) return;
   $("host").textContent = view.director || view.host;
+  if (!isHolding()) drawn = frame;
+  drawMain(drawn.view, stale);
+}
+
+function drawMain(view, stale) {
+  const focused = document.activeElement;
   drawProblems(view);
-  drawRows(view, query, stale ? ` at ${clock(view.now)}` : "", isPointedAt("#services"));
+  drawRows(view, query, stale ? ` at ${clock(view.now)}` : "");
   drawSide(view, query, serversShown);
   drawSelection(view.service);
+  if (document.activeElement !== focused) focused.focus({ preventScroll: true }); // A row loses the focus when it moves.
 }
 
 function receive(next, pause) {
-  [frame, heard, due, locked] = [next, Date.now(), Date.now() + pause, false];
+  [frame, heard, due, locked] = [{ ...next, source: connection }, Date.now(), Date.now() + pause, false];
   noteReading(next.view.service);
   if (new Date(next.key.until) - new Date(next.view.now) > DAY) localStorage.setItem("key", secret()); // for a screen on a wall
   show();
@@ -74,7 +86,7 @@ async function reconnect() {
   const { signal } = connection = new AbortController();
   while (!signal.aborted) {
     const pause = await listen(signal).catch(() => SECOND);
-    await new Promise((wake) => setTimeout(wake, pause));
+    await sleep(pause);
   }
 }
 
@@ -84,20 +96,22 @@ function readAddress() {
     sessionStorage.setItem("key", given.get("key"));
     history.replaceState(null, "", location.pathname);
   }
+  if (!query.service) listScroll = scrollY;
   query.service = given.get("service") ?? "";
   selection.clear();
   expanded.clear();
-  scrollTo(0, 0);
+  if (frame) show();
+  scrollTo(0, query.service ? 0 : listScroll);
   reconnect();
 }
 
 const ACTIONS = {
   ask: ({ dataset: { command, service, server } }) => ask(command, service, [server], false),
   askMachine: ({ dataset: { command, service, server } }) => ask(command, service, [server], true),
-  askSelected: ({ dataset: { command } }) => ask(command, frame.view.service.service, selectedFor(frame.view.service, command), false),
-  askClosure: (button) => askClosure(button.dataset.service),
+  askSelected: ({ dataset: { command } }) => ask(command, drawn.view.service.service, selectedFor(drawn.view.service, command), false),
+  askClosure: ({ dataset: { label, service } }) => askClosure(label, service),
   select: (box) => select([box.dataset.select], box.checked),
-  selectAll: (box) => select(frame.view.service.servers.map((s) => s.addr), box.checked),
+  selectAll: (box) => select(drawn.view.service.servers.map((s) => s.addr), box.checked),
   toggle: (button) => toggle(button.dataset.details),
   sort: (button) => sortBy(button.dataset.column),
   cancel: () => $("order").close(),
@@ -106,7 +120,9 @@ const ACTIONS = {
   servers: () => { serversShown += SERVERS_PER_PAGE; show(); },
 };
 
+history.scrollRestoration = "manual";
 onhashchange = readAddress;
+onpointermove = ({ target }) => { pointedAt = target.closest("#services, #servers") ? Date.now() : 0; };
 onclick = ({ target }) => {
   const control = target.closest("[data-action]");
   ACTIONS[control?.dataset.action]?.(control);

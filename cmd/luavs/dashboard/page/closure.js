@@ -5,25 +5,31 @@
 const closureStory = (r) => r.closure && story("maintenance", `It is ${r.closure}.`);
 
 // closureButton is for a row, or for the open virtual server. A monitor has no clients, so it cannot be closed.
-function closureButton(cls, { name, service, monitor, closure }) {
-  const label = closure ? "Reopen" : "Close";
+function closureButton(cls, { name, service, monitor, closure }, label = closure ? "Reopen" : "Close") {
   return !monitor && el("button",
-    { class: cls, type: "button", "data-action": "askClosure", "data-service": service, "aria-label": `${label} ${name}` }, `${label}…`);
+    { class: cls, type: "button", "data-action": "askClosure", "data-label": label, "data-service": service, "aria-label": `${label} ${name}` }, `${label}…`);
 }
 
-// askClosure opens the dialog that reopens a virtual server if it is closed, and otherwise the one that closes it.
-function askClosure(service) {
-  const pool = poolOf(frame.view, service), { closure } = frame.view.details ?? pool;
-  const [verb, label] = closure ? ["reopen", "Reopen"] : ["close", "Close"];
-  const intro = closure
-    ? [`It is ${closure}.`, "Each server returns to rotation once its checks pass, unless it has a drain or maintenance of its own."]
-    : ["All its real servers go into maintenance, also those that join later."];
+// Each command for a virtual server has its verb, and what its dialog says before the forecast.
+const CLOSURE_COMMANDS = {
+  Close: { verb: "close", intro: "All its real servers go into maintenance, also those that join later." },
+  Extend: { verb: "close", intro: "The new duration counts from now." },
+  Reopen: { verb: "reopen", intro: "Each server returns to rotation once its checks pass, unless it has a drain or maintenance of its own." },
+};
+
+function askClosure(label, service) {
+  const pool = poolOf(drawn.view, service), { verb, intro } = CLOSURE_COMMANDS[label];
+  const { why, expires } = label === "Extend" ? pool.closure : {};
   openDialog({
-    fields: !closure && [durationField("lasts", "Reopen after (without this, it raises an alert after an hour)", "2h"), deadlineField()],
-    describe: ({ lasts, deadline }) => ({
-      order: { do: verb, service, for: lasts?.value, deadline: deadline?.value },
-      heading: [el("h2", "", `${label} `, named(pool.name)), intro.map((text) => el("p", "", text))],
-      label: `${label} ${pool.name}`,
+    reason: { value: why },
+    fields: verb === "close" && [
+      durationField("lasts", "Reopen after (without this, it raises an alert after an hour)", "for example, 2h", expires && remaining(expires)),
+      deadlineField(),
+    ],
+    describe: (inputs) => ({
+      order: { do: verb, service, ...durationsIn(inputs) },
+      heading: [el("h2", "", label === "Extend" ? "Extend the closure of " : `${label} `, named(pool.name)), el("p", "", intro)],
+      label: label === "Extend" ? "Extend the closure" : `${label} ${pool.name}`,
     }),
   });
 }

@@ -1,22 +1,27 @@
 // The dialog before any command. It shows the daemon's forecast, asks for a reason, and sends the command.
 "use strict";
 
-const PATIENCE = 3 * SECOND; // for the reply to a command
+const PATIENCE = 3 * SECOND; // for a reply
+const NO_RESPONSE = "LuaVS does not respond.";
 const UNKNOWN_OUTCOME = "LuaVS has not responded, so the outcome is unknown. It may still apply the command, even if you close this dialog.";
 
 const quote = (text) => /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 const input = (name, more) => el("input", { name, autocomplete: "off", ...more });
 
-const durationField = (name, label, example, value) => el("label", "", label, input(name, { placeholder: `for example, ${example}`, value }));
+const durationField = (name, label, placeholder, value) => el("label", "", label, input(name, { class: "duration", placeholder, value }));
 
 const notice = (condition, ...text) => el("p", `notice ${condition ?? "unknown"}`, icon(CONDITIONS[condition]?.shape ?? "unknown", condition), el("span", "", text));
 
 function commandLine(order) {
-  const flags = ["service", "why", "deadline", "for", "keep"].filter((name) => order[name]).map((name) => [`--${name}`, order[name]]);
-  const operands = order.servers ?? flags.shift().slice(1); // Without servers, the virtual server is the operand.
+  const flags = ["service", "owner", "why", "deadline", "for", "keep"].filter((name) => order[name]).map((name) => [`--${name}`, order[name]]);
+  // Without servers, the virtual server is the operand.
+  const operands = order.server ? [order.server, String(order.weight ?? "")] : order.servers ?? flags.shift().slice(1);
   return ["luavs", order.do, ...operands, ...flags.flat()].map(quote).join(" ");
 }
+
+// matches is as request.Forecast.Matches, for the parts of two fingerprints. Counts that are missing set no limit.
+const matches = ([hash, ...counts], [shown, ...limits]) => hash === shown && !counts.some((n, i) => Number(n) > Number(limits[i]));
 
 // post returns the status and the text of a reply. Without a reply, the status is 0.
 async function post(path, body) {
@@ -24,40 +29,47 @@ async function post(path, body) {
     const response = await request(`v1/${path}`, { method: "POST", body: JSON.stringify(body) });
     return { status: response.status, text: await response.text() };
   } catch {
-    return { status: 0, text: "LuaVS does not respond." };
+    return { status: 0, text: NO_RESPONSE };
   }
 }
 
 // openDialog shows the dialog of a command. The choices come before the forecast, and the fields after the reason.
 //
-// describe gets the form's inputs as they are, and returns the order, the heading and the label of the button.
+// describe gets the form's inputs as they are, and returns the order, the heading and the label of the button. If one
+// command line cannot say the same as the order, it also returns the equivalents.
 function openDialog({ choices, reason, fields, describe }) {
   const { key } = frame;
   const form = el("form", "", el("div", "heading"), choices,
     el("div", "outcome", el("div", { role: "alert" }), el("div", { class: "forecast", "aria-live": "polite" })),
+    el("p", "changed warn", "The forecast has changed. ", el("button", { class: "act", type: "button", name: "read" }, "I have read it")),
     el("label", "override warn", input("override", { type: "checkbox" }), " Override the policy's keep setting"),
-    el("label", "", `Reason (recorded under the name “${key.name}”)`, input("why", { value: reason })), fields,
+    el("label", "", `Reason (recorded under the name “${key.name}”)`, input("why", reason)), fields,
     el("label", "sure warn", "To confirm, type ", named(""), input("sure")),
     el("div", "", el("small", "", key.see_only ? "Your key is read-only. Run this on the director instead:" : "Equivalent command"), el("pre", "")),
     el("div", "end", el("small", { id: "missing", hidden: key.see_only }), button("act", "cancel", "Cancel"),
       el("button", { class: "go", name: "go", hidden: key.see_only, "aria-describedby": "missing" })));
-  const { why, override, sure, go } = form.elements, part = (selector) => form.querySelector(selector);
+  const { why, override, read, sure, go } = form.elements, part = (selector) => form.querySelector(selector);
   const isOpen = () => form.isConnected && $("order").open;
   const command = () => ({ ...describe(form.elements).order, keep: override.checked ? "0" : undefined });
-  let question;      // the command whose forecast is shown or awaited, and whether that has come
+  let question;      // the command whose forecast is shown or awaited, whether that has come, and whether Enter was pressed before
   let forecast = {}; // the last one, which stays in view while the next is awaited
+  let failure;       // why that is not current
+  let accepted;      // the parts of the fingerprint of the forecast that the user has read
   let isSent = false;
+  const fingerprint = () => forecast.fingerprint.split(".");
+  const hasChanged = () => Boolean(forecast.effects && accepted) && !matches(fingerprint(), accepted);
 
   function draw() {
-    const { heading, label } = describe(form.elements), { refusal, effects = [], failure } = forecast;
+    const { heading, label, equivalents = [{}] } = describe(form.elements), { refusal, effects = [] } = forecast;
     update(part(".heading"), heading);
-    update(part(".forecast"), failure && notice("warn", `There is no forecast: ${failure}`),
+    update(part(".forecast"), failure && notice("warn", `There is no current forecast: ${failure}`),
       refusal && notice("bad", el("b", "", "LuaVS would refuse this: "), refusal), effects.map((e) => notice(e.condition, e.text)));
-    part(".forecast").ariaBusy = !question.isAnswered;
+    part(".forecast").ariaBusy = !question.isAnswered && !failure;
+    part(".changed").hidden = !hasChanged() || key.see_only;
     part(".override").hidden = !forecast.breaks_keep && !override.checked;
     part(".sure").hidden = !forecast.at_risk || key.see_only;
     part(".sure bdi").textContent = forecast.at_risk;
-    part("pre").textContent = commandLine({ ...command(), why: why.value });
+    update(part("pre"), equivalents.map((order) => commandLine({ ...command(), why: why.value, ...order })).join("\n"));
     part("#missing").textContent = missing();
     go.textContent = label;
     go.disabled = key.see_only || Boolean(missing());
@@ -65,21 +77,47 @@ function openDialog({ choices, reason, fields, describe }) {
 
   function missing() {
     if (isSent) return "Waiting for the reply.";
-    if (!question.isAnswered || forecast.failure) return "Waiting for the forecast.";
+    if (!question.isAnswered) return failure ?? "Waiting for the forecast.";
     if (forecast.refusal) return "LuaVS would refuse this.";
-    if (!why.value.trim()) return "Enter a reason.";
+    if (hasChanged()) return "Confirm that you have read the new forecast.";
+    if (!why.value.trim() && command().changes?.why !== false) return "Enter a reason.";
     return forecast.at_risk && sure.value.trim() !== forecast.at_risk ? `Type ${forecast.at_risk} to confirm.` : "";
   }
 
-  async function askForecast() {
+  // followForecast keeps the forecast current until the command is edited or sent. A slow reply is still awaited.
+  async function followForecast() {
     const mine = question = { order: command(), isAnswered: false };
+    const isWanted = () => question === mine && !isSent && isOpen();
     draw();
-    const { status, text } = await post("forecast", mine.order);
-    if (question !== mine || !isOpen()) return;
-    mine.isAnswered = true;
-    forecast = status === 200 ? JSON.parse(text) : { failure: text };
-    if (forecast.failure || forecast.refusal) setTimeout(() => question === mine && isOpen() && askForecast(), SECOND);
+    while (isWanted()) {
+      const impatience = setTimeout(() => isWanted() && take({ text: NO_RESPONSE }), PATIENCE);
+      const reply = await post("forecast", mine.order);
+      clearTimeout(impatience);
+      if (isWanted()) take(reply);
+      await sleep(SECOND);
+    }
+  }
+
+  // take shows a reply. An early Enter counts only if the forecast comes promptly, and holds no surprise.
+  function take({ status, text }) {
+    const { isEntered } = question;
+    question.isEntered = false;
+    failure = status === 200 ? undefined : text;
+    if (!failure) {
+      forecast = JSON.parse(text);
+      question.isAnswered = true;
+      if (forecast.effects) accepted = Object.assign(fingerprint(), accepted);
+    }
     draw();
+    if (isEntered && !go.disabled) send();
+  }
+
+  // A duration or a reason changes at most what becomes of open connections, so any other change is somebody else's doing.
+  function edit({ target }) {
+    question.isEntered = false;
+    if (JSON.stringify(command()) === JSON.stringify(question.order)) return draw();
+    if (!hasChanged()) accepted = target.matches(".duration, [name=why]") ? accepted?.slice(0, 1) : undefined;
+    followForecast();
   }
 
   function warn(message) {
@@ -92,6 +130,7 @@ function openDialog({ choices, reason, fields, describe }) {
     const order = { ...command(), why: why.value, forecast: forecast.fingerprint };
     const impatience = setTimeout(() => warn(notice("warn", UNKNOWN_OUTCOME)), PATIENCE);
     isSent = true;
+    question = { ...question }; // No forecast from before the command counts any more.
     warn();
     draw();
     part("[data-action=cancel]").textContent = "Dismiss"; // It cannot cancel the command any more.
@@ -103,23 +142,34 @@ function openDialog({ choices, reason, fields, describe }) {
     if (status === 200) return finish(form, order, text);
     const isRefused = status >= 400 && status < 500; // Other errors may come from a proxy that has passed the command on.
     warn(isRefused ? notice("bad", el("b", "", "Not applied: "), text) : notice("warn", UNKNOWN_OUTCOME));
-    askForecast();
+    followForecast();
   }
 
-  form.oninput = () => JSON.stringify(command()) === JSON.stringify(question.order) ? draw() : askForecast();
+  form.oninput = edit;
+  // The browser ignores Enter while the button is disabled.
+  form.onkeydown = ({ key, target }) => {
+    if (key === "Enter" && target.matches("input")) question.isEntered = !question.isAnswered && Boolean(accepted);
+  };
+  read.onclick = () => {
+    accepted = fingerprint();
+    warn();
+    draw();
+    why.focus();
+  };
   form.onsubmit = (event) => {
     event.preventDefault();
     if (!go.disabled) send();
   };
   $("order").replaceChildren(form);
-  askForecast();
   $("order").showModal();
+  $("order").scrollTop = 0;
+  followForecast();
   why.focus({ preventScroll: true }); // The forecast comes first.
 }
 
 // finish closes the dialog of a command that was applied, unless the user has warnings to read.
 function finish(form, order, warnings) {
-  select(order.servers ?? [], false);
+  select(order.servers ?? [order.server], false);
   if (!warnings) return $("order").close();
   const dismiss = button("act", "cancel", "OK");
   form.replaceChildren(el("h2", "", "The command was applied"),

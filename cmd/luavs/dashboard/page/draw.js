@@ -6,6 +6,7 @@ const CONDITIONS = {
   bad: { heading: "Clients are affected", shape: "down", sign: "✖ " },
   warn: { heading: "Needs attention", shape: "warn", sign: "▲ " },
   hand: { heading: "Servers drained or in maintenance", shape: "draining", sign: "" },
+  starting: { heading: "Starting", shape: "unknown", sign: "" }, // The daemon calls it well, but no check has confirmed that.
   well: { heading: "Healthy", shape: "up", sign: "" },
 };
 
@@ -13,7 +14,7 @@ const CONDITIONS = {
 const EVENT_SHAPES = {
   up: "up", connected: "up", quorum_gained: "up", trusted: "up", fit: "up", cleared: "up", votes: "up",
   down: "down", quorum_lost: "down", isolated: "down", refused: "warn", rejected: "warn", failed: "warn", drift: "warn", suspect: "warn",
-  unfit: "down", problem: "warn", left: "warn", abstains: "warn", job_missed: "warn", job_skipped: "warn", job_interrupted: "warn",
+  unfit: "down", problem: "warn", left: "warn", abstains: "warn", job_failed: "warn", job_missed: "warn", job_skipped: "warn", job_interrupted: "warn",
   draining: "draining", drained: "draining", maintenance: "maintenance", unknown: "unknown", standby: "standby", replaced: "warn",
   drain: "draining", yield: "draining", close: "maintenance", force: "warn", backup: "standby", master: "standby",
   remedy_failed: "warn", remedy_skipped: "warn", lost: "warn",
@@ -28,7 +29,8 @@ const showsEveryServer = (view, query) => view.small && !query.find && !query.se
 function verdictOf({ outlook, small, now }) {
   const { headline, pair, directors = pair, vips = [], share = [], readiness = [], hints = [], pauses = [], totals } = outlook;
   const notes = (directors ? [] : vips.concat(share, readiness)).concat(hints, pauses);
-  return { ...headline, text: verdictText(outlook, notes), notes, cards: directors && directorCards(directors, now), totals: !small && totals };
+  const condition = headline.condition === "well" && outlook.starting ? "starting" : headline.condition;
+  return { ...headline, condition, text: verdictText(outlook, notes), notes, cards: directors && directorCards(directors, now), totals: !small && totals };
 }
 
 // verdictText returns the text below the title. Failures are in the lists below, and should appear only once. The cause
@@ -41,7 +43,7 @@ function verdictText({ headline, condition, text, open_problems: problems = [] }
 
 function drawVerdict({ condition, title, text, command, notes = [], cards, totals }) {
   const total = (n, word) => el("span", "", el("b", "", figure(n)), el("small", "", word));
-  const unchecked = totals?.unchecked ?? 0;
+  const { unchecked = 0, forced = 0 } = totals || {};
   document.title = `${CONDITIONS[condition].sign}${title} – LuaVS`;
   $("verdict").className = condition;
   update($("verdict"), icon(CONDITIONS[condition].shape, condition),
@@ -49,8 +51,9 @@ function drawVerdict({ condition, title, text, command, notes = [], cards, total
       notes.map((line) => el("p", "", el("small", "", line))), command && el("pre", "", command)),
     cards,
     totals && el("div", { id: "totals" },
-      totals.servers > unchecked && total(totals.up - unchecked, `of ${plural(totals.servers, "server")} up`),
-      unchecked && total(unchecked, "unchecked"), total(totals.connections, "connections"), total(totals.rate, "new per second")));
+      totals.servers > unchecked && total(totals.up - unchecked - forced, `of ${plural(totals.servers, "server")} up`),
+      unchecked && total(unchecked, "unchecked"), forced && total(forced, "forced"),
+      total(totals.connections, "connections"), total(totals.rate, "new per second")));
 }
 
 // drawProblems draws the problems of the director. Those of a virtual server are in its row, and a lost peer has its card.
@@ -67,26 +70,25 @@ function problem(g, now) {
       g.fix && el("pre", "", g.fix.join("\n"))));
 }
 
-let places = []; // the rows as they were last drawn
+const conditionOf = (r) => r.condition === "well" && r.starting ? "starting" : r.condition;
 
-// drawRows draws the list. With hold, rows keep their places, because somebody may be about to choose one.
-function drawRows(view, query, old, hold) {
-  const rows = new Map(view.rows.map((r) => [r.service, r]));
-  if (!hold || places.length !== rows.size || !places.every((r) => rows.has(r.service))) places = view.rows;
-  if (showsEveryServer(view, query)) return update($("services"), places.map((r) => serviceCard(rows.get(r.service), view)));
-  const groups = Object.entries(Object.groupBy(places, (r) => r.condition)).map(([condition, list]) =>
+function drawRows(view, query, old) {
+  if (showsEveryServer(view, query)) return update($("services"), view.rows.map((r) => serviceCard(r, view)));
+  const { services, starting = 0 } = view.outlook, counts = { ...services, starting, well: services.well - starting };
+  const lists = Object.groupBy(view.rows, conditionOf);
+  const groups = Object.keys(CONDITIONS).filter((condition) => lists[condition]).map((condition) =>
     el("div", { "data-key": condition },
       el("div", "group", el("h2", "", CONDITIONS[condition].heading + old),
-        el("span", "soft", figure(query.find ? list.length : view.outlook.services[condition] ?? 0))),
-      el("div", "card", list.map((r) => serviceRow(rows.get(r.service), view)))));
+        el("span", "soft", figure(query.find ? lists[condition].length : counts[condition]))),
+      el("div", "card", lists[condition].map((r) => serviceRow(r, view)))));
   update($("services"), groups, view.more && el("p", "group", button("plain", "rows", `Show more (${figure(view.more)} hidden)`)),
     !groups.length && query.find && el("p", "group soft", `No virtual server matches “${query.find}”.`));
 }
 
 // upText counts the servers that are up. The suffix is for a place that has no heading to say so.
-function upText({ up, servers, unchecked }, suffix = "") {
-  if (!unchecked) return `${up} of ${servers}${suffix}`;
-  return unchecked === servers ? `${unchecked} unchecked` : `${up - unchecked} of ${servers}${suffix}, ${unchecked} unchecked`;
+function upText({ up, servers, unchecked = 0, forced = 0 }, suffix = "") {
+  if (unchecked && unchecked === servers) return `${unchecked} unchecked`;
+  return [`${up - unchecked - forced} of ${servers}${suffix}`, unchecked && `${unchecked} unchecked`, forced && `${forced} forced`].filter(Boolean).join(", ");
 }
 
 const serviceLink = (r) => "#" + new URLSearchParams({ service: r.service });
@@ -98,7 +100,7 @@ function serviceRow(r, { now, outlook }) {
   const whatOf = (t) => t.state === "up" ? "at weight 0" : `${stateOf(t)} for ${troubleAge(t, now)}`;
   const shapeOf = (t) => t.state === "up" ? "draining" : t.state;
   const weightless = troubles.filter((t) => t.state === "up").reduce((sum, t) => sum + t.count, 0);
-  const isUnproven = r.condition === "well" && unchecked;
+  const isUnproven = r.condition === "well" && (unchecked || r.starting);
   const working = r.up - weightless, unproven = Math.min(unchecked, working);
   const parts = [{ state: "up", count: working - unproven - ailing }, { state: "warn", count: ailing }, { state: "unchecked", count: unproven },
     ...troubles.toReversed().map((t) => ({ state: shapeOf(t), count: t.count }))];
@@ -110,9 +112,17 @@ function serviceRow(r, { now, outlook }) {
       el("span", "health", gauge(parts, r.servers), el("small", "", upText(r))),
       el("span", "number", figure(r.connections)), el("span", "number", figure(r.rate), graph(r.traffic))),
     r.condition === "bad" && !isHeadline && story("down", `It ${r.summary}.`), closureStory(r), r.problems?.map((g) => story("warn", g.text)),
-    troubles.map((t) => story(shapeOf(t), `${plural(t.count, "server")} ${whatOf(t)}${t.by ? ` by ${t.by}` : ""}: ${t.reason}`,
+    r.matches ? matchStories(r, now) : troubles.map((t) => story(shapeOf(t), `${plural(t.count, "server")} ${whatOf(t)}${t.by ? ` by ${t.by}` : ""}: ${t.reason}`,
       el("span", "soft", ` – ${t.did}`), " ", el("small", "names", "(", el("bdi", "", names(t)), ")"))),
     policyStory(r));
+}
+
+// matchStories returns the servers that a search has found, which take the place of the troubles of the others.
+function matchStories({ matches, more_matches }, now) {
+  const matchStory = (line) => el("div", "story", icon(shapeOfLine(line), colourOfLine(line)),
+    el("span", "", named(line.name), line.addr !== line.name && ` at ${line.addr}`, ` is ${line.state}`,
+      line.since && ` for ${age(line.since, now)}`, line.note && `: ${line.note}`));
+  return [matches.map(matchStory), more_matches && story("note", `${plural(more_matches, "more server")}`)];
 }
 
 function drawSide(view, query, shown) {
@@ -149,16 +159,16 @@ function workRow({ policy, name, kind, about, since, pending, due, waits_at, wai
 function windowRow({ policy, name, until, next }, now) {
   return el("div", { class: "job", "data-key": `window ${policy} ${name}`, title: policy },
     el("div", "", icon(until ? "maintenance" : "unknown"), named(name), el("small", "", "window")),
-    el("p", "", until ? `active for another ${age(now, until)}` : "not active", el("span", "soft", next && ` · next start in ${age(now, next)}`)));
+    el("p", "", until ? `active until ${moment(until)}` : "not active", el("span", "soft", next && ` · next start at ${moment(next)}, in ${age(now, next)}`)));
 }
 
 function jobRow({ policy, name, schedule, last, next, running_since, pause, standby, last_elsewhere }, now) {
   const withoutResult = last_elsewhere ? `left to another director ${age(last_elsewhere, now)} ago` : "no result yet";
-  const upcoming = standby ? `standing by: ${standby}` : `next run in ${age(now, next)}`;
+  const upcoming = standby ? `standing by: ${standby}` : `next run at ${next && moment(next)}, in ${age(now, next)}`;
   const shape = !last ? "unknown" : last.result === "ok" ? "up" : "warn";
   return el("div", { class: "job", "data-key": `${policy} ${name}`, title: policy },
     el("div", "", icon(shape), named(name), el("small", "", schedule)),
-    el("p", "", last ? `${last.result} ${age(last.started, now)} ago, took ${took(last.took_ms)}` : withoutResult, last?.error && `: ${last.error}`,
+    el("p", "", last ? `${last.result} at ${moment(last.started)}, ${age(last.started, now)} ago, took ${took(last.took_ms)}` : withoutResult, last?.error && `: ${last.error}`,
       el("span", "soft", running_since && ` · running for ${age(running_since, now)}`, pause ? " · paused" : ` · ${upcoming}`)));
 }
 

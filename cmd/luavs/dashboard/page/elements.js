@@ -3,6 +3,8 @@
 
 const SECOND = 1000, MINUTE = 60 * SECOND, DAY = 86400 * SECOND;
 
+const sleep = (ms) => new Promise((wake) => setTimeout(wake, ms));
+
 const $ = (id) => document.getElementById(id);
 
 // el returns an element with attributes, or with a class. Children that are false or empty are left out.

@@ -22,5 +22,6 @@ otherTabs.onmessage = ({ data: { isWanted, key } }) => {
   if (isWanted && own && !locked) otherTabs.postMessage({ key: own });
   if (!key || !needsKey()) return;
   sessionStorage.setItem("key", key);
+  locked = false;
   reconnect();
 };

@@ -1,14 +1,10 @@
 // Which servers a command is for. A pool is a virtual server with its real servers, in the form of the status.
 "use strict";
 
-const NO_REASON = "no reason given";
-
 // poolsOf returns the open virtual server, or else all those of a small site.
 function poolsOf(view) {
   if (view.service) return [view.service];
-  const reasonOf = ({ force, mark }) => force ? `forced up by ${force.by ?? "an operator"}: ${force.why ?? NO_REASON}` : mark?.why ?? NO_REASON;
-  const asServer = (line) => ({ ...line, reason: reasonOf(line) });
-  return view.rows.filter((r) => r.lines).map((r) => ({ ...r, servers: r.lines.filter((line) => !line.guest).map(asServer) }));
+  return view.rows.filter((r) => r.lines).map((r) => ({ ...r, servers: r.lines.filter((line) => !line.guest) }));
 }
 
 const poolOf = (view, service) => poolsOf(view).find((pool) => pool.service === service);

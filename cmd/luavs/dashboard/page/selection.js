@@ -6,8 +6,8 @@ const selection = new Set(); // addresses
 // The mark of a closure belongs to the virtual server. A resume does not end it, and a server can be taken out beneath it.
 const isOfClosure = (mark) => Boolean(mark?.owner?.startsWith("closure"));
 const ownMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => !isOfClosure(mark));
-// Only this one can be changed. A command would add to the mark of a job, a source or a named owner, and outlast it.
-const operatorMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => mark?.owner === "operator");
+// Only this one can be changed, whatever the name of its owner. The policy or a source would set its own again.
+const operatorMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => mark?.owner?.startsWith("operator"));
 const isUnmarked = (s) => !ownMark(s);
 const canResume = (s) => !isUnmarked(s) || Boolean(s.force);
 
@@ -19,10 +19,11 @@ const checkbox = (label, action, addr) => el("input", { type: "checkbox", "aria-
 function selectionButtons(v) {
   const count = (command) => selectedFor(v, command).length;
   const action = (command, n = count(command)) => el("button",
-    { class: "act", type: "button", "data-action": "askSelected", "data-command": command, disabled: !n, title: !n && "First select servers that this applies to" },
-    `${COMMANDS[command].label}${n ? ` ${n}` : ""}…`);
+    { class: "act", type: "button", "data-action": "askSelected", "data-command": command, disabled: !n, title: !n && `First select ${command === "weight" ? "one server" : "servers that this applies to"}` },
+    `${COMMANDS[command].label}${n && command !== "weight" ? ` ${n}` : ""}…`);
   return el("div", { id: "selection", "data-key": "selection" },
-    action(count("change") && !count("takeOut") ? "change" : "takeOut"), action("resume"), action("force"), closureButton("act", v));
+    action(count("change") && !count("takeOut") ? "change" : "takeOut"), action("resume"), action("force"), action("weight"),
+    closureButton("act", v), v.closure && closureButton("act", v, "Extend"));
 }
 
 // drawSelection ticks the boxes. An attribute cannot do that once the user has clicked one.

@@ -10,8 +10,7 @@ const STATE_SHAPES = {
 const MAX_GUESTS = 5; // how many destinations that are no listed servers are named
 
 const checkTime = (s) => Math.max(0, ...s.checks.map((c) => c.took_ms));
-const hasOlderMark = (s) => s.mark && new Date(s.mark.since) < new Date(s.since); // A mark outlasts a restart.
-const stateSince = (s) => (s.suspect ?? (hasOlderMark(s) ? s.mark : s)).since;
+const stateAge = (s, now) => s.since && age(s.since, now);
 
 const stateReason = (s, reason) => s.mark?.by ? `by ${s.mark.by}: ${reason}` : reason;
 const weightInRotation = (s) => s.serving ? s.effective_weight : 0;
@@ -28,7 +27,7 @@ const COLUMNS = {
     class: "clients", title: "Whether it gets new clients", value: (s) => s.clients,
     cell: (s) => el("span", { "data-clients": s.clients }, s.clients),
   },
-  For: { class: "tablet", isNumber: true, value: (s) => -Date.parse(stateSince(s)), cell: (s, now) => age(stateSince(s), now) },
+  For: { class: "tablet", isNumber: true, value: (s) => -Date.parse(s.since ?? frame.view.now), cell: stateAge },
   Reason: { class: "reason tablet", value: (s) => s.brief, cell: (s) => s.brief },
   Weight: {
     class: "tablet", title: "Current weight, which is 0 while the server is out of rotation", isNumber: true, value: weightInRotation,
@@ -54,23 +53,12 @@ const classOf = (column) => column.isNumber ? `number ${column.class}` : column.
 const sorting = { column: "", reversed: false }; // without a column, the worst come first, and then the order is the policy's
 const collator = new Intl.Collator("en", { numeric: true });
 
-let serverPlaces = new Map(); // the position of each address, as it was last drawn
-
 // sortBy sorts by a column, reverses that order, and at the third click restores the default.
 function sortBy(column) {
   const isAgain = column === sorting.column;
   sorting.column = isAgain && sorting.reversed ? "" : column;
   sorting.reversed = isAgain && !sorting.reversed;
-  serverPlaces.clear();
   show();
-}
-
-// placed sorts the servers, but leaves them where they are while somebody may be about to choose one.
-function placed(servers) {
-  const placeOf = (s) => serverPlaces.get(s.addr) ?? serverPlaces.size, list = sorted(servers);
-  if (isPointedAt("#servers tbody")) list.sort((a, b) => placeOf(a) - placeOf(b));
-  serverPlaces = new Map(list.map((s, i) => [s.addr, i]));
-  return list;
 }
 
 const isDescending = () => Boolean(COLUMNS[sorting.column].isNumber) !== sorting.reversed;
@@ -92,10 +80,10 @@ function shownState(s, state, condition) {
 
 function serverTable({ service, details, now, outlook }, shown) {
   const servers = service.servers.map((s) => {
-    const { state, condition, reason, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
+    const { state, condition, since, reason, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
     const clients = service.monitor ? "–" : s.serving ? "yes" : "no";
     const brief = details.notes?.[s.addr] ?? reason;
-    return { ...s, reason, brief, clients, shortName: withoutDomain(s.name, outlook), shown: shownState(s, state, condition), labels, outages, downtime_seconds };
+    return { ...s, since, reason, brief, clients, shortName: withoutDomain(s.name, outlook), shown: shownState(s, state, condition), labels, outages, downtime_seconds };
   });
   const hintOf = (name, column) => name === sorting.column && sorting.reversed ? "Restore the default order" : column.title;
   const heading = ([name, column]) => el("th",
@@ -105,7 +93,7 @@ function serverTable({ service, details, now, outlook }, shown) {
   const guests = service.members.filter((m) => m.guest && m.weight > 0).map((m) => m.sorry_page ? "the sorry page" : m.addr);
   return el("div", { "data-key": service.service },
     el("p", { id: "guests", hidden: !guests.length }, `New clients go to ${shortList(guests.slice(0, MAX_GUESTS), guests.length)}, outside this table.`),
-    el("table", { id: "servers" }, el("thead", "", headings), placed(servers).slice(0, shown).map((s) => serverRows(s, service.service, now))),
+    el("table", { id: "servers" }, el("thead", "", headings), sorted(servers).slice(0, shown).map((s) => serverRows(s, service.service, now))),
     servers.length > shown && button("plain", "servers", `Show more (${figure(servers.length - shown)} hidden)`));
 }
 
@@ -122,7 +110,7 @@ function serverRows(s, service, now) {
 function serverDetails(s, now) {
   const outcomes = { ".": "pass", x: "fail", "~": "degraded" }, m = s.mark;
   return [
-    el("p", "", s.name !== s.addr && `${s.name} at `, `${s.addr} · ${s.shown} for ${age(stateSince(s), now)} · ${stateReason(s, s.reason)}`,
+    el("p", "", s.name !== s.addr && `${s.name} at `, `${s.addr} · ${s.shown}`, s.since && ` for ${stateAge(s, now)}`, ` · ${stateReason(s, s.reason)}`,
       m?.until && `; remaining connections are cut at ${moment(m.until)}`,
       m?.expires && `; the ${isOfClosure(m) ? "closure" : m.kind} ends at ${moment(m.expires)}, in ${age(now, m.expires)}`),
     s.why?.map((r) => el("p", "soft", `Rule ${r.rule} applies until ${r.until}.`)),

@@ -38,19 +38,22 @@ function serverLine(line, r, recent, { now, outlook }) {
   const name = withoutDomain(line.name, outlook);
   const hasCommand = !line.guest && (canResume(line) || !r.closure);
   return el("div", { class: "line", "data-key": line.addr, "data-condition": line.condition },
-    icon(shapeOfLine(line), line.condition),
+    icon(shapeOfLine(line), colourOfLine(line)),
     el("span", "name", named(name), el("small", "", line.addr !== line.name && line.addr)),
-    el("span", "state", el("b", line.condition ?? "unknown", line.state), line.since && el("small", "", ` ${age(line.since, now)}`)),
+    el("span", "state", el("b", colourOfLine(line), line.state), line.since && el("small", "", ` ${age(line.since, now)}`)),
     el("span", "work", clientsOf(line, recent), line.active_connections && el("small", "", `${figure(line.active_connections)} active`),
       line.note && el("span", "note", line.note)),
     hasCommand && commandButtons(line, "askMachine", r.service, `${name} (${r.name})`));
 }
 
-function shapeOfLine({ state, condition, serving }) {
+const colourOfLine = ({ condition = "unknown", no_checks }) => condition === "well" && no_checks ? "unknown" : condition;
+
+function shapeOfLine(line) {
+  const { state, condition, serving } = line;
   if (state === "closed") return "maintenance";
   if (["maintenance", "standby"].includes(state)) return state;
   const standsInAsPlanned = serving && condition === "hand"; // the sorry server of a closed site
-  return standsInAsPlanned ? "up" : CONDITIONS[condition]?.shape ?? "unknown";
+  return standsInAsPlanned ? "up" : CONDITIONS[colourOfLine(line)]?.shape ?? "unknown";
 }
 
 // clientsOf says whether a server gets clients. Its share is measured, because weights say nothing of it under rr, sh or
@@ -60,8 +63,8 @@ function clientsOf(line, recent) {
   const withoutShare = { yes: "gets clients", no: none, ready: "in rotation, ready for a takeover" }[line.clients];
   if (line.clients !== "yes" || !line.recent_connections) return withoutShare && el("span", { class: "clients", "data-gets": line.clients }, withoutShare);
   const share = line.recent_connections / recent;
-  return el("span", { class: "clients share", title: `${figure(line.recent_connections)} of about ${figure(recent)} new connections in the last 20 seconds` },
-    gauge([{ state: line.condition ?? "unknown", count: share }], 1),
+  return el("span", { class: "clients share", title: `${figure(line.recent_connections)} of ${figure(recent)} new connections in the last 20 seconds` },
+    gauge([{ state: colourOfLine(line), count: share }], 1),
     el("span", "", `${Math.max(1, Math.round(100 * share))}%`, el("small", "", " of clients")));
 }
 

@@ -16,3 +16,10 @@ const dayOf = (t) => onDirector(t).split("T")[0];
 const clock = (t, length = "hh:mm".length) => onDirector(t).split("T")[1].slice(0, length);
 const isToday = (t) => dayOf(t) === dayOf(frame.view.now);
 const moment = (t) => isToday(t) ? clock(t) : `${dayOf(t)} ${clock(t)}`;
+
+// remaining returns the time until a moment as a duration that commands accept, such as "3d" or "1h30m".
+function remaining(t) {
+  const minutes = Math.max(1, Math.round((new Date(t) - new Date(frame.view.now)) / MINUTE));
+  const parts = { d: Math.floor(minutes / (24 * 60)), h: Math.floor(minutes / 60) % 24, m: minutes % 60 };
+  return Object.entries(parts).map(([unit, n]) => n ? n + unit : "").join("");
+}

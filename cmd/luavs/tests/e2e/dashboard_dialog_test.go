@@ -30,6 +30,32 @@ func (b *browser) confirm(why string) {
 	b.dismissWarnings()
 }
 
+// acceptChange waits until the open dialog holds back its command because the forecast has changed, and accepts that.
+func (b *browser) acceptChange(text string) {
+	b.t.Helper()
+	b.shows("order", text)
+	b.showsTexts("#missing", "Confirm that you have read the new forecast.")
+	b.until(`document.querySelector(".go").disabled`)
+	b.enter("[name=read]", "")
+}
+
+// holdForecasts keeps the page from learning of any change until it sends a command.
+func (b *browser) holdForecasts() {
+	b.t.Helper()
+	b.eval(`{
+		const send = post, { promise, resolve } = Promise.withResolvers();
+		window.isHeld = false;
+		const release = () => { post = send; resolve(); };
+		post = async (path, body) => {
+			if (path === "order") release();
+			isHeld = true;
+			await promise;
+			return send(path, body);
+		};
+	}`)
+	b.until(`isHeld`)
+}
+
 // dismissWarnings waits until a command has been applied, and closes its dialog if that is still open.
 func (b *browser) dismissWarnings() {
 	b.t.Helper()
@@ -64,10 +90,20 @@ func TestDashboardGivesADrainADurationAndADeadline(t *testing.T) {
 	b.fill("[name=lasts]", "soon")
 	b.shows("order", `LuaVS would refuse this: for "soon": want a duration`)
 	b.showsTexts("#missing", "LuaVS would refuse this.")
-	b.fill("[name=lasts]", "3h")
-	b.shows("order", "--for 3h")
+	b.fill("[name=why]", "new kernel")
+	b.fill("[name=lasts]", " 72h ")
+	b.shows("order", "--for 72h")
+	b.forecast()
 	b.screenshot("drain-dialog")
-	b.confirm("new kernel")
+	// Enter counts although it comes before the forecast. The reply is ready, so that a slow machine cannot delay it.
+	b.eval(`post("forecast", { do: "drain", service: "plain", servers: ["web1"] }).then((reply) => {
+		const send = post, field = document.querySelector("[name=lasts]");
+		post = async () => { post = send; return reply; };
+		field.value = " 3d ";
+		field.dispatchEvent(new Event("input", { bubbles: true }));
+		field.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true }));
+	})`)
+	b.dismissWarnings()
 	b.showsTexts(".line .plain", "Resume… Change… Take out… Take out…")
 	b.screenshot("draining")
 	b.fitsAPhone()
@@ -75,9 +111,11 @@ func TestDashboardGivesADrainADurationAndADeadline(t *testing.T) {
 	b.resize(1440)
 	b.enter(".pool h2 a", "")
 	b.enter(fmt.Sprintf("[data-details=%q]", addrs["web1"]), "")
-	b.until(`/the drain ends at [\d: -]+, in 2h/.test($("servers").textContent)`)
+	b.until(`/the drain ends at [\d: -]+, in [23]d/.test($("servers").textContent)`)
+	b.shows("servers", "applies until the command expires, or it is resumed")
 
 	site.openFor("change", addrs["web1"])
+	b.until(`/^(3d|2d23h5\dm)$/.test(document.querySelector("[name=lasts]").value)`)
 	b.fill("[name=deadline]", "1h")
 	b.shows("order", "will be cut within 1h.")
 	b.confirm("")
@@ -110,23 +148,32 @@ func TestADialogIsRefusedOnlyIfItsForecastChanges(t *testing.T) {
 	b.enter(web2Port80, "")
 	b.fill("[name=lasts]", "2h")
 	b.forecast()
+	b.holdForecasts()
 	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web2", Why: "bad disk"})
 	b.shows("services", "bad disk")
 	b.fill("[name=why]", "new kernel")
 	b.enter(".go", "") // This scrolls to the end of the dialog.
 	b.shows("order", "Not applied: the forecast has changed")
-	b.shows("order", "Warning: this replaces the drain by")
+	b.shows("order", "In http, this replaces the drain by")
 	b.until(`[document.querySelector("[role=alert] .bad").getBoundingClientRect()].every((box) => box.top >= $("order").offsetTop && box.bottom <= innerHeight)`)
 	b.screenshot("refusal-phone")
 	b.showsTexts("#order pre", "luavs drain 127.77.1.2:80 127.77.1.2:443 --why 'new kernel' --for 2h")
 	b.showsTexts(".go", "Drain web2")
 
 	// The warnings of both ports are shown, and nothing looks like a refusal.
+	b.acceptChange("(bad disk) on web2")
 	b.enter("[name=why]", "")
 	b.showsTexts("#order h2", "The command was applied")
 	b.until(`document.querySelectorAll("[role=status] .notice.warn").length === 2 && !document.querySelector("#order .bad")`)
 	b.screenshot("warning-phone")
 	b.fitsAPhone()
+
+	b.enter("[data-action=cancel]", "")
+	b.enter(`[data-server="127.77.1.3:80"]`, "")
+	b.forecast()
+	b.eval(`$("order").scrollTop = 1000; $("order").close()`)
+	b.enter(`[data-server="127.77.1.3:80"]`, "")
+	b.until(`$("order").open && $("order").scrollTop === 0`)
 }
 
 func TestALateReplyReachesOnlyItsOwnDialog(t *testing.T) {
@@ -149,7 +196,7 @@ func TestALateReplyReachesOnlyItsOwnDialog(t *testing.T) {
 	b.enter("[data-action=cancel]", "")
 	b.enter(web2Port80, "")
 	b.fill("[name=why]", "second")
-	b.showsTexts("#missing", "Waiting for the forecast.")
+	b.showsTexts("#missing", "LuaVS does not respond.")
 	process.Process.Signal(syscall.SIGCONT)
 
 	b.until(`performance.getEntriesByName(new URL("v1/order", location)).length === 1`)
@@ -199,13 +246,33 @@ func TestAScreenOnAWallKeepsItsOwnKey(t *testing.T) {
 	b.until(`frame.key.name === "wall" && sessionStorage.length === 0`)
 }
 
-func TestOnlyAnOperatorsOwnDrainCanBeChanged(t *testing.T) {
+func TestDashboardChangesOnlyWhatIsEdited(t *testing.T) {
 	daemon := startSmallSite(t)
-	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web1", Owner: "ansible"})
-	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web2", Keep: "0"})
+	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web1", Owner: "ansible", Why: "release", For: "3d"})
+	mustOrder(t, daemon, request.Command{Do: request.DoMaintenance, Server: "web2", Why: "bad disk"})
 	b := newBrowser(t)
 	b.openDashboard(daemon, api.Key{Name: "maria"})
+	b.showsTexts("button"+web1Port80, "Resume… Change…")
+	b.enter(httpCard+"h2 a", "")
+	b.toggle(`[data-select="127.77.1.1:80"]`)
+	b.toggle(`[data-select="127.77.1.2:80"]`)
+	b.eval(`window.marks = () => frame.view.service.servers.slice(0, 2).map((s) => s.mark); window.before = marks()`)
 
-	b.showsTexts("button"+web2Port80, "Resume… Change…")
-	b.showsTexts("button"+web1Port80, "Resume…")
+	b.enter("#selection [data-command=change]", "")
+	b.fill("[name=deadline]", "10m")
+	b.shows("order", "--owner ansible --why release --deadline 10m --for ")
+	b.shows("order", "luavs maintenance 127.77.1.2:80 --service 'tcp 127.77.0.2:7080' --why 'bad disk' --deadline 10m")
+	b.screenshot("change-dialog")
+	b.confirm("")
+	b.until(`marks().every((m, i) => m.until && ["kind", "owner", "why", "by", "expires"].every((name) => m[name] === before[i][name]))`)
+
+	b.toggle(`[data-select="127.77.1.3:80"]`)
+	b.enter("#selection [data-command=weight]", "")
+	b.fill("[name=weight]", "0")
+	b.shows("order", "To confirm, type http")
+	b.fill("[name=weight]", "7")
+	b.shows("order", "luavs weight 127.77.1.3:80 7 --service")
+	b.screenshot("weight-dialog")
+	b.confirm("more memory")
+	b.shows("servers", "weight 7 instead of 1, set by maria")
 }

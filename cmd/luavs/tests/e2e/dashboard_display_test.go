@@ -40,6 +40,7 @@ func TestGreenIsOnlyForWhatIsWell(t *testing.T) {
 	b.shows("side", "does not reach quorum = 3")
 	b.screenshot("history")
 	b.showsNoGreen(".pool")
+	b.until(`upText(frame.view.rows[0]) === "0 of 3, 1 forced"`)
 	b.until(`[...document.querySelectorAll(".event:has(.up)")].every((event) => !event.textContent.includes("quorum = 3"))`)
 
 	reportHealth(t, daemon, "pass", "", "web2")
@@ -102,11 +103,17 @@ func TestSortedRowsHoldStillUnderThePointer(t *testing.T) {
 	b.enter("[data-column=Weight]", "")
 	b.showsTexts("#servers tbody b", "web2 web1 web3")
 
+	// The page's clock stands still, so the pointer has always just moved.
+	b.eval(`window.realNow = Date.now; window.stopped = Date.now(); Date.now = () => stopped`)
 	b.pointAt("#servers tbody .commands")
+	b.eval(`window.place = () => $("servers").getBoundingClientRect().top; window.before = place()`)
 	setWeight("web3", 77)
+	reportHealth(t, daemon, "fail", "status 503", "pg1")
 	b.until(`frame.view.service.servers[2].effective_weight === 77`)
+	b.shows("verdict", "db ")
 	b.showsTexts("#servers tbody b", "web2 web1 web3")
-	b.pointAt("header")
+	b.until(`place() === before`)
+	b.eval(`Date.now = realNow`) // The pointer rests where it is.
 	b.showsTexts("#servers tbody b", "web3 web2 web1")
 
 	setWeight("web1", 9)

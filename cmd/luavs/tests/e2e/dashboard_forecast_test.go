@@ -17,7 +17,6 @@ import (
 	"luavs/cmd/luavs/api"
 	"luavs/engine/control/request"
 	"luavs/engine/rotation/drain"
-	"luavs/engine/status/summary"
 	"luavs/internal/testkit/servertest"
 )
 
@@ -29,6 +28,9 @@ type forecastCase struct {
 
 	// isFunction is true if only the policy function can know.
 	isFunction bool
+
+	// hasColleague is true if somebody else's command arrives while a dialog is open.
+	hasColleague bool
 }
 
 const (
@@ -41,14 +43,15 @@ const (
 
 // In the settings, SPARE and SORRY are addresses.
 var forecastCases = []forecastCase{
-	{"plain", "", threeServers, threeServers, "web2 web3", nobody, "broken " + threeServers, false},
-	{"quorum", "policy = policy.standard { quorum = 3 }", threeServers, threeServers, "web2 web3", nobody, "broken " + threeServers, false},
-	{"backups", "policy = policy.standard { quorum = 3, backups = { SPARE } }", threeServers + " spare", threeServers, "spare", nobody, "broken " + threeServers, false},
-	{"fallback", "policy = policy.standard { quorum = 3, sorry_server = SORRY }", threeServers, threeServers, "sorry", "sorry", "broken " + threeServers, false},
-	{"open", "fail_open = true", "web1", "web1", "broken", nobody, "broken web1", false},
-	{"keep", "keep = 1", "web1", "web1", nobody, nobody, "broken web1", false},
-	{"primary", "policy = policy.primary { roles = false, failback = true }", "web1 web2", "web1", "web2", nobody, notForcible, true},
-	{"function", "policy = function(vs) return { vs:up()[1], vs:up()[2] } end", threeServers, "web1 web2", "web2 web3", nobody, "web1 web2", true},
+	{"plain", "", threeServers, threeServers, "web2 web3", nobody, "broken " + threeServers, false, false},
+	{"shared", "", threeServers, threeServers, "web2 web3", nobody, "broken " + threeServers, false, true},
+	{"quorum", "policy = policy.standard { quorum = 3 }", threeServers, threeServers, "web2 web3", nobody, "broken " + threeServers, false, false},
+	{"backups", "policy = policy.standard { quorum = 3, backups = { SPARE } }", threeServers + " spare", threeServers, "spare", nobody, "broken " + threeServers, false, false},
+	{"fallback", "policy = policy.standard { quorum = 3, sorry_server = SORRY }", threeServers, threeServers, "sorry", "sorry", "broken " + threeServers, false, false},
+	{"open", "fail_open = true", "web1", "web1", "broken", nobody, "broken web1", false, false},
+	{"keep", "keep = 1", "web1", "web1", nobody, nobody, "broken web1", false, false},
+	{"primary", "policy = policy.primary { roles = false, failback = true }", "web1 web2", "web1", "web2", nobody, notForcible, true, false},
+	{"function", "policy = function(vs) return { vs:up()[1], vs:up()[2] } end", threeServers, "web1 web2", "web2 web3", nobody, "web1 web2", true, false},
 }
 
 var serverNames = regexp.MustCompile(`web\d|spare|sorry|broken`)
@@ -109,12 +112,14 @@ func TestDashboardForecastsWhatClientsGet(t *testing.T) {
 				b.toggle(fmt.Sprintf("[name=do][value=%s]", verb))
 				site.compare(request.Command{Do: verb, Server: "web1"}, c.withoutWeb1)
 				site.openFor("resume", addrs["web1"])
+				site.colleagueActs(request.Command{Do: verb, Server: "web1", For: "3h"}, "(first) on web1")
 				site.compare(request.Command{Do: request.DoResume, Server: "web1"}, c.normal)
 			}
-			site.awaitEndOfDrains()
 			b.enter(`[aria-label="Close `+c.name+`"]`, "")
+			site.colleagueActs(request.Command{Do: request.DoClose, For: "3h", Keep: "0"}, "replaces the closure by")
 			site.compare(request.Command{Do: request.DoClose}, c.closed)
 			b.enter(`[aria-label="Reopen `+c.name+`"]`, "")
+			site.colleagueActs(request.Command{Do: request.DoClose, For: "3h", Keep: "0"}, "(first) on all servers, which lasts until")
 			site.compare(request.Command{Do: request.DoReopen}, c.normal)
 
 			b.toggle(fmt.Sprintf(`[data-select=%q]`, addrs["broken"]))
@@ -122,6 +127,7 @@ func TestDashboardForecastsWhatClientsGet(t *testing.T) {
 			site.compare(request.Command{Do: request.DoForce, Server: "broken", For: "1h"}, c.forced)
 			if c.forced != notForcible {
 				site.openFor("resume", addrs["broken"])
+				site.colleagueActs(request.Command{Do: request.DoForce, Server: "broken", For: "3h"}, "(first) on broken")
 				site.compare(request.Command{Do: request.DoResume, Server: "broken"}, c.normal)
 			}
 		})
@@ -147,16 +153,19 @@ func (s *forecastSite) openFor(command, addr string) {
 	s.enter(fmt.Sprintf(`[data-command=%s][data-server=%q]`, command, addr), "")
 }
 
-// awaitEndOfDrains is for a command whose forecast would change when a drain ends.
-func (s *forecastSite) awaitEndOfDrains() {
+// colleagueActs gives a command after the open dialog has shown its forecast, which must then show a text.
+func (s *forecastSite) colleagueActs(o request.Command, text string) {
 	s.t.Helper()
-	servertest.Await(s.t, func() error {
-		v, err := s.daemon.View(s.t.Context(), summary.Query{Service: "tcp " + s.vip})
-		if err != nil {
-			return err
-		}
-		return servertest.Want(len(v.Service.Draining) == 0, "these are draining: %+v", v.Service.Draining)
-	})
+	if !s.hasColleague {
+		return
+	}
+	s.forecast()
+	o.Service, o.Why = s.name, "first"
+	mustOrder(s.t, s.daemon, o)
+	s.acceptChange(text)
+	if o.Do == request.DoClose {
+		s.awaitClients(s.closed)
+	}
 }
 
 // compare reads the forecast in the open dialog of an order, confirms it, and compares it with what clients then get.
@@ -170,7 +179,8 @@ func (s *forecastSite) compare(o request.Command, want string) {
 	}
 	if mustBeRefused {
 		_, err := s.daemon.Command(s.t.Context(), o)
-		refusal := strings.TrimPrefix(s.forecast(), "LuaVS would refuse this: ")
+		// The advice differs, because a dialog has no flags.
+		refusal, _, _ := strings.Cut(strings.TrimPrefix(s.forecast(), "LuaVS would refuse this: "), "; ")
 		if err == nil || !strings.Contains(err.Error(), refusal) {
 			s.t.Fatalf("%s: the forecast is %q, but the daemon says: %v", o.Do, refusal, err)
 		}
@@ -183,6 +193,10 @@ func (s *forecastSite) compare(o request.Command, want string) {
 
 	forecast := s.forecast()
 	s.checkNewClients(o, forecast, want)
+	isAsked := s.eval(`!document.querySelector(".sure").hidden`)
+	if isUnserved := slices.Contains([]string{nobody, "sorry", "broken"}, want); isAsked != isUnserved {
+		s.t.Errorf("%s: clients get %q, and a confirmation is asked for: %v", o.Do, want, isAsked)
+	}
 	before, began := s.open, time.Now()
 	s.confirm("test")
 	s.awaitClients(want)
@@ -199,7 +213,7 @@ func (s *forecastSite) checkNewClients(o request.Command, forecast, want string)
 		isRight = strings.HasPrefix(sentence, "Only the policy function")
 	}
 	// Of these policies, only the plain one is well without web1.
-	isWell := !s.isFunction && (want == s.normal || s.name == "plain" && want == s.withoutWeb1)
+	isWell := !s.isFunction && (want == s.normal || s.settings == "" && want == s.withoutWeb1)
 	hasTick := s.eval(`Boolean(document.querySelector('#order use[href="#up"]'))`)
 	if !isRight || hasTick != isWell {
 		s.t.Errorf("%s: clients get %q, but the forecast is %q, with a tick: %v", o.Do, want, forecast, hasTick)

@@ -50,7 +50,7 @@ func masterOfAPair() status.Status {
 	web := status.ServiceStatus{
 		Name: "web", Service: "tcp 10.0.0.1:80", Settled: true,
 		Servers: []status.ServerStatus{serving("web1", "10.0.0.11:80"), serving("web2", "10.0.0.12:80")},
-		Members: []status.MemberStatus{{Addr: "10.0.0.11:80", Weight: 1, RecentConnections: 10}, {Addr: "10.0.0.12:80", Weight: 1, RecentConnections: 30}},
+		Members: []status.MemberStatus{{Addr: "10.0.0.11:80", Weight: 1, CountedConnections: 10}, {Addr: "10.0.0.12:80", Weight: 1, CountedConnections: 30}},
 	}
 	replica := status.ServerStatus{
 		Name: "pg2", Addr: "10.0.0.22:5432", State: model.StateDown, Standby: true, Replica: true, Weight: 1, Checks: noChecks,
@@ -104,6 +104,10 @@ func TestDashboardShowsAPair(t *testing.T) {
 	b.enter(".pool h2 a", "")
 	b.showsTexts(`#servers [data-key="10.0.0.22:5432"] .reason`, "healthy replica")
 	b.enter(".bar a", "")
+
+	show(func(s *status.Status) { s.Policies[0].Services[0].Settled = false })
+	b.shows("verdict", "Starting")
+	b.showsNoGreen("#verdict")
 
 	show(func(s *status.Status) {
 		s.VIPs[0].State, s.VIPs[0].Master = vrrp.Backup, lb2

@@ -61,6 +61,7 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	b.shows("totals", "2of 31 servers up27unchecked")
 	b.shows("services", "1 server drained for")
 	b.showsTexts(".service .name b", "shop site-9 site-109 site-200")
+	b.until(`/failed at [\d -]*\d\d:\d\d, .*next run at /.test($("jobs").textContent)`)
 	b.screenshot("overview")
 
 	b.enter(`a.service[data-key$=":7023"]`, "")

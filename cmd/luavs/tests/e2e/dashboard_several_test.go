@@ -25,6 +25,7 @@ func TestDashboardShowsRatesAndChangesSeveralServers(t *testing.T) {
 	b := newBrowser(t)
 	b.call("Page.navigate", object{"url": key.URL})
 
+	b.showsNoGreen(".pool") // No server has checks.
 	b.enter(`[data-key$=":7021"] a`, "")
 	b.enter(`[data-details="127.77.1.2:80"]`, "")
 	b.enter("#servers .discloser", "")
@@ -79,7 +80,7 @@ func TestDashboardShowsRatesAndChangesSeveralServers(t *testing.T) {
 	b.shows("side", "forced up by maria")
 	b.toggle(`[data-select="127.77.1.2:80"]`)
 	b.enter("#selection [data-command=resume]", "")
-	b.shows("order", "It is forced up by maria")
+	b.shows("order", "this ends the force by maria (health page) on api2")
 	b.enter("[name=why]", "repaired")
 	b.until(`!frame.view.service.servers.some((s) => s.force)`)
 	if len(b.console) > 0 {

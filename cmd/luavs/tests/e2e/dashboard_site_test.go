@@ -75,7 +75,21 @@ const overlaps = `(() => {
 	return boxes.flatMap((a, i) => boxes.slice(i + 1).filter((b) => a.node !== b.node && covers(a, b)).map((b) => label(a) + " / " + label(b))).join("; ");
 })()`
 
-// fitsAPhone wants a narrow page without horizontal scrolling, overlaps or markup from users, and no errors until now.
+// brokenWords lists the words of ordinary length that begin on one line and end on the next.
+const brokenWords = `(() => {
+	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = new Range(), broken = [];
+	while (walker.nextNode()) {
+		for (const { 0: word, index } of walker.currentNode.data.matchAll(/(?<!\S)[a-z]\w{1,13}(?!\S)/gi)) {
+			range.setStart(walker.currentNode, index);
+			range.setEnd(walker.currentNode, index + word.length);
+			if (new Set([...range.getClientRects()].map((box) => box.top)).size > 1) broken.push(word);
+		}
+	}
+	return broken.join(" ");
+})()`
+
+// fitsAPhone wants a narrow page without horizontal scrolling, overlaps, broken words or markup from users, and no errors
+// until now.
 func (b *browser) fitsAPhone() {
 	b.t.Helper()
 	for _, width := range []int{390, 360} {
@@ -83,6 +97,9 @@ func (b *browser) fitsAPhone() {
 		b.until(fmt.Sprintf(`innerWidth === %d && document.documentElement.scrollWidth <= innerWidth && !document.querySelector("img")`, width))
 		if found := b.eval(overlaps); found != "" {
 			b.t.Errorf("at %d pixels, these overlap: %v", width, found)
+		}
+		if found := b.eval(brokenWords); found != "" {
+			b.t.Errorf("at %d pixels, these words are broken: %v", width, found)
 		}
 	}
 	if len(b.console) > 0 {
@@ -116,12 +133,17 @@ func TestDashboardShowsEveryServerOfASmallSite(t *testing.T) {
 	b.until(`document.activeElement.id === "find" && getComputedStyle(document.querySelector(".head")).clipPath === "none"`)
 	b.call("Input.insertText", object{"text": "pg1"})
 	b.showsTexts(".service .name b", "db")
+	b.fill("#find", "web3")
+	b.showsTexts(".service .story b", "web3 web3")
+	b.until(`!$("services").textContent.includes("web2")`)
+	b.screenshot("search")
 	b.eval(`$("find").value = ""; $("find").oninput()`)
 
 	reportHealth(t, daemon, "fail", "status 503", "web1", "web3")
 	b.showsTexts(httpCard+".line .name b", "web1 web2 web3 sorry")
 	b.showsTexts(httpCard+".line .plain", "Take out… Take out… Take out…")
 	b.fitsAPhone()
+	b.until(`(document.activeElement.blur(), getComputedStyle(document.querySelector(".head")).clipPath === "none")`)
 	b.screenshot("small-site-phone")
 }
 
@@ -136,9 +158,8 @@ func TestDashboardTakesOutAllPortsOfAMachine(t *testing.T) {
 	b.screenshot("machine-dialog")
 	reportHealth(t, daemon, "fail", "status 503", "web2")
 	b.shows("verdict", "web2 is down")
-	b.enter("[name=why]", "new kernel")
-	b.shows("order", "the forecast has changed in the meantime")
-	b.shows("order", "New clients of https will go to 1 of 3 servers: web1.")
+	b.fill("[name=why]", "new kernel")
+	b.acceptChange("New clients of https will go to 1 of 3 servers: web1.")
 	b.showsTexts("#order pre", "luavs drain 127.77.1.3:80 127.77.1.3:443 --why 'new kernel'")
 	b.enter("[name=why]", "")
 	b.showsTexts(`.line[data-key^="127.77.1.3:"] .note`, "by maria: new kernel by maria: new kernel")
@@ -146,7 +167,7 @@ func TestDashboardTakesOutAllPortsOfAMachine(t *testing.T) {
 
 	b.enter(`[data-server="127.77.1.3:443"]`, "")
 	b.showsTexts("#order h2", "Resume web3 in http, https")
-	b.shows("order", "maria took it out at")
+	b.shows("order", "In https, this ends the drain by maria (new kernel) on web3.")
 	b.call("Input.insertText", object{"text": "TLS first"})
 	b.toggle("[name=allPorts]")
 	b.showsTexts("#order pre", "luavs resume 127.77.1.3:443 --service 'tcp 127.77.0.2:7443' --why 'TLS first'")

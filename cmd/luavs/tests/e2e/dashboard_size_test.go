@@ -61,6 +61,14 @@ func TestDashboardFitsALargeSite(t *testing.T) {
 		b.until(`innerWidth === 390 || Math.abs(box("thead").top - box(".bar").bottom) < 1`) // A phone has no room for both.
 		b.screenshot(fmt.Sprint("large-servers-", width))
 	}
+
+	b.enter(".bar a", "")
+	b.resizeTo(390, 300)
+	b.until(`(scrollTo(0, 250), scrollY === 250 && !query.service)`)
+	b.eval(`document.querySelector(".service:last-child").click()`)
+	b.until(`Boolean(query.service) && scrollY === 0`)
+	b.eval(`history.back()`)
+	b.until(`!query.service && scrollY === 250`)
 	if len(b.console) > 0 {
 		t.Error(b.console)
 	}

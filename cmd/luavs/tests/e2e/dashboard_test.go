@@ -57,10 +57,9 @@ func TestDashboardInABrowser(t *testing.T) {
 	b.enter("[name=why]", "") // no reason, no order
 	reportHealth(t, daemon, "fail", markup, markup)
 	b.shows("verdict", markup+" is down")
-	b.enter("[name=why]", "it's the disk")
-	b.shows("order", "Not applied: the forecast has changed in the meantime")
+	b.fill("[name=why]", "it's the disk")
+	b.acceptChange("go to 1 of 3 servers")
 	b.shows("order", `luavs drain 127.77.1.1:80 --service 'tcp 127.77.0.2:7020' --why 'it'\''s the disk'`)
-	b.shows("order", "go to 1 of 3 servers")
 	b.eval(`for (const _ of [1, 2]) document.querySelector(".go").click()`)
 	b.enter("[data-details=history]", "")
 	b.shows("side", "web1 draining, by maria: it's the disk (shop)")
@@ -84,7 +83,7 @@ func TestDashboardInABrowser(t *testing.T) {
 	startProxy(t, policy, 1, flags...)
 	b.shows("live", "live") // with the same key
 	b.enter(`#servers [data-server="127.77.1.1:80"]`, "")
-	b.shows("order", "maria took it out")
+	b.shows("order", "this ends the drain by maria")
 	b.shows("side", "web1 draining, by maria")
 	if len(b.console) > 0 {
 		t.Error(b.console)
