@@ -49,7 +49,7 @@ func (c command) adminStateOn(all model.AdminStateSet, now time.Time) model.Admi
 	m := all.Without(func(o model.Owner) bool { return o.Kind() != model.OwnerOperator }).InEffect()
 	m.Until = asked.Until
 	if c.Amends.Kind && m.Kind != "" {
-		m.Kind = asked.Kind
+		m.Kind, m.By = asked.Kind, asked.By
 	}
 	if c.Amends.Why {
 		m.Why, m.By = asked.Why, asked.By

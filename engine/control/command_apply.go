@@ -183,8 +183,11 @@ func (r *commandRun) apply(t *commandTarget) error {
 	switch v.sets {
 	case override.AdminStates:
 		after := s.allAdminStates(t.key.addr)
-		displaced := r.author().Displacements(t.Subject, t.serverLabel(), before, after)
-		r.warnings[t.key] = append(displaced, r.adminStateWarnings(s, *t, before, after)...)
+		// Whoever amends a command has chosen that very one.
+		if r.Amends == nil {
+			r.warnings[t.key] = r.author().Displacements(t.Subject, t.serverLabel(), before, after)
+		}
+		r.warnings[t.key] = append(r.warnings[t.key], r.adminStateWarnings(s, *t, before, after)...)
 	case override.Force:
 		r.warnings[t.key] = forceWarnings(s.server(t.key.addr), *t)
 	}

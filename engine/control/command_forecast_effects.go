@@ -64,7 +64,7 @@ func (p *supposition) effects(ctx context.Context) (all []effect, err error) {
 	d := p.decide(ctx)
 	err = p.loop.callBeforeCycle(ctx, func() {
 		var r rotation.Rotation
-		p.isAtRisk = p.leavesTooFew || !slices.ContainsFunc(p.facts.Servers, p.mayServe)
+		p.isAtRisk = p.leavesTooFew || p.expectedWeight() < max(1, p.service.floor().Weight)
 		switch {
 		case d == nil:
 			all = append(all, p.unknown("Only the policy function of %s knows who gets new clients afterwards, and which other connections end."))
@@ -87,11 +87,17 @@ func canServe(srv *server.Server) bool {
 	return srv.State() == model.StateUp && !srv.Failed() && srv.Destination().Weight > 0
 }
 
-// mayServe reports whether a server can be expected to serve although the decision is unknown. It must run in the loop.
-func (p *supposition) mayServe(srv *server.Server) bool {
-	isTarget := p.servers[srv.Addr()] != nil
-	isWanted := isTarget || p.service.promotesStandbys() || plan.HasWeight(p.service.actual, srv.Addr())
-	return isWanted && canServe(srv)
+// expectedWeight returns the weight of the servers that can be expected to serve although the decision is unknown. It
+// must run in the loop.
+func (p *supposition) expectedWeight() (sum int) {
+	for _, srv := range p.facts.Servers {
+		isTarget := p.servers[srv.Addr()] != nil
+		isWanted := isTarget || p.service.promotesStandbys() || plan.HasWeight(p.service.actual, srv.Addr())
+		if isWanted && canServe(srv) {
+			sum += srv.Weight()
+		}
+	}
+	return sum
 }
 
 // displacements has a sentence for each command that would end or be replaced, with all its servers.

@@ -3,9 +3,7 @@ package control
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 
-	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/rotation"
 )
@@ -21,7 +19,7 @@ type capacity struct {
 	losesQuorum bool
 	// mayFailOpen is true if fail_open could give the clients to failed servers.
 	mayFailOpen bool
-	// hasStandby is true if a healthy server takes the place of the last ones.
+	// hasStandby is true if enough healthy servers take the place of the last ones.
 	hasStandby bool
 }
 
@@ -46,10 +44,7 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 
 	c.losesLast = c.before > 0 && c.after == 0
 	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && remainingWeight < s.floor().Weight
-	isStandby := func(srv *server.Server) bool {
-		return !leaving[srv.Addr()] && available.weights[srv.Addr()] == 0 && rotation.CanTakeClients(srv)
-	}
-	c.hasStandby = c.losesLast && s.promotesStandbys() && slices.ContainsFunc(s.roster.Listed(), isStandby)
+	c.hasStandby = c.losesLast && s.promotesStandbys() && s.standbyWeight(leaving) >= max(1, s.floor().Weight)
 	hasSorryServer := len(s.decl.SorryServers) > 0 || s.decl.SorryPage != nil
 	c.mayFailOpen = c.losesLast && s.facts().FailOpen().MayReplace(leaving, hasSorryServer)
 	if c.losesQuorum && hasSorryServer {
@@ -60,9 +55,21 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 }
 
 // promotesStandbys reports whether the policy is known to turn to a healthy server when it has no other. A function of
-// the user may never do so, as with the idle half of a blue-green deployment.
+// the user may never do so, as with the idle half of a blue-green deployment. Where servers have roles, a second one
+// that is up may be a stale primary.
 func (s *service) promotesStandbys() bool {
-	return s.decl.Decider == nil || s.decl.DeciderTraits.IsPure || s.decl.DeciderTraits.SelectsOne
+	isKnown := s.decl.Decider == nil || s.decl.DeciderTraits.PromotesStandbys
+	return isKnown && s.roles == nil
+}
+
+// standbyWeight returns the weight of the healthy servers that are neither in rotation nor leaving.
+func (s *service) standbyWeight(leaving map[netip.AddrPort]bool) (sum int) {
+	for _, srv := range s.roster.Listed() {
+		if !leaving[srv.Addr()] && s.currentSupply().weights[srv.Addr()] == 0 && rotation.CanTakeClients(srv) {
+			sum += srv.Weight()
+		}
+	}
+	return sum
 }
 
 // warning returns a warning for the operator if the service loses its last server or its quorum, and otherwise "".

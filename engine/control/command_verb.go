@@ -54,8 +54,8 @@ const (
 func (c command) applyAdminState(s *service, t commandTarget) error {
 	m := c.adminStateOn(s.allAdminStates(t.key.addr), time.Now())
 	c.Do = string(m.Kind) // An amendment may keep the kind.
-	// A change of the server's state gets an entry of its own, so only a repeated command needs one here.
-	if t.adminState.Kind == m.Kind || t.absent {
+	// A change of the server's state gets an entry of its own, so only a repeated or amended command needs one here.
+	if t.adminState.Kind == m.Kind || t.absent || c.Amends != nil {
 		c.addToHistory(t)
 	}
 	t.loop.adminState(s, t.key.addr, m)

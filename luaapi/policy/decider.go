@@ -100,6 +100,7 @@ func (ld *loader) readPolicyTable(
 	}
 	// This is no field of the table, where it would remain after a user has replaced the function.
 	d.service.DeciderTraits.IsPure = isShipped(decide, "policy.standard")
+	d.service.DeciderTraits.PromotesStandbys = d.service.DeciderTraits.IsPure || isShipped(decide, "policy.primary")
 	return result
 }
 

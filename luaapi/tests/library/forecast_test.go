@@ -81,6 +81,9 @@ func forecastOf(l *policytest.Live, words string) (f request.Forecast, text stri
 const (
 	withBackup   = `policy = policy.standard { backups = { "192.168.0.3:80" } },`
 	withPrimary  = `policy = policy.primary { roles = false },`
+	withRoles    = `policy = policy.primary {},`
+	withQuorum   = `policy = function(vs) return vs:find("web1").weight > 0 and vs:up() or {}, { keep_weight = 3 } end,`
+	withOnlyOne  = `policy = { selects_one = true, decide = function(vs) return { vs:find("web1") } end },`
 	withFunction = `policy = function(vs) return { vs:find("web1") } end,`
 	withSorry    = `policy = policy.standard { sorry_server = "192.168.0.9:80" },`
 	forcedWeb1   = "fail 1, force web1 for=1h"
@@ -169,6 +172,9 @@ func TestAForecastNamesWhatTheTableGetsAndAsksOnlyIfNoClientIsServed(t *testing.
 		{withPrimary, "", "drain web1", "web2", false},
 		{withPrimary, "fail 2, fail 3", "drain web1", "", true},
 		{withFunction, "", "drain web1", "", true},
+		{withQuorum, "", "weight web1 to=0", "", true},
+		{withOnlyOne, "", "drain web1", "", true},
+		{withRoles, "", "drain web1", "web2", true},
 		{withFunction, "", "drain web2", "web1", false},
 		{withFunction, "drain web1", "resume web1", "web1", false},
 		{withSorry, "", "close", "sorry", true},
@@ -186,7 +192,7 @@ func TestAForecastNamesWhatTheTableGetsAndAsksOnlyIfNoClientIsServed(t *testing.
 
 				l.Expect("the table", clientsInTable(l), c.want)
 				clients, _, _ := strings.Cut(text, "\n")
-				if !slices.Contains([]string{withPrimary, withFunction}, c.settings) {
+				if !slices.Contains([]string{withPrimary, withRoles, withFunction, withOnlyOne, withQuorum}, c.settings) {
 					l.Expect("the forecast", strings.Join(destinations.FindAllString(clients, -1), " "), c.want)
 				}
 				isFalseAlarm := !c.isAtRisk && strings.Contains(text, "last healthy")
@@ -205,17 +211,18 @@ func TestAnAmendmentChangesOnlyWhatItNames(t *testing.T) {
 		before := l.PolicyStatus().Services[0].Servers
 		c := request.Command{Do: request.DoDrain, Servers: []string{"web1", "web2"}, Deadline: "10m", By: "maria", Amends: &request.Amendment{}}
 
-		if _, err := l.Engine.Command(l.Context(), c); err != nil {
-			l.Fatal(err)
-		}
+		changed, err := l.Engine.Command(l.Context(), c)
 
+		if err != nil || changed[0].Warning != "" {
+			l.Fatalf("got %+v, %v", changed, err)
+		}
 		for i, srv := range l.PolicyStatus().Services[0].Servers[:2] {
 			want := *before[i].AdminState
 			want.Until = time.Now().Add(10 * time.Minute)
 			l.Expect(srv.Name, fmt.Sprint(srv.AdminStates()), fmt.Sprintf("[%v]", want))
 		}
 		c.Servers = append(c.Servers, "web3")
-		_, err := l.Engine.Command(l.Context(), c)
+		_, err = l.Engine.Command(l.Context(), c)
 		l.ExpectIn("the error", fmt.Sprint(err), "no longer has a drain or maintenance")
 	})
 }

@@ -23,7 +23,7 @@ function selectionButtons(v) {
     `${COMMANDS[command].label}${n && command !== "weight" ? ` ${n}` : ""}…`);
   return el("div", { id: "selection", "data-key": "selection" },
     action(count("change") && !count("takeOut") ? "change" : "takeOut"), action("resume"), action("force"), action("weight"),
-    closureButton("act", v), v.closure && closureButton("act", v, "Extend"));
+    closureButton("act", v), v.closure?.owner === "closure" && closureButton("act", v, "Extend")); // That of the policy would stay beside it.
 }
 
 // drawSelection ticks the boxes. An attribute cannot do that once the user has clicked one.
