@@ -6,6 +6,7 @@ import (
 
 	"luavs/engine/health/server"
 	"luavs/engine/model"
+	"luavs/engine/rotation"
 )
 
 // A capacity describes the effect of taking some servers of a service out of rotation.
@@ -19,6 +20,8 @@ type capacity struct {
 	losesQuorum bool
 	// mayFailOpen is true if fail_open could give the clients to failed servers.
 	mayFailOpen bool
+	// hasStandby is true if enough healthy servers take the place of the last ones.
+	hasStandby bool
 }
 
 // capacityWithout returns the capacity that would remain without the leaving servers.
@@ -42,6 +45,7 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 
 	c.losesLast = c.before > 0 && c.after == 0
 	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && remainingWeight < s.floor().Weight
+	c.hasStandby = c.losesLast && s.promotesStandbys() && s.standbyWeight(leaving) >= max(1, s.floor().Weight)
 	hasSorryServer := len(s.decl.SorryServers) > 0 || s.decl.SorryPage != nil
 	c.mayFailOpen = c.losesLast && s.facts().FailOpen().MayReplace(leaving, hasSorryServer)
 	if c.losesQuorum && hasSorryServer {
@@ -51,9 +55,28 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 	return c
 }
 
+// promotesStandbys reports whether the policy is known to turn to a healthy server when it has no other. A function of
+// the user may never do so, as with the idle half of a blue-green deployment. Where servers have roles, a second one
+// that is up may be a stale primary.
+func (s *service) promotesStandbys() bool {
+	isKnown := s.decl.Decider == nil || s.decl.DeciderTraits.PromotesStandbys
+	return isKnown && s.roles == nil
+}
+
+// standbyWeight returns the weight of the healthy servers that are neither in rotation nor leaving.
+func (s *service) standbyWeight(leaving map[netip.AddrPort]bool) (sum int) {
+	for _, srv := range s.roster.Listed() {
+		if !leaving[srv.Addr()] && s.currentSupply().weights[srv.Addr()] == 0 && rotation.CanTakeClients(srv) {
+			sum += srv.Weight()
+		}
+	}
+	return sum
+}
+
 // warning returns a warning for the operator if the service loses its last server or its quorum, and otherwise "".
 func (c capacity) warning(service string) string {
 	switch {
+	case c.hasStandby:
 	case c.mayFailOpen:
 		return "this takes the last healthy server of " + service + " out of rotation; fail_open may give its clients to failed servers"
 	case c.losesLast:
