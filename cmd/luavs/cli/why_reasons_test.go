@@ -173,10 +173,10 @@ var situations = []situation{
 		want:   "Rule not-selected | green is the active group",
 	},
 	{
-		name:   "policy overrides weight 0",
+		name:   "weight 0 outweighs the policy",
 		policy: `web { policy = policy.weighted { function() return 7 end } }`,
 		act:    commanding(request.Command{Do: request.DoWeight, Weight: new(0)}),
-		want:   "It is in rotation | Rule set-weight | weight 7 from the policy function",
+		want:   "It is not in rotation | Rule set-weight | !weight 7",
 	},
 	{name: "own function", policy: `web { policy = function(vs) return { vs.servers[2] }, { reason = "my choice" } end }`, want: "Rule not-selected | policy: my choice"},
 	{name: "function fails", policy: failingFunction + `}`, want: "Rule policy-fails | PROBLEM the last call of the policy function failed | !does not select"},
