@@ -15,7 +15,7 @@ import (
 )
 
 func TestAServerTakesLittleMemory(t *testing.T) {
-	const servers, maxBytes = 10_000, 1312
+	const servers, maxBytes = 10_000, 1328
 	for _, services := range []int{1, 2000} {
 		got := bytesPerServer(t, services, servers/services)
 

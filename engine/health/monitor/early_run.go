@@ -34,9 +34,9 @@ func (e earlyRuns) begin(m *Monitor, now time.Time) {
 }
 
 // end is for a run whose result counts. It gives the second run the time that follows from the usual first one.
-func (e earlyRuns) end(m *Monitor) {
+func (e earlyRuns) end(m *Monitor, took time.Duration) {
 	if usual, isEarly := e[m]; isEarly {
-		m.scheduledAt = m.schedule().Second(usual)
+		m.scheduledAt = m.schedule().Second(usual.Add(took))
 		m.isBeforeThirdRun = true
 	}
 	delete(e, m)

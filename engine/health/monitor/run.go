@@ -84,7 +84,7 @@ func (s *Set) runEnded(m *Monitor, result check.Result, now time.Time) {
 	screened := s.weigh(evidence.Screen, m, result, now)
 	switch screened.Repeat {
 	case evidence.NoRepeat:
-		s.early.end(m)
+		s.early.end(m, result.Took)
 		s.handleResult(m, result, now)
 	case evidence.AsAtStartup:
 		s.Queue.Schedule(m, m.schedule().First(now))
