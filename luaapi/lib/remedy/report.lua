@@ -74,11 +74,11 @@ function Report:explain_backoff(case, alarms, room_at, suspension)
   for _, alarm in ipairs(alarms) do Report.explain(case, alarm, "remedy_waiting", reason) end
 end
 
----Says when the backoff of an outage ends.
+---Says when the backoff ends during an outage.
 ---@param case luavs.remedy.Case
 ---@param alarms luavs.remedy.Alarm[]
 function Report.explain_outage(case, alarms)
-  local reason = "all servers are down and take turns; the next attempt follows at " .. time_text(case.outage.rest_until)
+  local reason = "all servers are down; the next attempt follows at " .. time_text(case.rest_until)
   for _, alarm in ipairs(alarms) do Report.explain(case, alarm, "remedy_waiting", reason) end
 end
 

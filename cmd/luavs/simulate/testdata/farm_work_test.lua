@@ -22,6 +22,13 @@ end
 
 local function equal(got, want) assert(got == want, ("got %q, want %q"):format(got, want)) end
 
+local function sorted(text)
+  local words = {}
+  for word in text:gmatch "%S+" do table.insert(words, word) end
+  table.sort(words)
+  return table.concat(words, " ")
+end
+
 -- The pause lets all three go down before the first attempt.
 local AFTER_A_MINUTE = [[only_if = function() return os.time() >= 1767571260 end, ]]
 
@@ -34,30 +41,30 @@ for name, disturb in pairs {
   restart = function(t) t:restart() end,
   failover = function(t) t:master():dies() end,
 } do
-  test("while all servers are down, attempts take turns with one backoff, across a " .. name, function(t)
+  test("while all servers are down, each gets attempts beyond max, across a " .. name, function(t)
     if name == "failover" then t:pair() end
     local commands = start(t, REMEDY:format(AFTER_A_MINUTE .. "max = 2,") .. (name == "failover" and PAIR or ""))
     fail_all(t)
-    t:wait "2m"
-    assert(#commands() == #"web1:1 web2:1", "want two attempts")
+    t:wait "70s"
+    equal(sorted(commands()), "web1:1 web2:1 web3:1")
     disturb(t)
-    t:wait "1m"
+    t:wait "90s"
+    equal(sorted(commands()), "web1:2 web2:2 web3:2")
+    t:wait "2m"
+    equal(sorted(commands()), "web1:2 web2:2 web3:2")
+    t:wait "90s"
     equal(commands(), "")
-    t:wait "1m"
-    assert(commands():find "^web%d:1$", "want the first attempt of the third server")
-    t:wait "5m"
-    assert(commands():find "^web%d:2$", "want a second attempt")
     t:expect_no_problem "remedy-gave-up"
     t:server("web1"):recovers()
     t:wait "50s"
-    equal(commands(), "web2:1 web3:1")
+    equal(sorted(commands()), "web2:1 web3:1")
     t:wait "3m"
-    equal(commands(), "web2:2 web3:2")
+    equal(sorted(commands()), "web2:2 web3:2")
     t:expect_problem "remedy-gave-up"
   end)
 end
 
-test("with retry, the shared backoff grows no longer than within", function(t)
+test("with retry, the backoff of an outage grows no longer than within", function(t)
   local commands = start(t, REMEDY:format [[retry = true, backoff = "1m", within = "2m",]])
   fail_all(t)
   t:wait "9m"
