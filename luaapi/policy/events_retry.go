@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/work"
@@ -24,8 +23,11 @@ type occurrence struct {
 	at   time.Time
 }
 
-// noteLatest ends the repetitions for the earlier events of the same VIP or quorum.
+// noteLatest ends the repetitions for the earlier events of the same VIP or quorum, and the programs of an earlier role.
 func (d *dispatcher) noteLatest(e model.Event) {
+	if work.IsRole(e.Kind) {
+		d.rt.Work.NoteRole(e.VIP, e.Kind)
+	}
 	if e.VIP != "" || slices.Contains(quorumEvents, e.Kind) {
 		d.latest.Store(subjectOf(e), occurrence{e.Kind, e.At})
 	}
@@ -45,7 +47,7 @@ func (d *dispatcher) callAndRetry(ctx context.Context, l work.Lane, h *handler, 
 		defer d.rt.Work.NoteHandled(e.VIP)
 	}
 	failed := d.call(ctx, h, e)
-	isRetried := e.Kind == vrrp.Master || e.Kind == vrrp.Backup || slices.Contains(quorumEvents, e.Kind)
+	isRetried := work.IsRole(e.Kind) || slices.Contains(quorumEvents, e.Kind)
 	if failed == nil || !isRetried || len(pauses) == 0 || l.Library != "" {
 		return
 	}

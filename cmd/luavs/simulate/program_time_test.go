@@ -87,6 +87,21 @@ func TestAProgramOutlastsTheWaitOfItsHandler(t *testing.T) {
 	}
 }
 
+// A worker that finished its start on a backup would run on both directors.
+func TestTheProgramOfAMasterHandlerEndsWithTheRole(t *testing.T) {
+	for step, expectation := range map[string]string{
+		``:                        `lb1:expect_no_problem "function-failed"`,
+		`lb1:yields()`:            `lb1:expect_problem("function-failed", "start")`,
+		`t:reload() lb1:yields()`: `lb1:expect_problem("function-failed", "start")`,
+	} {
+		runStory(t, droppedSite+pairedDirectors+`on("master", function() exec.run { "start" } end)`, `
+			local lb1 = t:pair()
+			t:allow_raised_errors()
+			t:answer("exec.run", {}, { after = "50s" })
+			t:load "p.lua" t:wait "10s" `+step+` t:wait "1m" `+expectation)
+	}
+}
+
 func TestALateFailureIsExcusedLikeAnyOther(t *testing.T) {
 	runStory(t, droppedSite+`on("down", function() local _ = exec.run { "reboot" } end)`, `
 		t:allow_raised_errors()

@@ -29,6 +29,9 @@ type owner struct {
 	calledAt  map[string]time.Time
 	handledAt map[string]time.Time
 
+	// roles has the present role of this director for each VIP.
+	roles map[string]role
+
 	count  uint64 // of all listed items so far
 	writes writes
 }

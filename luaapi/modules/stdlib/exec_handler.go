@@ -16,7 +16,10 @@ import (
 // A handler must not hold up the next event, and its program, which may claim a cloud's IP, must not be killed halfway.
 // So a handler stops waiting for a program without a timeout, which then runs on like one of exec.start.
 
-var errStillRunning = errors.New("still running")
+var (
+	errStillRunning = errors.New("still running")
+	errRoleEnded    = errors.New("the role for which its handler has started it has ended")
+)
 
 // hungAfter is how much longer such a program may take before that is a problem, because it may never end.
 const hungAfter = time.Minute
@@ -41,12 +44,14 @@ func (m *execModule) mayRunOn(ctx context.Context, command timedCommand) bool {
 }
 
 // runForHandler runs a program that has a slot, and frees that. Cancelling ctx kills the program only during the wait,
-// after which the result is [errStillRunning].
+// after which the result is [errStillRunning]. Then only the end of the handler's role does, or a late start or claim
+// would undo what the next handler has done.
 func (m *execModule) runForHandler(ctx context.Context, command timedCommand, results misuse.Results) (program.Output, error) {
-	detached, kill := context.WithCancel(context.WithoutCancel(ctx))
-	stopFollowing := context.AfterFunc(ctx, kill)
+	detached, kill := context.WithCancelCause(context.WithoutCancel(ctx))
+	stopFollowing := context.AfterFunc(ctx, func() { kill(nil) })
 	defer stopFollowing()
 
+	role := work.RoleOf(ctx)
 	ended := make(chan programEnd, 1)
 	go func() {
 		out, err := runCommand(detached, m.host.Mocks, command.Command)
@@ -61,7 +66,11 @@ func (m *execModule) runForHandler(ctx context.Context, command timedCommand, re
 		isAlive := stopFollowing()
 		if isAlive {
 			m.runningOn.Store(commandKey(command.Args), nil)
-			go m.awaitLate(command.Args, results, ended, work.LeaveProgram(ctx))
+			noteEnd := work.LeaveProgram(ctx)
+			go func() {
+				defer context.AfterFunc(role, func() { kill(errRoleEnded) })()
+				m.awaitLate(command.Args, results, ended, noteEnd)
+			}()
 			return program.Output{}, errStillRunning
 		}
 		end = <-ended
