@@ -31,9 +31,8 @@ local function restarts(n, ip) t:expect_called("exec.run", { command = ip }, n) 
 func TestRecipesActOnTheRightServers(t *testing.T) {
 	servertest.Slow(t)
 	for _, c := range []struct{ name, page, marker, site, story string }{
-		{"a remedy waits while no server is up", "reference/remedy.md", "restart", recipeSite, `
-			b:drain() a:refuses() t:wait "5m" restarts(0)
-			b:resume() t:wait "30s" restarts(1) restarts(1, "192.168.0.1")`},
+		{"a remedy repairs the last server", "reference/remedy.md", "restart", recipeSite, `
+			b:drain() a:refuses() t:wait "30s" restarts(1) restarts(1, "192.168.0.1")`},
 		{"an operator's drain ends in a restart", "how-to/servers.md", "restart-drained", recipeSite, `
 			a:connections(3, 0) t:wait "6s" a:drain() t:wait "3s" restarts(0)
 			a:connections(0, 0) t:wait "1m" restarts(1) restarts(1, "192.168.0.1") t:expect("web", { A })`},

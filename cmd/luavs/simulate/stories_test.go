@@ -33,10 +33,13 @@ var slowStories = []string{
 	"testdata/stale_primary_test.lua",
 	"testdata/succession_test.lua",
 	"testdata/waiting_drain_test.lua",
+	"testdata/window_test.lua",
 	"../../../examples/canary-rollout/policy_test.lua",
 	"../../../examples/nightly-restart/policy_test.lua",
 	"../../../examples/production/policy_test.lua",
 	"../../../examples/production/witness_test.lua",
+	"../../../examples/remedy/policy_test.lua",
+	"../../../examples/traffic-report/policy_test.lua",
 }
 
 // pairFromDocs is fromDocs for the page's test of a failover.

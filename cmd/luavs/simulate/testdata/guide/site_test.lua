@@ -19,7 +19,7 @@ local function watch_web1(t)
       store.set("seen", { since = rs.since, rate = rs.stats.connection_rate })
     end)
     web = virtual_server "10.0.0.1:80" {]])
-  t:wait "10s"
+  t:wait "40s" -- A job waits for counters during the first 30 s.
 end
 
 test("since survives a reload and a restart, but not a drain", function(t)
@@ -28,7 +28,7 @@ test("since survives a reload and a restart, but not a drain", function(t)
   t:wait "2m"
   t:reload()
   t:restart()
-  t:wait "20s"
+  t:wait "40s"
   assert(t:stored("seen").since > 120)
   t:server("web1"):drain "repair"
   t:wait "5s"
