@@ -18,7 +18,7 @@ import (
 
 var (
 	errStillRunning = errors.New("still running")
-	errRoleEnded    = errors.New("the role for which its handler has started it has ended")
+	errRoleEnded    = errors.New("this director's role has changed since its handler started it")
 )
 
 // hungAfter is how much longer such a program may take before that is a problem, because it may never end.
@@ -56,6 +56,9 @@ func (m *execModule) runForHandler(ctx context.Context, command timedCommand, re
 	go func() {
 		out, err := runCommand(detached, m.host.Mocks, command.Command)
 		m.slots.Free()
+		if err != nil && errors.Is(context.Cause(detached), errRoleEnded) {
+			err = fmt.Errorf("%s: killed, because %w", command.Args[0], errRoleEnded)
+		}
 		ended <- programEnd{out, err}
 	}()
 
