@@ -21,11 +21,11 @@ import (
 	"time"
 )
 
-// drillSample selects the situations of make test: an outage, a failover, and a fault that must not ring.
+// drillSample selects the situations of make test-all: an outage, a failover, and a fault that must not ring.
 const drillSample = `^(ejection.all-killed|production.master-dead.nothing|discovered.one-killed)`
 
-// TestKernelDrill breaks examples/production, and lets its clients judge the pager. .ci/drill sets the variables.
-func TestKernelDrill(t *testing.T) {
+// TestExtendedKernelDrill breaks examples/production, and lets its clients judge the pager. .ci/drill sets the variables.
+func TestExtendedKernelDrill(t *testing.T) {
 	if !inGuest(t) { // A situation lasts minutes, most of which the clock of a guest skips.
 		return
 	}

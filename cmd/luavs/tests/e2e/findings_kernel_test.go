@@ -137,8 +137,8 @@ func (l *lab) expectConnectionsWith(dial func(context.Context, string, string) (
 	clients.Wait()
 }
 
-// TestKernelFindingsReachOperators runs the daemon with the user and the capabilities of the unit.
-func TestKernelFindingsReachOperators(t *testing.T) {
+// TestExtendedKernelFindingsReachOperators runs the daemon with the user and the capabilities of the unit.
+func TestExtendedKernelFindingsReachOperators(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.sh("echo 0 >/proc/sys/net/ipv4/ip_forward")

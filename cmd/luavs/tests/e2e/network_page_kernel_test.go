@@ -12,12 +12,12 @@ import (
 	"luavs/internal/testkit/doctest"
 )
 
-// TestKernelNetworkPage sets up a director and two servers as docs/how-to/network.md says, for each way of
+// TestExtendedKernelNetworkPage sets up a director and two servers as docs/how-to/network.md says, for each way of
 // forwarding. A client must get answers from both servers.
 //
 //	client 10.0.0.9 ─┬─ 10.0.0.2 director 192.168.0.254 ─┬─ web1 192.168.0.1
 //	                 └─ 10.0.0.253 router 192.168.0.253 ─┴─ web2 192.168.0.2
-func TestKernelNetworkPage(t *testing.T) {
+func TestExtendedKernelNetworkPage(t *testing.T) {
 	for _, method := range []string{"nat", "dr", "tunnel"} {
 		t.Run(method, func(t *testing.T) { followNetworkPage(t, method) })
 	}

@@ -147,7 +147,7 @@ func TestKernelSetupForAPIServersServesTheirOwnNodes(t *testing.T) {
 	}
 }
 
-func TestKernelFloatingIPOutlastsAFailingProvider(t *testing.T) {
+func TestExtendedKernelFloatingIPOutlastsAFailingProvider(t *testing.T) {
 	const vip = "203.0.113.10"
 	p := newOneArmPair(t, vip)
 	p.sh("ip netns exec client sysctl -w net.ipv4.ip_forward=1")

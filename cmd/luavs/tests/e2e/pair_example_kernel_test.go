@@ -112,7 +112,7 @@ func (e *pairExample) expectSorryPage() {
 	e.awaitSite()
 }
 
-func TestKernelPairExample(t *testing.T) {
+func TestExtendedKernelPairExample(t *testing.T) {
 	e := newPairExample(t, func(policy string) string { return policy })
 	master, backup := e.lb[0], e.lb[1]
 	master.boot()

@@ -136,7 +136,7 @@ func TestKernelAProxyHoldsAVIPOnlyWhileItRuns(t *testing.T) {
 
 // A successor that gets no state waits for a first server of each virtual server. It must stay
 // out of VRRP for that time.
-func TestKernelAFailingSuccessorOfAProxyMovesNoVIP(t *testing.T) {
+func TestExtendedKernelAFailingSuccessorOfAProxyMovesNoVIP(t *testing.T) {
 	p := startProxyPair(t)
 	master, backup := p.awaitMaster()
 	p.policy("dead.lua", `virtual_server "10.0.0.1:81" { check = check.tcp {}, real_server "192.168.0.1:81" }`)

@@ -40,7 +40,7 @@ func expectSpareLeaves(s *recipeSite) {
 	s.clients.send(readmeMiddle, 5*time.Second).expect("web3", 0, 0)
 }
 
-func TestKernelRecipeReadmeAlone(t *testing.T) {
+func TestExtendedKernelRecipeReadmeAlone(t *testing.T) {
 	onBothDataPlanes(t, func(s *recipeSite) {
 		d := s.runAlone(readmeRecipe(s.t))
 		s.clients.send(readmeMiddle, 10*time.Second).expect("web3", 0, 0)
@@ -58,7 +58,7 @@ func TestKernelRecipeReadmeAlone(t *testing.T) {
 	})
 }
 
-func TestKernelRecipeReadmeKeepsTheLastServer(t *testing.T) {
+func TestExtendedKernelRecipeReadmeKeepsTheLastServer(t *testing.T) {
 	onBothDataPlanes(t, func(s *recipeSite) {
 		s.stop("web1")
 		d := s.runAlone(readmeRecipe(s.t))
@@ -110,7 +110,7 @@ func expectSlowStart(t *testing.T, r recipe, full float64) {
 	})
 }
 
-func TestKernelRecipeSlowStart(t *testing.T) {
+func TestExtendedKernelRecipeSlowStart(t *testing.T) {
 	expectSlowStart(t, recipeOnPage(t, "docs/reference/checks.md", "slow_start"), 50)
 }
 

@@ -21,7 +21,7 @@ const (
 	timeToDeselect = timeToNotice + 30*time.Second
 )
 
-func TestKernelRecipePoolLeavesTheSorryServer(t *testing.T) {
+func TestExtendedKernelRecipePoolLeavesTheSorryServer(t *testing.T) {
 	onBothDataPlanes(t, func(s *recipeSite) {
 		s.runAlone(readmeRecipe(s.t))
 		pool := s.clients.openPool("web1")

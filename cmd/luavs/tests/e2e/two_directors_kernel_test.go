@@ -61,7 +61,7 @@ func TestKernelVRRPKeepsConnections(t *testing.T) {
 	backup.says("applies only to this director", "drain", "192.168.0.1")
 }
 
-func TestKernelVRRPServesWhileADirectorBootsWithoutItsToken(t *testing.T) {
+func TestExtendedKernelVRRPServesWhileADirectorBootsWithoutItsToken(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
 	preferred, other := p.lb[0], p.lb[1]

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestKernelAStoppedMasterKeepsItsVIPFromAnIneligibleBackup(t *testing.T) {
+func TestExtendedKernelAStoppedMasterKeepsItsVIPFromAnIneligibleBackup(t *testing.T) {
 	stopBesideIneligibleBackup(t, "10.0.0.1", "")
 }
 
