@@ -238,7 +238,7 @@ CONCURRENT := ./checks/poller ./ipvs/proxy ./engine/control ./cmd/luavs/daemon
 # These tests mostly run a luavs that they build without the race detector.
 BUILDING := ./cmd/luavs/tests/compat ./cmd/luavs/tests/repo ./examples
 
-# These searches would take hours under the race detector.
+# These searches are too slow under the race detector.
 SEARCHES := ./cmd/luavs/tests/failover ./cmd/luavs/tests/simulation
 
 # These extended tests take many minutes each, so only make test-release runs them. They compile LuaVS anew, with another
