@@ -14,6 +14,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/check"
 	"luavs/engine/config"
 	"luavs/engine/control"
 	"luavs/engine/control/request"
@@ -49,6 +50,8 @@ type Live struct {
 	Adjust func(*config.Config)
 
 	store *store.Store
+
+	isVirtual bool
 }
 
 // newLive returns a fixture that still lacks its engine and its policy.
@@ -64,6 +67,7 @@ func WithActivePolicy(t *testing.T, src string, f func(l *Live)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		l := newLive(t)
+		l.isVirtual = true
 		handler := slog.NewTextHandler(l.Logged, &slog.HandlerOptions{ReplaceAttr: dropLogTime})
 		l.Engine = control.New(control.Options{Kernel: l.Kernel, Log: slog.New(handler)})
 
@@ -159,6 +163,9 @@ func (l *Live) activate(src string) {
 		l.Fatalf("loading the policy:\n%v", err)
 	}
 	config := policy.Config()
+	if l.isVirtual {
+		openPorts(config.Services)
+	}
 	if l.Adjust != nil {
 		l.Adjust(&config)
 	}
@@ -268,4 +275,16 @@ func (l *Live) CancelWork(name string) model.Work {
 		l.Fatalf("cancelling %s: %v", name, err)
 	}
 	return work
+}
+
+// openPorts replaces the probe that fail_open and a force add, which would connect to the servers' addresses.
+func openPorts(services []model.Service) {
+	connects := check.Func(func(context.Context, check.Target) check.Result {
+		return check.Result{Outcome: check.Pass, Reason: "connected"}
+	})
+	for _, s := range services {
+		if s.PortProbe != nil {
+			s.PortProbe.Probe = connects
+		}
+	}
 }

@@ -81,7 +81,7 @@ virtual_server "10.0.0.1:80" {
 		l.Advance(10 * time.Second)
 
 		l.RunLua(bothFail)
-		l.Advance(time.Minute)
+		l.Advance(50 * time.Second) // The primary's next attempts follow after one minute, and after three.
 		expectRepairs(l, "while both fail", "primary")
 
 		l.Load(policy + bothFail)
