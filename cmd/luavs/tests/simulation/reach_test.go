@@ -64,6 +64,7 @@ var unreached = map[goal]string{
 
 	{commandOption, "All"}:    "It only accepts an ambiguous name.",
 	{commandOption, "Within"}: "It only refuses commands.",
+	{commandOption, "Amends"}: "Only the dashboard offers it, and it writes the same records as a drain or a maintenance.",
 	{commandOption, "Repeat"}: "It only changes the reply.",
 
 	{commandOption, "Services"}: "Only close and reopen take it.",
