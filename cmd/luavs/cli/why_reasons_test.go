@@ -82,7 +82,7 @@ var situations = []situation{
 	{
 		name:   "degraded weight",
 		policy: `web { check = check.lua { from(20, "1", "degraded", "slow"), degraded_weight = "50%" } }`,
-		want:   "degraded: slow; weight 50 % | Rule degraded",
+		want:   "degraded for 1m | slow; weight 50 % | Rule degraded",
 	},
 	{name: "operator's weight", policy: `web {}`, act: commanding(request.Command{Do: request.DoWeight, Weight: new(3)}), want: "weight 3 instead of 10 | Rule set-weight"},
 	{name: "declared weight 0", policy: `web { web1 = { weight = 0 } }`, want: "Rule zero-weight"},
