@@ -21,14 +21,14 @@ window { name = "leap", cron = "0 0 29 2 *", duration = "1s" }`)
 	}
 	b := newBrowser(t)
 	b.call("Page.navigate", object{"url": key.URL})
-	b.shows("side", "no result yet · next run in")
+	b.shows("side", "no result yet · next run at")
 	b.shows("jobs", "waiting at policy.lua:")
-	b.shows("jobs", "next start in")
+	b.shows("jobs", "next start at")
 	if _, err := daemon.RunJob(t.Context(), request.Job{Name: markup}); err != nil {
 		t.Fatal(err)
 	}
 	b.shows("jobs", "failed")
-	b.shows("jobs", markup+" · next run in")
+	b.shows("jobs", markup+" · next run at")
 	b.enter("[data-details=history]", "")
 	b.shows("side", "job "+markup+" started manually")
 	if _, err := daemon.Pause(t.Context(), request.Pause{Names: []string{markup}, For: "24h"}); err != nil {
