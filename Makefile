@@ -248,8 +248,9 @@ BUILDS = ^TestExtended(Dist|.*ARealRelease|Ansible$$)
 # Without this GORACE, each luavs that a test starts would wait for a second at its end.
 RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race
 
-virtual-time: ## the tests in virtual time or without a clock (ALL=1: with the extended ones)
-	@$(GO_TEST) $(call all_but,$(REAL_TIME))
+# Simulated daemons mostly wait for each other, which is cheapest on one thread, and their heaps are small.
+virtual-time: ## the tests in virtual time or without a clock, with a sample of each search (ALL=1: whole, and the extended ones)
+	@LUAVS_TEST_SAMPLE=$(if $(ALL),,1) GOGC=400 $(GO_TEST) -cpu 1 $(call all_but,$(REAL_TIME))
 
 real-time: ## the tests with real servers, programs and a browser (ALL=1: with the extended ones)
 	@$(GO_TEST) -skip '$(BUILDS)' $(REAL_TIME)

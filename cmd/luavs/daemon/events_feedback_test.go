@@ -116,6 +116,7 @@ func TestHandlersThatActComeToRest(t *testing.T) {
 		for _, takes := range []time.Duration{quickRestart, slowRestart} {
 			for _, waits := range []bool{true, false} {
 				t.Run(fmt.Sprintf("%s,takes=%v,waits=%t", site.name, takes, waits), func(t *testing.T) {
+					servertest.Sampled(t)
 					synctest.Test(t, func(t *testing.T) { site.play(t, takes, waits) })
 				})
 			}

@@ -139,7 +139,10 @@ func TestEventsOfServersThatLeave(t *testing.T) {
 					d := departure{kind, way, interlude, wasDead}
 					if d.isPossible() {
 						name := strings.Join([]string{kind.traits, past, way.name, interlude.name}, ",")
-						withEventRig(t, name, kind.policy(""), d.play)
+						t.Run(name, func(t *testing.T) {
+							servertest.Sampled(t)
+							withEventRig(t, "leaves", kind.policy(""), d.play)
+						})
 					}
 				}
 			}

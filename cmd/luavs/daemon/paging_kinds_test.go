@@ -159,6 +159,7 @@ func TestAPairReportsEachKindOfProblemAsOneDirectorDoes(t *testing.T) {
 	for group, names := range groups {
 		for title, d := range pairDisturbances {
 			t.Run(group+"/"+title, func(t *testing.T) {
+				servertest.Sampled(t)
 				single, _ := walkThrough(t, "", names, d.single)
 				pair, afterReturn := walkThrough(t, sharingPair, names, d.pair)
 

@@ -49,6 +49,7 @@ func TestAPairReportsOnceThatARemedyHasGivenUpOnSeveralAlarms(t *testing.T) {
 	} {
 		for _, steps := range []string{"yield:1", "stop:1 start:1", "reload:1 reload:2", "crash:1"} {
 			t.Run(name+"/"+steps, func(t *testing.T) {
+				servertest.Sampled(t)
 				withPagingSite(t, sharingPair, func(s *pagingSite) {
 					expectStory := func(want string) {
 						if got := s.alertStories()[problem.RemedyGaveUp]; !slices.Equal(got, []string{want}) {

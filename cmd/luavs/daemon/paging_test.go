@@ -155,6 +155,7 @@ func playAllStories(t *testing.T, disturbances map[string]disturbance) {
 	for name, d := range disturbances {
 		for state, story := range pagingStories {
 			t.Run(name+"/"+state, func(t *testing.T) {
+				servertest.Sampled(t)
 				withPagingSite(t, d.declarations, func(s *pagingSite) { s.playStory(story, d) })
 			})
 		}

@@ -10,7 +10,8 @@ import (
 )
 
 // Each policy has a line with a bug, and its fix in the comment below it.
-func TestFaultSearchJudgesTheCallsOfAJob(t *testing.T) {
+func TestExtendedFaultSearchJudgesTheCallsOfAJob(t *testing.T) {
+	servertest.Extended(t)
 	// A lost reply is followed for a day, which frequent checks make expensive.
 	slowSite := strings.Replace(faultySite, `every = "10s"`, `every = "2m", rise = 1, fall = 1`, 1)
 	for name, c := range map[string]struct{ site, job, wantInTest string }{

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"luavs/internal/testkit/servertest"
 )
 
 const twoServers = `limits { reload_grace = "1h" }
@@ -43,6 +45,7 @@ func TestFaultSearchDisturbsDrains(t *testing.T) {
 		"a rest beside unrelated work": {drain + `end) cron("1 3 * * *", function() http.post "http://chat.invalid"`, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
+			servertest.Sampled(t)
 			_, advice := adviceFor(t, twoServers+fmt.Sprintf(job, tt.code), "")
 
 			hintsResume := strings.Contains(advice.ScenarioHints, "exec.run backup if an operator resumes the server")
@@ -55,7 +58,8 @@ func TestFaultSearchDisturbsDrains(t *testing.T) {
 	}
 }
 
-func TestFaultSearchReachesABugAfterMinutesOfFailure(t *testing.T) {
+func TestExtendedFaultSearchReachesABugAfterMinutesOfFailure(t *testing.T) {
+	servertest.Extended(t)
 	const job = `every("10s", function()
 		local wanted = web.servers[1].failed and "on" or "off"
 		if store.get("wanted", {}).state ~= wanted then store.set("wanted", { state = wanted, since = time.now() }) end

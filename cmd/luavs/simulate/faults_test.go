@@ -219,7 +219,8 @@ func TestFaultSearchAcceptsABackupThatLeavesAgain(t *testing.T) {
 	wantNoFault(t, policyWithTests(t, "web", strings.Replace(faultySite, `name = "web",`, backup, 1), ""))
 }
 
-func TestFaultSearchDoubtsAnInventedStatus(t *testing.T) {
+func TestExtendedFaultSearchDoubtsAnInventedStatus(t *testing.T) {
+	servertest.Extended(t)
 	for name, c := range map[string]struct{ isFlagged, mock string }{
 		"exit code": {`try(exec.run { "test", "-e", "/etc/maint" }).code == 0`, `"exec.run", {}, { code = 1 }`},
 		"status":    {`try(http.get("http://cmdb.example.org/disabled")).status == 200`, `"http.get", {}, { status = 404 }`},
@@ -292,7 +293,8 @@ func TestFaultSearchBlamesOnlyThePolicyForALoadError(t *testing.T) {
 }
 
 // The path on which the job gives up needs no reload, only connections that last longer than the job waits.
-func TestFaultSearchOutlastsAWaitForConnections(t *testing.T) {
+func TestExtendedFaultSearchOutlastsAWaitForConnections(t *testing.T) {
+	servertest.Extended(t)
 	source := faultySite + read(t, "testdata/faults/lasting_connections.lua")
 	if r := searchFaults(t, policyWithTests(t, "web", source, ""))[0]; r.Err == nil || strings.Contains(r.test, "t:reload") {
 		t.Errorf("got %v with the test\n%s", r.Err, r.test)

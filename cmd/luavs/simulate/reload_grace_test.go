@@ -42,7 +42,7 @@ func TestWhatOutlastsAReloadByDefault(t *testing.T) {
 		`nightly(function() after("5m", work) end)`:                                                {0, 0},
 		`nightly(function() spawn(work) sleep "5m" end)`:                                           {1, 0},
 		`nightly(function() sleep "5m" after(1, work) end) on("down", function() sleep "20m" end)`: {0, 0},
-		`nightly(function() sleep "2h" work() end)`:                                                {0, 0},
+		`nightly(function() sleep "62m" work() end)`:                                               {0, 0},
 		vip + `on("master", work)`:                                                                 {2, 1},
 
 		`limits { reload_grace = 0 } nightly(work)`:                          {1, 0},
@@ -55,7 +55,7 @@ func TestWhatOutlastsAReloadByDefault(t *testing.T) {
 			t:server("192.168.0.2:80"):refuses()
 			t:wait "1m"
 			t:reload()
-			t:wait "3h"
+			t:wait "65m"
 			local got = (t:stored "begun" or 0) .. " " .. (t:stored "done" or 0)
 			assert(got == "%d %d", %q .. got)`, want.begun, want.done, use))
 	}

@@ -80,14 +80,16 @@ func playAll(t *testing.T, withRigs func(*testing.T, func([]*rig)), faults, step
 	problems := []problem.Problem{serviceDown("shop"), serverDown("shop", 1)}
 	for _, history := range histories {
 		for _, problem := range problems {
-			var err error
-			withRigs(t, func(rigs []*rig) { err = playHistory(rigs, problem, history) })
-			if err != nil {
-				t.Error(err)
-			}
+			t.Run(fmt.Sprintf("%s %q", problem.Name, history), func(t *testing.T) {
+				servertest.Sampled(t)
+				var err error
+				withRigs(t, func(rigs []*rig) { err = playHistory(rigs, problem, history) })
+				if err != nil {
+					t.Error(err)
+				}
+			})
 		}
 	}
-	t.Logf("played %d histories", len(histories)*len(problems))
 }
 
 // continuations returns all histories that add so many steps to a start. No director is left for a second death.

@@ -1,6 +1,7 @@
 package servertest
 
 import (
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"testing"
@@ -110,6 +111,19 @@ func Extended(t testing.TB) {
 	t.Helper()
 	if os.Getenv("LUAVS_TEST_EXTENDED") == "" {
 		t.Skip("runs in make test-all, or with LUAVS_TEST_EXTENDED=1")
+	}
+}
+
+// combinationsPerSample says how many combinations of a search there are for each one that make test plays.
+const combinationsPerSample = 5
+
+// Sampled marks a subtest as one of many combinations in a search. Where LUAVS_TEST_SAMPLE is set, as by make test, only
+// a fifth of them run. The name decides, so the sample is the same each time, and a new row does not change it.
+func Sampled(t testing.TB) {
+	t.Helper()
+	isInSample := crc32.ChecksumIEEE([]byte(t.Name()))%combinationsPerSample == 0
+	if os.Getenv("LUAVS_TEST_SAMPLE") != "" && !isInSample {
+		t.Skip("runs in make test-all and make test-one")
 	}
 }
 

@@ -2,6 +2,7 @@ package servertest
 
 import (
 	"runtime"
+	"strconv"
 	"sync"
 	"testing"
 )
@@ -57,6 +58,24 @@ func TestAGateSkipsATestOrFailsItUnderMake(t *testing.T) {
 
 		if got := outcomeOf(t, tt.gate); got != tt.want {
 			t.Errorf("%s: the test %s, want: %s", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyMakeTestLeavesOutCombinations(t *testing.T) {
+	const combinations = 200
+	for sample, want := range map[string]struct{ least, most int }{"": {combinations, combinations}, "1": {30, 50}} {
+		t.Setenv("LUAVS_TEST_SAMPLE", sample)
+		played := 0
+		for i := range combinations {
+			t.Run(sample+"/"+strconv.Itoa(i), func(t *testing.T) {
+				if outcomeOf(t, Sampled) == ran {
+					played++
+				}
+			})
+		}
+		if played < want.least || played > want.most {
+			t.Errorf("with LUAVS_TEST_SAMPLE=%s, %d combinations ran, want %d to %d", sample, played, want.least, want.most)
 		}
 	}
 }

@@ -112,6 +112,7 @@ func TestEachConditionOfAServerAnswersEachQuestion(t *testing.T) {
 				continue
 			}
 			t.Run(c.name+"/"+q.name, func(t *testing.T) {
+				servertest.Sampled(t)
 				synctest.Test(t, func(t *testing.T) {
 					s := newSite(t)
 

@@ -81,6 +81,7 @@ func TestClientsGetTheMostThatEitherDirectorCouldGive(t *testing.T) {
 	accepted := acceptedFlaws()
 	for _, c := range allCells() {
 		t.Run(c.layout.name+"/"+c.fault.name, func(t *testing.T) {
+			servertest.Sampled(t)
 			var got outcome
 			synctest.Test(t, func(t *testing.T) { got = c.play(t) })
 

@@ -116,10 +116,13 @@ func TestAReloadWithGraceChangesNoOutsideCall(t *testing.T) {
 				t.Fatalf("without a reload got %q, want the beginning and the end of %d calls", want, l.calls)
 			}
 			for when, reloads := range schedules {
-				got := l.play(t, withGrace, reloads...)
-				if diff := cmp.Diff(want, got); diff != "" {
-					t.Errorf("a reload %s changes the calls (-without +with):\n%s", when, diff)
-				}
+				t.Run(when, func(t *testing.T) {
+					servertest.Sampled(t)
+					got := l.play(t, withGrace, reloads...)
+					if diff := cmp.Diff(want, got); diff != "" {
+						t.Errorf("the reloads change the calls (-without +with):\n%s", diff)
+					}
+				})
 			}
 			withoutGrace := l.play(t, `limits { reload_grace = 0 }`, everySecond...)
 			if slices.Equal(withoutGrace, want) {

@@ -69,8 +69,9 @@ func TestSites(t *testing.T) { run(t, chooseSeeds(t).sites()) }
 // TestExamples plays scenarios on every example and built-in policy.
 func TestExamples(t *testing.T) { run(t, chooseSeeds(t).examples(t)) }
 
-// TestReach fails if the fixed seeds miss something. With -v, it prints how often they reach each thing.
-func TestReach(t *testing.T) {
+// TestExtendedReach fails if the fixed seeds miss something. With -v, it prints how often they reach each thing.
+func TestExtendedReach(t *testing.T) {
+	servertest.Extended(t)
 	s := chooseSeeds(t)
 	if s != fixedSeeds || *onlyTopology != "" {
 		t.Skip("it counts only the fixed seeds")
@@ -150,6 +151,7 @@ func (s seeds) examples(t *testing.T) (all []trial) {
 func run(t *testing.T, trials []trial) {
 	for _, trial := range trials {
 		t.Run(path.Join(trial.name, fmt.Sprint(trial.seed)), func(t *testing.T) {
+			servertest.Sampled(t)
 			result := trial.outcome(t)
 			if result.violation == nil && *showsLog {
 				t.Log(result.describe(trial.site))
@@ -161,7 +163,7 @@ func run(t *testing.T, trials []trial) {
 	}
 }
 
-// tallies has what each trial has reached, so that TestReach need not play it again.
+// tallies has what each trial has reached, so that TestExtendedReach need not play it again.
 var tallies = map[string]tally{}
 
 func (tr trial) key() string { return fmt.Sprint(tr.name, tr.seed, tr.site.text(listedServers, "")) }
