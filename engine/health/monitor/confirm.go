@@ -74,7 +74,7 @@ func (m *Monitor) predatesRepair(at time.Time) bool {
 // a server out of rotation, but a slow one may well be healthy.
 func (m *Monitor) wasCutShort() bool {
 	wasSecondTry := m.triedTwice && m.runs == 1
-	return wasSecondTry && m.check.Timeout > maxSecondTryTimeout && m.ownResult().Cause == check.Timeout
+	return wasSecondTry && m.check.Timeout > m.secondTryTimeout() && m.ownResult().Cause == check.Timeout
 }
 
 // risesBy returns when the check is up at the latest if its server is healthy from t on. That includes the other

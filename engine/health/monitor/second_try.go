@@ -7,16 +7,22 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-// maxSecondTryTimeout keeps the second try short. If all servers are silent at startup, clients reach the fallback
-// (sorry) server only after it.
-const maxSecondTryTimeout = time.Second
+const (
+	// shortTryTimeout keeps the second try short. If all servers are silent at startup, clients reach the fallback
+	// (sorry) server only after it.
+	shortTryTimeout = time.Second
+	// neighbourSearch is how long Linux asks for the hardware address of a host before it reports it as unreachable.
+	neighbourSearch = 3 * time.Second
+	// timeoutStep keeps a computed timeout readable in the reason of a failure.
+	timeoutStep = 100 * time.Millisecond
+)
 
 // scheduleSecondTry repeats a first run. If that run failed quickly, for example for lack of a route, the second try
-// waits until its own timeout has passed since the first one began, to give the fault time to clear.
+// waits until the short timeout has passed since the first one began, to give the fault time to clear.
 func (s *Set) scheduleSecondTry(m *Monitor, first check.Result, now time.Time) {
 	m.triedTwice = true
 	m.ensureFailures().firstTry = &first
-	due := timesOf(first, now).startedAt().Add(m.timeout())
+	due := timesOf(first, now).startedAt().Add(min(m.check.Timeout, shortTryTimeout))
 	s.Queue.Schedule(m, schedule.Latest(now, due))
 }
 
@@ -27,7 +33,19 @@ func (m *Monitor) timeout() time.Duration {
 	}
 	isSecondTry := m.triedTwice && !m.hasResult
 	if isSecondTry {
-		return min(m.check.Timeout, maxSecondTryTimeout)
+		return m.secondTryTimeout()
 	}
 	return m.check.Timeout
+}
+
+// secondTryTimeout lets the second try use the time that the first has left. If an early run or another check had
+// begun the search for the server, the first try has failed with that search, before a late network had its full time.
+func (m *Monitor) secondTryTimeout() time.Duration {
+	first := m.failures.firstTry
+	timeout := shortTryTimeout
+	if first.Cause == check.Unreachable {
+		unused := min(m.check.Timeout, neighbourSearch+shortTryTimeout) - first.Took
+		timeout = max(timeout, unused.Round(timeoutStep))
+	}
+	return min(m.check.Timeout, timeout)
 }
