@@ -7,24 +7,31 @@ import (
 	"luavs/engine/model"
 )
 
-// inspectQuorumHandlers adds a hint for each handler that waits for the quorum of virtual servers without a policy
-// function, because only such a function reports a quorum.
+// inspectQuorumHandlers adds a hint for each handler that waits for the quorum of virtual servers that have none.
+// Only a policy function or a sorry page defines a quorum.
 func (h *hintList) inspectQuorumHandlers(d *draft) {
-	const format = "this handler never gets %s, because a virtual server without the field policy has no quorum; " +
+	const format = "this handler never gets %s, because a virtual server without a policy or a sorry page has no quorum; " +
 		"set policy = policy.standard {}"
-	hasPolicy := func(s *declaredService) bool { return s != nil && s.service.Decider != nil }
-	// With data.follow, a virtual server with a policy may still arrive.
-	mayAnyHavePolicy := len(d.followers) > 0 || slices.ContainsFunc(d.services, hasPolicy)
+	// With data.follow, a virtual server with a quorum may still arrive.
+	mayAnyHaveQuorum := len(d.followers) > 0 || slices.ContainsFunc(d.services, hasQuorum)
 
 	for _, kind := range []model.EventKind{model.EventQuorumLost, model.EventQuorumGained, model.EventQuorumFound} {
 		for _, handler := range d.handlers.byKind[kind] {
-			canRun := mayAnyHavePolicy
+			canRun := mayAnyHaveQuorum
 			if handler.service != nil {
-				canRun = hasPolicy(d.byKey[*handler.service])
+				canRun = hasQuorum(d.byKey[*handler.service])
 			}
 			if !canRun {
 				h.add(handler.at, fmt.Sprintf(format, kind))
 			}
 		}
 	}
+}
+
+// hasQuorum is false for nil, which stands for a virtual server that is not declared.
+func hasQuorum(s *declaredService) bool {
+	if s == nil {
+		return false
+	}
+	return s.service.Decider != nil || s.service.SorryPage != nil
 }

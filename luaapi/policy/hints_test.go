@@ -196,6 +196,8 @@ func TestAQuorumHandlerThatCannotRunGetsAHint(t *testing.T) {
 
 		plain + standard + `on("quorum_lost", print)`:                                   none,
 		`virtual_server "10.0.0.3:80" { policy = print, on = { quorum_lost = print } }`: none,
+
+		`virtual_server "10.0.0.3:80" { sorry_redirect = "https://status.example.org/" } on("quorum_lost", print)`: none,
 	} {
 		expectHints(t, code, want)
 	}
