@@ -21,8 +21,9 @@ import (
 	"luavs/luaapi/reload"
 )
 
-// ShutdownTimeout is how long the daemon waits for scripts and checks after SIGTERM, before it exits.
-const ShutdownTimeout = 1500 * time.Millisecond
+// ShutdownTimeout is how long the daemon waits for scripts and checks after SIGTERM, before it exits. Lua code is
+// cancelled after half of it, which must leave the handlers of the event stop their full second.
+const ShutdownTimeout = 2500 * time.Millisecond
 
 // Run runs the daemon until ctx is cancelled, and then returns nil. SIGHUP reloads all policies.
 func Run(ctx context.Context, c Config) error {
