@@ -242,7 +242,7 @@ func TestSwitchoverOfPostgreSQL(t *testing.T) {
 	startAsReplica(b, a)
 
 	// The manual's check for the primary is tested here, because starting another pair of servers would be slow.
-	recipe := doctest.Snippet(t, setupsPage, "primary")
+	recipe := doctest.Snippet(t, "how-to/databases.md", "primary")
 	expectRecipe(t, recipe, ports{5432: a.Addr}, "pass")
 	expectRecipe(t, recipe, ports{5432: b.Addr}, "fail verdict: ")
 

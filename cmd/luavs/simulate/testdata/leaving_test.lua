@@ -53,3 +53,56 @@ for _, status in ipairs { 500, 502, 504 } do
     expect_cut_off(t)
   end)
 end
+
+-- The causes follow the table "When a server leaves" in docs/reference/virtual-servers.md.
+
+local SERVER_A = 'real_server "192.168.0.1:80" { name = "a" },'
+local DRAIN, UNLIMITED = 40, math.huge
+local TOLERANCE = 2 -- seconds, for the next check or poll
+
+local function listed(fields)
+  local entry = '{ addr = "192.168.0.1", name = "a", ' .. fields .. " }"
+  return "servers_from = source.lua { function() return { " .. entry .. " } end },"
+end
+
+local function set(field) return function(t) t:edit(NAME, NAME .. field) end end
+local function list(fields) return function(t) t:edit(SERVER_A, listed(fields)) end end
+local function call(method) return function(t) t:server("a")[method](t:server "a") end end
+
+-- Each has the seconds of a web server, of another server, and of a web server with a drain time.
+local causes = {
+  { "dies", call "dies", 0, 0, 0 },
+  { "refuses", call "refuses", 15, 0, 15 },
+  { "is removed", function(t) t:edit(SERVER_A, "") end, 30, 0, DRAIN },
+  { "is listed in maintenance", list 'state = "maintenance"', 30, 0, DRAIN },
+  { "is not selected", set 'policy = function(vs) return { vs:find "b" } end,', 30, 30, DRAIN },
+  { "fails in its registry", list 'state = "drain", failing = true', UNLIMITED, UNLIMITED, DRAIN },
+  { "is drained", call "drain", UNLIMITED, UNLIMITED, DRAIN },
+  { "is in maintenance", call "maintenance", 0, 0, DRAIN },
+  { "is closed", function(t) t:close "web" end, 0, 0, DRAIN },
+}
+
+local function expect_time(name, prepare, leave, seconds)
+  test(name, function(t)
+    t:load "leaving.lua"
+    prepare(t)
+    t:wait "3s"
+    local connection = t:connect("web", { server = "a" })
+    leave(t)
+    if seconds > 0 then
+      t:wait(math.min(seconds - 1, DRAIN))
+      assert(not connection.cut, "the connection was cut too early")
+    end
+    if seconds < UNLIMITED then
+      t:wait(1 + TOLERANCE)
+      assert(connection.cut, "the connection was not cut in time")
+    end
+  end)
+end
+
+for _, cause in ipairs(causes) do
+  local what, leave, of_web_server, of_other_server, with_drain = unpack(cause)
+  expect_time("a web server that " .. what, function() end, leave, of_web_server)
+  expect_time("another server that " .. what, function(t) t:edit("check.http", "check.tcp") end, leave, of_other_server)
+  expect_time("a server with drain that " .. what, set("drain = " .. DRAIN .. ","), leave, with_drain)
+end
