@@ -28,7 +28,6 @@ func readReadme(t *testing.T) string {
 
 // pagesWithPolicies returns the text of the README and of the manual's pages, by name. It omits the two pages whose Lua
 // examples are not policies: package policy runs the scripts of the first, and package simulate the tests of the second.
-// It also omits the one test among the examples of the guide.
 func pagesWithPolicies(t *testing.T) map[string]string {
 	pages := map[string]string{"README": readReadme(t)}
 	for _, name := range doctest.Pages() {
@@ -36,7 +35,6 @@ func pagesWithPolicies(t *testing.T) map[string]string {
 	}
 	delete(pages, "reference/kernel-level.md")
 	delete(pages, "how-to/testing.md")
-	pages[guidePage] = strings.Replace(pages[guidePage], doctest.Snippet(t, guidePage, "backup-test"), "", 1)
 	return pages
 }
 
@@ -86,7 +84,7 @@ func checkExample(t *testing.T, dir, example string) (hints []string) {
 func TestEachPolicyOfTheManualLoadsAndThoseToCopyGetNoHint(t *testing.T) {
 	dir := writeFilesOfExamples(t)
 	for page, text := range pagesWithPolicies(t) {
-		for i, example := range doctest.Blocks(text, "lua") {
+		for i, example := range doctest.Policies(text) {
 			t.Run(fmt.Sprintf("%s-%d", page, i+1), func(t *testing.T) {
 				isComplete := declaresServers.MatchString(example)
 				if !isComplete {

@@ -119,6 +119,26 @@ func Blocks(text, language string) []string {
 	return blocks
 }
 
+// Policies returns the Lua blocks of a page, without those that are tests. A block in the range with the marker
+// "additions" cannot load alone, so it is appended to the block with the marker "base".
+func Policies(page string) []string {
+	// Most pages have neither marker.
+	base, _ := marked(page, "base")
+	additions, _ := marked(page, "additions")
+
+	var policies []string
+	for _, block := range Blocks(page, "lua") {
+		switch {
+		case strings.HasPrefix(block, "test("):
+		case strings.Contains(additions, block):
+			policies = append(policies, base+block)
+		default:
+			policies = append(policies, block)
+		}
+	}
+	return policies
+}
+
 func marked(page, marker string) (string, error) {
 	parts := strings.Split(page, "<!-- test: "+marker+" -->\n")
 	if count := len(parts) - 1; count != 1 {

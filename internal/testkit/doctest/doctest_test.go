@@ -68,3 +68,14 @@ func TestGeneratedTextReplacesOnlyItsRange(t *testing.T) {
 		}
 	}
 }
+
+func TestPolicies(t *testing.T) {
+	const page = "```lua\nalone()\n```\n\n" +
+		"<!-- test: base -->\n```lua\nbase()\n```\n\n" +
+		"<!-- test: additions -->\n```lua\nadded()\n```\n\n```lua\ntest()\n```\n<!-- end: additions -->\n"
+	want := []string{"alone()\n", "base()\n", "base()\nadded()\n"}
+
+	if got := Policies(page); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -32,11 +32,9 @@ func recordExamples(t *testing.T, path string) {
 	}
 	for _, page := range doctest.Pages() {
 		name := strings.TrimSuffix(filepath.Base(page), ".md")
-		examples := doctest.Blocks(doctest.Page(t, page), "lua")
+		examples := doctest.Policies(doctest.Page(t, page))
 		switch name {
 		case "testing": // it shows tests, which are not policies
-		case "guide": // its last example is a test
-			add("policy", name, examples[:len(examples)-1]...)
 		case "kernel-level": // its scripts build on each other
 			add("script", name, strings.Join(examples, "\n"))
 		default:
