@@ -25,7 +25,7 @@ func (ld *loader) options(L *lua.LState) int {
 	// Errors belong to the line that has called WHAT, which is one level above the call of options.
 	at := host.Outward(L, 1)
 
-	values := L.NewTable()
+	values := L.CreateTable(0, 1) // NewTable would reserve 3 kB.
 	defaults.ForEach(func(key, def lua.LValue) {
 		defaultDuration, err := args.Duration(def)
 		isDuration := def.Type() == lua.LTString && err == nil

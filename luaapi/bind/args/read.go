@@ -14,7 +14,7 @@ import (
 )
 
 // typicalFields is how many fields are read from most tables.
-const typicalFields = 16
+const typicalFields = 24
 
 // Value returns the value of a field, which is Lua's nil if it is missing.
 func (f *Fields) Value(name string) lua.LValue {

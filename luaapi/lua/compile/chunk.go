@@ -30,9 +30,8 @@ type Chunk struct {
 	lookups map[callSite][]Lookup
 
 	// Computed from the text on first use, because only messages and few modules need them.
-	lines       func() []string
-	calls       func() []call
-	moduleCalls func() map[int][]call // by line
+	lines func() []string
+	calls func() map[int][]*call // by line
 }
 
 // Parse compiles src, the content of the file called name. It returns mistakes as
@@ -53,9 +52,8 @@ func newChunk(name string, src []byte, asFunction bool) (*Chunk, error) {
 		name:  name,
 		text:  text,
 		lines: sync.OnceValue(func() []string { return splitLines(text) }),
-		calls: sync.OnceValue(func() []call { return callsIn(text) }),
+		calls: sync.OnceValue(func() map[int][]*call { return callsIn(text) }),
 	}
-	c.moduleCalls = sync.OnceValue(func() map[int][]call { return byLine(c.calls()) })
 	errs := c.compile(text, asFunction)
 	for _, err := range errs {
 		err.File = name

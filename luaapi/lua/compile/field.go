@@ -14,24 +14,27 @@ type call struct {
 
 // A table is a table constructor.
 type table struct {
-	open, close token
+	open, close place
 	fields      []field
-	names       map[string]int // the line of each named field
 }
 
 // A field is an entry of a table constructor.
 type field struct {
 	name   string // "[ ]" for a computed key
 	index  int    // from 1, for an entry without a key
-	at     token
+	at     place
 	tables []*table // the table constructors of its value
 	value  literal
 }
 
-// callsIn returns the calls in a text without mistakes.
-func callsIn(text string) []call {
+// callsIn returns the calls in a text without mistakes, by their lines.
+func callsIn(text string) map[int][]*call {
 	tokens, _ := scan(text)
-	return check(tokens).calls
+	byLine := map[int][]*call{}
+	for _, call := range check(tokens).calls {
+		byLine[call.line] = append(byLine[call.line], call)
+	}
+	return byLine
 }
 
 // keyName returns the name in ["name"], or "[ ]" for a computed key. The tokens after
@@ -56,11 +59,8 @@ func keyName(key, closer token) string {
 // ok is false if no call at that line has the field. If several have it, FieldLine
 // returns the line of the first one and column 0.
 func (c *Chunk) FieldLine(callLine int, path ...any) (line, col int, ok bool) {
-	best, several := token{}, false
-	for _, call := range c.calls() {
-		if call.line != callLine {
-			continue
-		}
+	best, several := place{}, false
+	for _, call := range c.calls()[callLine] {
 		t, found := findField(call.tables, path)
 		if !found {
 			continue
@@ -78,15 +78,15 @@ func (c *Chunk) FieldLine(callLine int, path ...any) (line, col int, ok bool) {
 	return best.line, best.col, best.line > 0
 }
 
-func precedes(a, b token) bool {
+func precedes(a, b place) bool {
 	if a.line != b.line {
 		return a.line < b.line
 	}
 	return a.col < b.col
 }
 
-// findField returns the token at path in one of the tables.
-func findField(tables []*table, path []any) (token, bool) {
+// findField returns the place of path in one of the tables.
+func findField(tables []*table, path []any) (place, bool) {
 	for _, t := range tables {
 		if len(path) == 0 {
 			return t.open, true
@@ -103,7 +103,7 @@ func findField(tables []*table, path []any) (token, bool) {
 			}
 		}
 	}
-	return token{}, false
+	return place{}, false
 }
 
 // A Repeat is a field that occurs twice in a table constructor. Lua silently keeps the
@@ -117,16 +117,13 @@ type Repeat struct {
 // Repeats returns the repeated fields in all table constructors of the chunk.
 func (c *Chunk) Repeats() []Repeat { return c.repeats }
 
-// noteRepeat records f if t already has a field with that name.
-func (c *checker) noteRepeat(t *table, f field) {
+// noteRepeat records f if its table already has a field with that name. Lines has the line of each earlier name.
+func (c *checker) noteRepeat(lines map[string]int, f field) {
 	if f.name == "" || f.name == "[ ]" {
 		return
 	}
-	if t.names == nil {
-		t.names = map[string]int{}
-	}
-	if first, ok := t.names[f.name]; ok {
+	if first, ok := lines[f.name]; ok {
 		c.repeats = append(c.repeats, Repeat{Name: f.name, Line: f.at.line, Column: f.at.col, First: first})
 	}
-	t.names[f.name] = f.at.line
+	lines[f.name] = f.at.line
 }

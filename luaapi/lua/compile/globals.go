@@ -1,6 +1,8 @@
 package compile
 
 import (
+	"slices"
+
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/lua/bytecode"
@@ -30,6 +32,7 @@ func (c *Chunk) Globals() []Use { return c.globals }
 // globalsOf appends the uses in a function and those inside it. It reads the compiled
 // code, because the compiler knows which names are local.
 func globalsOf(uses []Use, proto *lua.FunctionProto, inside bool) []Use {
+	uses = slices.Grow(uses, len(proto.DbgCalls)) // Most calls in a list of declarations are those of a global variable.
 	for i, inst := range proto.Code {
 		op := bytecode.Operation(inst)
 		if op != lua.OP_GETGLOBAL && op != lua.OP_SETGLOBAL {

@@ -25,7 +25,7 @@ type checker struct {
 	opened      []token // open brackets and blocks, innermost last
 	misindented *token  // an opener whose closer is indented less
 	elseIf      *token  // the first `if` after `else` on the same line
-	calls       []call
+	calls       []*call
 	repeats     []Repeat
 }
 

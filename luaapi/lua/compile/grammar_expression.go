@@ -103,7 +103,7 @@ func (c *checker) suffixedExpr() (isCall bool) {
 			isCall = true
 		default:
 			if len(here.tables) > 0 || here.function != "" {
-				c.calls = append(c.calls, here)
+				c.calls = append(c.calls, new(here))
 			}
 			return isCall
 		}
@@ -158,40 +158,43 @@ func (c *checker) bracket(closer string, inside func()) {
 
 // table reads a table constructor.
 func (c *checker) table() *table {
-	t := &table{open: c.token()}
+	open := c.token()
+	t := &table{open: open.place}
 	c.bracket("}", func() {
 		items, indent := 0, unset
+		lines := map[string]int{}
 		for !c.failing && !c.token().is("}") {
 			here := c.beginUnit(&indent)
 			f := c.field()
-			c.noteRepeat(t, f)
+			c.noteRepeat(lines, f)
 			if f.name == "" {
 				items++
 				f.index = items
 			}
 			t.fields = append(t.fields, f)
 			if n := c.token(); !c.accept(",") && !c.accept(";") && !n.is("}") && !c.failing {
-				c.reportMissingSeparator(t.open, n)
+				c.reportMissingSeparator(open, n)
 			}
 			c.finishUnit(here, func(n token) bool { return n.is("}") || c.beginsField(n) })
 		}
 	})
-	t.close = c.previous()
+	t.close = c.previous().place
 	return t
 }
 
 // field reads one field of a table constructor.
 func (c *checker) field() field {
-	f := field{at: c.token()}
+	first := c.token()
+	f := field{at: first.place}
 	switch {
-	case f.at.kind == nameToken && c.peek(1).is("="):
-		f.name = f.at.text
+	case first.kind == nameToken && c.peek(1).is("="):
+		f.name = first.text
 		c.next()
 		c.next()
-	case f.at.is("["):
+	case first.is("["):
 		f.name = keyName(c.peek(1), c.peek(2))
 		c.bracket("]", func() { c.expr() })
-		c.expect("=", f.at)
+		c.expect("=", first)
 	}
 	f.tables, f.value = c.value()
 	return f

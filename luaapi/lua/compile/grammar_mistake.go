@@ -44,7 +44,7 @@ func (c *checker) reportUnclosed(open, t token) {
 		return
 	}
 	c.unclosed = min(c.unclosed, len(c.opened)-1)
-	if c.misindented != nil && precedes(open, *c.misindented) {
+	if c.misindented != nil && precedes(open.place, c.misindented.place) {
 		open = *c.misindented
 	} else if c.uncertain >= len(c.opened) {
 		c.skipToEnd() // probably the consequence of an earlier mistake

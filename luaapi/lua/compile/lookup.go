@@ -20,7 +20,7 @@ type callSite struct {
 // [Chunk.FieldLine]. It returns none if the line has several such calls.
 func (c *Chunk) Lookups(line int, callee string) []Lookup { return c.lookups[callSite{line, callee}] }
 
-func lookupsIn(calls []call) map[callSite][]Lookup {
+func lookupsIn(calls []*call) map[callSite][]Lookup {
 	all, counts := map[callSite][]Lookup{}, map[callSite]int{}
 	for _, call := range calls {
 		if len(call.tables) == 1 {
@@ -40,7 +40,7 @@ func lookupsIn(calls []call) map[callSite][]Lookup {
 	return all
 }
 
-func (c call) site() callSite {
+func (c *call) site() callSite {
 	if c.function != "" {
 		return callSite{c.line, c.function}
 	}

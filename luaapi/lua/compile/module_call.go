@@ -18,23 +18,12 @@ type ModuleCall struct {
 // The line is that of [Use].
 func (c *Chunk) ModuleCalls(line int, name string) []ModuleCall {
 	var found []ModuleCall
-	for _, call := range c.moduleCalls()[line] {
+	for _, call := range c.calls()[line] {
 		if call.function == name {
 			found = append(found, moduleCall(call.literals))
 		}
 	}
 	return found
-}
-
-// byLine returns the calls of modules' functions by their lines.
-func byLine(calls []call) map[int][]call {
-	all := map[int][]call{}
-	for _, call := range calls {
-		if call.function != "" {
-			all[call.line] = append(all[call.line], call)
-		}
-	}
-	return all
 }
 
 func moduleCall(arguments []literal) ModuleCall {
@@ -73,7 +62,7 @@ func (c *checker) value() ([]*table, literal) {
 	switch {
 	case first.kind == stringToken && c.at == from+1:
 		return tables, literal{text: stringText(first)}
-	case first.is("{") && len(tables) == 1 && c.previous() == tables[0].close:
+	case first.is("{") && len(tables) == 1 && c.previous().place == tables[0].close:
 		return tables, literal{table: tables[0]}
 	}
 	return tables, literal{path: pathOf(c.tokens[from:c.at])}

@@ -12,7 +12,12 @@ import (
 // This file corrects faults in gopher-lua's code that rewriting the syntax tree cannot
 // avoid.
 
-const nop = uint32(lua.OP_NOP) << 26
+const (
+	nop = uint32(lua.OP_NOP) << 26
+
+	// Adding oneInC to an instruction increments its operand C.
+	oneInC = 1 << 9
+)
 
 // repairCode corrects the code of proto and of all functions in it.
 func repairCode(proto *lua.FunctionProto) {
@@ -66,6 +71,8 @@ func repairGoto(code []uint32) {
 // once; C counts these groups. After a full group, gopher-lua stores the group again for
 // each entry with a key that follows, from registers that have new values by then. And it
 // stores a last entry with any number of values (B is 0) over the first one of the group.
+//
+// An empty constructor gets room for one field, because gopher-lua would otherwise reserve 2 kB for the first.
 func repairTables(code []uint32) {
 	stored := map[int]int{} // the last C, by the register of the table
 	for i, inst := range code {
@@ -73,9 +80,12 @@ func repairTables(code []uint32) {
 		switch bytecode.Operation(inst) {
 		case lua.OP_NEWTABLE:
 			delete(stored, a)
+			if bytecode.B(inst) == 0 && c == 0 {
+				code[i] = inst + oneInC
+			}
 		case lua.OP_SETLIST:
 			if again := stored[a] == c; again && bytecode.B(inst) == 0 {
-				code[i] = inst + 1<<9
+				code[i] = inst + oneInC
 			} else if again {
 				code[i] = nop
 			}

@@ -75,7 +75,7 @@ func (s *scanner) next() bool {
 }
 
 func (s *scanner) add(k kind, text string, line, col int) {
-	t := token{kind: k, text: text, line: line, col: col, lastLine: s.line, guessed: s.guessed}
+	t := token{kind: k, text: text, place: place{line, col}, lastLine: s.line, guessed: s.guessed}
 	s.guessed = false
 	if n := len(s.tokens); n == 0 || s.tokens[n-1].lastLine < line {
 		t.first = true

@@ -14,15 +14,18 @@ const (
 	operatorToken
 )
 
+// A place is where a token begins. Both numbers count from 1, and col counts bytes.
+type place struct{ line, col int }
+
 // A token is a word, operator or constant.
 type token struct {
-	text      string // as in the file
-	line, col int    // of its start; both from 1, col in bytes
-	lastLine  int    // of its end; long strings can span lines
-	indent    int    // spaces before the first token of its line
-	kind      kind
-	first     bool // the first of its line
-	guessed   bool // the scanner reported a mistake in it or just before it
+	place
+	text     string // as in the file
+	lastLine int    // of its end; long strings can span lines
+	indent   int    // spaces before the first token of its line
+	kind     kind
+	first    bool // the first of its line
+	guessed  bool // the scanner reported a mistake in it or just before it
 }
 
 // is reports whether t is the keyword or operator s.
