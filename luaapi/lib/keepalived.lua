@@ -90,8 +90,8 @@ local function declare_server(service, block)
   local addr = destination(service, block.addr, values.lb_kind)
 
   -- Checkers use the port that is written, even if clients reach another.
-  local written_port = tonumber(block.addr:match(":(%d+)$")) or 0
-  if addr ~= block.addr and written_port > 0 then values.checked_port = written_port end
+  local written_port = addr ~= block.addr and tonumber(block.addr:match(":(%d+)$"))
+  if written_port and written_port > 0 then values.checked_port = written_port end
   local checks, is_alpha = checks_of(contents.blocks, values, service.values)
   for _, native in ipairs(values.check or {}) do checks[#checks + 1] = native end
 
@@ -368,9 +368,9 @@ local function virtual_server_block(where)
   end
 
   local message = ("virtual_server %q has no table: write virtual_server %q { ... }"):format(where, where)
-  local used = loader.expect(at, message)
+  loader.expect(at, message)
   return function(fields)
-    used()
+    loader.use(at)
     local block = read.block("virtual_server", at, fields)
     return declare_services(block, where)
   end
@@ -382,14 +382,14 @@ local ServerBlock = {}
 ---@param fields table
 ---@return keepalived.Block
 function ServerBlock:__call(fields)
-  self.fields = read.place(fields)
+  self.fields = loader.place(fields)
   return self
 end
 
 ---LuaVS calls this for a block in a declaration that has no words, such as a monitor.
 ---@return luavs.RealServer
 function ServerBlock:__server()
-  self.used()
+  loader.use(self.at)
   return declare_server(new_service({}), self)
 end
 
@@ -401,7 +401,7 @@ local function real_server_block(where)
   if not block.addr then
     error('real_server: want an address and port such as "192.168.0.1 80", got ' .. read.show(where), 2)
   end
-  block.used = loader.expect(block.at, "real_server " .. block.addr .. " does not belong to a virtual server")
+  loader.expect(block.at, "real_server " .. block.addr .. " does not belong to a virtual server")
   return setmetatable(block, ServerBlock)
 end
 

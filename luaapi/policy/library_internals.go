@@ -24,6 +24,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"hint":    suggestWord,
 		"call":    ld.translation.call,
 		"expect":  ld.expectUse,
+		"use":     useCall,
 		"set":     setField,
 		"gate":    ld.gateAt,
 		"vip":     ld.declaredVIP,
@@ -40,6 +41,12 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"replaced":       ld.rt.isReplaced,
 		"declare_remedy": ld.declareRemedy,
 		"problem":        ld.rt.setProblem,
+
+		// These are for the blocks of another syntax.
+		"word":      ld.defineWord,
+		"place":     placeEntries,
+		"positions": positionsOf,
+		"names":     namesOf,
 
 		// These are for rolls.
 		"director":         ld.rt.directorName,
@@ -71,15 +78,21 @@ func guard(L *lua.LState) int {
 
 // caller implements caller(). A function of the library calls it to get the position from which it was itself called.
 func caller(L *lua.LState) int {
-	L.Push(&lua.LUserData{Value: host.Outward(L, 1)})
+	L.Push(&lua.LUserData{Value: &expectedUse{at: host.Outward(L, 1)}})
 	return 1
 }
 
-// argPosition returns argument n, which must be a result of [caller].
-func argPosition(L *lua.LState, n int) host.Position {
-	at, _ := L.CheckUserData(n).Value.(host.Position)
-	return at
+// argCall returns argument n, which must be a result of [caller].
+func argCall(L *lua.LState, n int) *expectedUse {
+	call, isCall := L.CheckUserData(n).Value.(*expectedUse)
+	if !isCall {
+		L.ArgError(n, "want the position of a call")
+	}
+	return call
 }
+
+// argPosition returns the position of [argCall].
+func argPosition(L *lua.LState, n int) host.Position { return argCall(L, n).at }
 
 // forbidden implements forbidden(COMMAND), where COMMAND is a table for exec.run. It returns why the policy is not
 // allowed to run the command, or nil if it is allowed. An allowed program that cannot start gets a hint.

@@ -1,12 +1,14 @@
 package policy
 
 import (
+	"math"
 	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/internal/undo"
 	"luavs/luaapi/bind/host"
+	"luavs/luaapi/lua/vm"
 )
 
 // A translation supports built-in Lua code that accepts another syntax, such as that of keepalived, and converts it to
@@ -62,6 +64,79 @@ func (t *translation) here(L *lua.LState) host.Position {
 		return *t.position
 	}
 	return host.Here(L)
+}
+
+// defineWord implements word(NAME, TEXT), which returns the function of a word such as weight. That function returns
+// { word = NAME, value = ARGUMENT, at = AT }, for which TEXT is an error unless [placeEntries] finds it in a block.
+func (d *draft) defineWord(L *lua.LState) int {
+	name, text := L.Get(1), L.CheckString(2)
+	record := func(L *lua.LState) int {
+		call := &expectedUse{at: host.Here(L), text: text}
+		d.expectedUses = append(d.expectedUses, call)
+		entry := L.CreateTable(0, 3)
+		entry.RawSetString("word", name)
+		entry.RawSetString("value", L.Get(1))
+		entry.RawSetString("at", &lua.LUserData{Value: call})
+		L.Push(entry)
+		return 1
+	}
+	L.Push(L.NewFunction(record))
+	return 1
+}
+
+// placeEntries implements place(TABLE), which marks the words and blocks in the table of a block as used, and returns
+// the table.
+func placeEntries(L *lua.LState) int {
+	fields := L.CheckTable(1)
+	fields.ForEach(func(_, value lua.LValue) {
+		entry, isTable := value.(*lua.LTable)
+		if !isTable {
+			return
+		}
+		at, hasPosition := entry.RawGetString("at").(*lua.LUserData)
+		if !hasPosition {
+			return
+		}
+		if call, isCall := at.Value.(*expectedUse); isCall {
+			call.used.set()
+		}
+	})
+	L.Push(fields)
+	return 1
+}
+
+// positionsOf implements positions(TABLE), which returns the positions at which a list has an item, in order.
+func positionsOf(L *lua.LState) int {
+	return pushSortedKeys(L, func(n lua.LNumber) bool { return n >= 1 && math.Mod(float64(n), 1) == 0 })
+}
+
+// namesOf implements names(TABLE), which returns the names of the fields of a table, in order.
+func namesOf(L *lua.LState) int {
+	return pushSortedKeys(L, func(lua.LString) bool { return true })
+}
+
+// An orderedKey is a key of a table that can be sorted.
+type orderedKey interface {
+	lua.LNumber | lua.LString
+	lua.LValue
+}
+
+// pushSortedKeys pushes a list of the wanted keys of the table in the first argument.
+func pushSortedKeys[K orderedKey](L *lua.LState, isWanted func(K) bool) int {
+	var keys []K
+	L.CheckTable(1).ForEach(func(key, _ lua.LValue) {
+		if key, hasType := key.(K); hasType && isWanted(key) {
+			keys = append(keys, key)
+		}
+	})
+	slices.Sort(keys)
+	vm.Work(L, len(keys))
+	list := L.CreateTable(len(keys), 0)
+	for _, key := range keys {
+		list.Append(key)
+	}
+	L.Push(list)
+	return 1
 }
 
 // nativeServer converts an item of a virtual server's list that is written in another syntax to a real_server. Such an

@@ -81,17 +81,19 @@ type expectedUse struct {
 	used useMark
 }
 
-// expectUse implements expect(AT, TEXT) for the built-in Lua library, and returns a function. Unless that function is
-// called while the policy loads, TEXT is reported as an error at AT.
+// expectUse implements expect(AT, TEXT) for the built-in Lua library. Unless use(AT) is called while the policy loads,
+// TEXT is reported as an error at AT.
 func (d *draft) expectUse(L *lua.LState) int {
-	expected := &expectedUse{at: argPosition(L, 1), text: L.CheckString(2)}
-	d.expectedUses = append(d.expectedUses, expected)
-	markUsed := func(*lua.LState) int {
-		expected.used.set()
-		return 0
-	}
-	L.Push(L.NewFunction(markUsed))
-	return 1
+	call := argCall(L, 1)
+	call.text = L.CheckString(2)
+	d.expectedUses = append(d.expectedUses, call)
+	return 0
+}
+
+// useCall implements use(AT); see [draft.expectUse].
+func useCall(L *lua.LState) int {
+	argCall(L, 1).used.set()
+	return 0
 }
 
 // reportMissingUses reports the expected uses that did not happen.

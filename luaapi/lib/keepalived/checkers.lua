@@ -38,14 +38,15 @@ local SOURCES = {
   max_length = { "max_reply_length" },
 }
 
----Returns a value from the first table that has it.
+---Returns a value from the first table that has it, even if it is false.
 ---@param name string
----@param ... table those of inner blocks come first
+---@param values table? that of the innermost block
+---@param ... table those of the blocks around it
 ---@return any
-local function innermost(name, ...)
-  for _, values in ipairs { ... } do
-    if values[name] ~= nil then return values[name] end
-  end
+local function innermost(name, values, ...)
+  if not values then return nil end
+  if values[name] ~= nil then return values[name] end
+  return innermost(name, ...)
 end
 
 ---Returns the words of two blocks, of which the inner one takes precedence.
@@ -65,18 +66,18 @@ end
 ---@param vs keepalived.Values
 ---@return table
 local function schedule_fields(checker, rs, vs)
-  local function inherited(word) return innermost(word, checker.values, rs, vs) end
+  local values = checker.values
   local fields = { rules = "keepalived" }
 
-  local interval = inherited("delay_loop") or words.DEFAULT_DELAY_LOOP
+  local interval = values.delay_loop or rs.delay_loop or vs.delay_loop or words.DEFAULT_DELAY_LOOP
   if not checker.native.cron then fields.every = interval end
 
-  local retries = inherited("retry")
+  local retries = values.retry or rs.retry or vs.retry
   if retries then fields.fall = retries + 1 end
-  local retry_delay = inherited("delay_before_retry")
+  local retry_delay = values.delay_before_retry or rs.delay_before_retry or vs.delay_before_retry
   if retry_delay then fields.fastinter = math.max(retry_delay, MIN_RETRY_DELAY) end
 
-  if inherited("alpha") then fields.initial = "down" end
+  if innermost("alpha", values, rs, vs) then fields.initial = "down" end
   return fields
 end
 
@@ -88,7 +89,7 @@ end
 local function network_fields(checker, rs, vs)
   local values = checker.values
   local fields = schedule_fields(checker, rs, vs)
-  fields.timeout = innermost("connect_timeout", values, rs, vs)
+  fields.timeout = values.connect_timeout or rs.connect_timeout or vs.connect_timeout
   fields.addr = values.connect_ip
   fields.port = values.connect_port or rs.checked_port
   fields.source = values.bindto

@@ -2,7 +2,6 @@
 -- lb_algo "wrr". A word without a value is a flag. Blocks can contain blocks.
 -- Any other field is native: it is passed to the declaration of LuaVS that the block becomes, which validates it.
 local _, loader = ...
-local parts = require "policy.parts"
 local read = {}
 
 ---@class keepalived.Block a block as the policy has written it
@@ -11,7 +10,6 @@ local read = {}
 ---@field path string[] the fields that lead from that call to the block
 ---@field fields table
 ---@field addr string? of a real server
----@field used fun()? must be called, or the block is reported as misplaced
 
 ---Converts the value of a word. For an invalid value, it returns nil and what it wants. A third result says why a
 ---valid value is forbidden.
@@ -37,6 +35,9 @@ read.aliases = {}
 
 local OUTER_BLOCKS = { url = "HTTP_GET", host = "SMTP_CHECK" }
 
+-- This list is shared, so nothing may change it.
+local EMPTY = {}
+
 ---A flag is written without a call, so a block contains the function of its word.
 ---@type table<function, string>
 local word_of = {}
@@ -45,23 +46,9 @@ local word_of = {}
 ---@param name string
 ---@return function
 function read.word(name)
-  local f = loader.guard(name, function(value)
-    local at = loader.caller()
-    local used = loader.expect(at, name .. ": must be in a block, such as virtual_server")
-    return { word = name, value = value, at = at, used = used }
-  end)
+  local f = loader.guard(name, loader.word(name, name .. ": must be in a block, such as virtual_server"))
   word_of[f] = name
   return f
-end
-
----Marks everything in the table of a block as used.
----@param fields table
----@return table fields
-function read.place(fields)
-  for _, entry in pairs(fields) do
-    if type(entry) == "table" and entry.used then entry.used() end
-  end
-  return fields
 end
 
 ---@param kind string
@@ -70,7 +57,7 @@ end
 ---@param path? string[]
 ---@return keepalived.Block
 function read.block(kind, at, fields, path)
-  return { block = kind, at = at, fields = read.place(fields), path = path or {} }
+  return { block = kind, at = at, fields = loader.place(fields), path = path or EMPTY }
 end
 
 ---Creates a block that is an error unless another block contains it.
@@ -79,9 +66,9 @@ end
 ---@param fields table
 ---@return keepalived.Block
 function read.part(kind, at, fields)
-  local block = read.block(kind, at, fields)
   local outer = OUTER_BLOCKS[kind] or "real_server"
-  block.used = loader.expect(at, kind .. ": must be in a block, such as " .. outer)
+  local block = read.block(kind, at, fields)
+  loader.expect(at, kind .. ": must be in a block, such as " .. outer)
   return block
 end
 
@@ -111,17 +98,6 @@ function read.show(value)
   return tostring(value)
 end
 
----@param t table
----@return string[]
-local function sorted_names(t)
-  local names = {}
-  for name in pairs(t) do
-    if type(name) == "string" then names[#names + 1] = name end
-  end
-  table.sort(names)
-  return names
-end
-
 ---@param words keepalived.Words
 ---@param name string a word or an alias
 ---@return string word
@@ -139,9 +115,9 @@ end
 local function set_word(contents, name, given)
   local word = without_alias(contents.words, name)
   local rule = contents.words[word]
-  if type(rule) == "string" then return word .. ": " .. rule end
   if type(rule) ~= "function" then
-    return ("unknown word %q%s"):format(word, loader.hint(word, sorted_names(contents.words)))
+    if type(rule) == "string" then return word .. ": " .. rule end
+    return ("unknown word %q%s"):format(word, loader.hint(word, loader.names(contents.words)))
   end
   if contents.values[word] ~= nil then return word .. ": is already set in this block" end
 
@@ -167,8 +143,10 @@ end
 ---@return string? error
 local function add_block(contents, inner)
   local rule = contents.words[inner.block]
-  if type(rule) == "string" then return inner.block .. ": " .. rule end
-  if rule ~= read.inner then return inner.block .. " does not belong in " .. contents.block.block end
+  if rule ~= read.inner then
+    if type(rule) == "string" then return inner.block .. ": " .. rule end
+    return inner.block .. " does not belong in " .. contents.block.block
+  end
   table.insert(contents.blocks, inner)
 end
 
@@ -214,8 +192,10 @@ end
 ---@return keepalived.Contents
 function read.contents(block, words)
   local contents = { block = block, words = words, values = {}, blocks = {}, native = {} }
-  for _, position in ipairs(parts.positions(block.fields)) do read_entry(contents, position, block.fields[position]) end
-  for _, name in ipairs(sorted_names(block.fields)) do read_field(contents, name, block.fields[name]) end
+  local fields = block.fields
+  local positions, names = loader.positions(fields), loader.names(fields)
+  for i = 1, #positions do read_entry(contents, positions[i], fields[positions[i]]) end
+  for i = 1, #names do read_field(contents, names[i], fields[names[i]]) end
   return contents
 end
 
@@ -244,8 +224,8 @@ end
 ---@return any
 function read.declare(contents, declare, argument)
   -- Any native field may be a misspelt word.
-  local suggestions = {}
-  if next(contents.native) then suggestions = sorted_names(contents.words) end
+  local suggestions = EMPTY
+  if next(contents.native) then suggestions = loader.names(contents.words) end
   return loader.call(contents.block.at, suggestions, declare, argument)
 end
 

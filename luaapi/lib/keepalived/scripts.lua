@@ -197,9 +197,9 @@ end
 ---@return fun(fields: table)
 function scripts.instance(name)
   local at = loader.caller()
-  local used = loader.expect(at, ("scripts.instance %q has no table"):format(name))
+  loader.expect(at, ("scripts.instance %q has no table"):format(name))
   return function(fields)
-    used()
+    loader.use(at)
     local vip = declared(at, name)
     local found = read_scripts(at, fields, NOTIFY_WORDS)
     follow("INSTANCE " .. name, { vip }, function(state, is_first)
@@ -216,9 +216,9 @@ end
 ---@return fun(fields: table)
 function scripts.group(name)
   local at = loader.caller()
-  local used = loader.expect(at, ("scripts.group %q has no table"):format(name))
+  loader.expect(at, ("scripts.group %q has no table"):format(name))
   return function(fields)
-    used()
+    loader.use(at)
     local found = read_scripts(at, fields, NOTIFY_WORDS)
     if #fields == 0 then loader.mistake(at, ("scripts.group %q: want the names of its vrrp first"):format(name)) end
     local members = {}

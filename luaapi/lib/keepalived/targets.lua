@@ -59,9 +59,10 @@ end
 ---@param name string
 ---@return fun(lines: string[])
 function targets.group_block(name)
-  local used = loader.expect(loader.caller(), ("virtual_server_group %q has no addresses"):format(name))
+  local at = loader.caller()
+  loader.expect(at, ("virtual_server_group %q has no addresses"):format(name))
   return function(lines)
-    used()
+    loader.use(at)
     loader.set(groups, name, lines)
   end
 end

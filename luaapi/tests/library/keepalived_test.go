@@ -414,6 +414,17 @@ virtual_server "10.0.0.1 80" {
 	})
 }
 
+func TestTagsInAKeepalivedBlockMayHaveAnyName(t *testing.T) {
+	const policy = `
+virtual_server "10.0.0.1 80" {
+  real_server "192.168.0.1 80" { TCP_CHECK {}, tags = { used = "yes", at = "home" } },
+}`
+	withKeepalivedPolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(3 * time.Second)
+		l.ExpectMembers("with the tags", "192.168.0.1:80*1")
+	})
+}
+
 func TestEachKeepalivedKeywordIsDocumentedAndHasAStub(t *testing.T) {
 	// The script prints each keyword that the library knows. For a keyword that LuaVS refuses, the library has the
 	// reason as a string.
