@@ -41,7 +41,7 @@ func (c content) sealVersion(e entry) {
 	}
 	err := json.Unmarshal(c[e], &saved)
 	if err == nil && saved.Sealed == nil {
-		c[e] = seal(c[e])
+		c[e], _ = json.Marshal(seal(c[e])) // It cannot fail for a byte slice.
 	}
 }
 

@@ -37,3 +37,11 @@ func (r Records) Recall() map[string][]byte {
 	}
 	return all
 }
+
+// RecallOne is like [Records.Recall] for one key, and returns nil if it has no record. Its cost does not grow with the
+// state, so every policy may call it.
+func (r Records) RecallOne(key string) []byte {
+	r.store.desiredMu.Lock()
+	defer r.store.desiredMu.Unlock()
+	return r.store.desired[entry{bucketRecords, r.prefix + key}]
+}

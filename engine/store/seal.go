@@ -11,11 +11,8 @@ type sealedVersion struct {
 	Sealed []byte `json:"sealed"`
 }
 
-// seal encrypts the JSON of a [Version], and returns the JSON of a [sealedVersion].
-func seal(version []byte) json.RawMessage {
-	text, _ := json.Marshal(sealedVersion{secret.Seal(version)}) // It cannot fail for a byte slice.
-	return text
-}
+// seal encrypts the JSON of a [Version].
+func seal(version []byte) sealedVersion { return sealedVersion{secret.Seal(version)} }
 
 // unseal returns the version. It returns false if the version is damaged, or was encrypted with another key.
 func (s sealedVersion) unseal() (Version, bool) {

@@ -76,6 +76,9 @@ type Store struct {
 	// values and versionSizes are indexed by policy. The sizes are those of the saved versions, in bytes.
 	values       map[string]*Values
 	versionSizes map[string]int
+
+	// versionsTotal is the sum of versionSizes.
+	versionsTotal int
 }
 
 // writerState is the part of a Store that only Open and then the goroutine of Run use, so it needs no lock.

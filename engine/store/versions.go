@@ -64,15 +64,14 @@ func (s *Store) SaveVersion(policy string, v *Version) error {
 func (s *Store) setVersionSize(policy string, size int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.versionsTotal -= s.versionSizes[policy]
 	delete(s.versionSizes, policy)
-	total := size
-	for _, other := range s.versionSizes {
-		total += other
-	}
-	if size > 0 && total <= MaxVersions {
+	fits := s.versionsTotal+size <= MaxVersions
+	if size > 0 && fits {
 		s.versionSizes[policy] = size
+		s.versionsTotal += size
 	}
-	return total <= MaxVersions
+	return fits
 }
 
 // RecallVersions returns the versions that the state file had when the store was opened, by
@@ -88,7 +87,7 @@ func (s *Store) RecallVersions() map[string]Version {
 // loadVersions decrypts the saved versions for [Store.RecallVersions].
 func (s *Store) loadVersions() {
 	s.versionsAtOpen = map[string]Version{}
-	s.versionSizes = map[string]int{}
+	s.versionSizes, s.versionsTotal = map[string]int{}, 0
 	for e, text := range s.desired {
 		if e.bucket == bucketVersions {
 			s.loadVersion(e, text)
@@ -113,6 +112,7 @@ func (s *Store) loadVersion(e entry, text []byte) {
 		return
 	}
 	s.versionSizes[policy] = len(text)
+	s.versionsTotal += len(text)
 	if !ok {
 		// The entry stays in the file, because an operator may restore the key.
 		s.log.Warn("last good version of a policy was saved with another key; ignoring it", "policy", policy,
@@ -142,6 +142,7 @@ func (s *Store) dropUntrusted(path string) {
 	}
 	clear(s.versionsAtOpen)
 	clear(s.versionSizes)
+	s.versionsTotal = 0
 }
 
 // isWritableOnlyByUs reports whether only the user of this process and root can write a file.

@@ -173,8 +173,11 @@ func (d *dispatcher) connectVIPs(specs []vrrp.Spec) []vrrp.Spec {
 // Follower returns a follower for [vrrp.Set.Declare], through which the policy gets the events of the vrrp that is in
 // charge of it. It returns false if there is none among the specs, or if the policy declares a VIP of its own.
 func (p *Policy) Follower(specs []vrrp.Spec) (vrrp.Spec, bool) {
+	if len(p.config.VIPs) > 0 {
+		return vrrp.Spec{}, false
+	}
 	spec, exists := leadership.VRRPOfPolicy(specs, p.config.Services)
-	if !exists || len(p.config.VIPs) > 0 {
+	if !exists {
 		return vrrp.Spec{}, false
 	}
 	spec.Policy = p.rt.Name

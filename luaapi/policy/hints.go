@@ -34,6 +34,15 @@ type hintList struct {
 
 	// forStatus holds those that luavs status and luavs reload also show.
 	forStatus []string
+
+	// listed is the set of the hints in both lists.
+	listed map[listedHint]bool
+}
+
+// A listedHint is a line in one of the lists of a [hintList].
+type listedHint struct {
+	list *[]string
+	line string
 }
 
 // add records a hint for the commands that review a policy, such as luavs check and luavs plan.
@@ -53,9 +62,12 @@ func (h *hintList) addTo(list *[]string, at host.Position, text string) {
 		return
 	}
 	line := at.In(h.rt.Name) + ": " + text
-	if slices.Contains(*list, line) {
+	hint := listedHint{list, line}
+	if h.listed[hint] {
 		return
 	}
+	undo.SaveEntry(h.rt.VM.Undo(), h.listed, hint)
+	h.listed[hint] = true
 	undo.Save(h.rt.VM.Undo(), list)
 	*list = append(*list, line)
 }

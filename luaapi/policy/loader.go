@@ -69,7 +69,7 @@ func newLoader(rt *runtime, mainFile *compile.Chunk) *loader {
 		internals:  ld.internals,
 		userFiles:  map[string]bool{},
 	}
-	ld.hints = &hintList{rt: rt, modules: ld.modules, files: &ld.files}
+	ld.hints = &hintList{rt: rt, modules: ld.modules, files: &ld.files, listed: map[listedHint]bool{}}
 
 	// reset copies loadEnv into the collectors, so that must be complete by now. It also clears files.
 	ld.draft.reset(ld.loadEnv)

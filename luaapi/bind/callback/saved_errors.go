@@ -48,7 +48,7 @@ func savedFamilyOf(h Handler) string {
 func (l *ErrorLog) Restore(from SavedErrors) {
 	// A missing or damaged record only means that the problems are resolved.
 	var all []savedError
-	_ = json.Unmarshal(from.Records.Recall()[from.Policy], &all)
+	_ = json.Unmarshal(from.Records.RecallOne(from.Policy), &all)
 	if len(all) == 0 {
 		return
 	}
