@@ -86,8 +86,15 @@ func (a *Asker) Abort(isUnwanted func(askedFor any) bool) { a.poller.abort(a, is
 // Ready receives a value when there are results to read.
 func (a *Asker) Ready() <-chan struct{} { return a.ready }
 
+// maxReusedAnswers limits the memory that an asker keeps. Thousands of results pile up only while its owner is busy, as
+// at the start.
+const maxReusedAnswers = 512
+
 // Answers returns the new results. It reuses the memory of before, the results of an earlier call.
 func (a *Asker) Answers(before []Answer) []Answer {
+	if cap(before) > maxReusedAnswers {
+		before = nil
+	}
 	clear(before)
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -30,3 +30,13 @@ func TestResultsAreDueWhenTheyAreManyOrOld(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAskerDoesNotKeepTheMemoryOfABurst(t *testing.T) {
+	for size, wantRoom := range map[int]int{maxReusedAnswers: maxReusedAnswers, maxReusedAnswers + 1: 0} {
+		var a Asker
+		a.Answers(make([]Answer, size))
+		if room := cap(a.answers); room != wantRoom {
+			t.Errorf("after %d results, there is room for %d, want %d", size, room, wantRoom)
+		}
+	}
+}
