@@ -56,7 +56,8 @@ var shapes = []struct {
 	{"shared-hosts", inOneFile(func(i int) string { return site(i, servers(0, 5, 8080)) })},
 	{"outage", inOneFile(func(i int) string { return site(i, servers(0, 5, 8081)) })},
 	{"hints", inOneFile(func(i int) string {
-		return strings.Replace(site(i, fmt.Sprintf("real_server '%s:8080' { weight = 5 }, real_server '%s:8080',", server(2*i), server(2*i+1))), "wrr", "rr", 1)
+		const fields = "hold_down = 5000, real_server '%s:8080' { weight = 5 }, real_server '%s:8080',"
+		return strings.Replace(site(i, fmt.Sprintf(fields, server(2*i), server(2*i+1))), "wrr", "rr", 1)
 	})},
 	{"functions", inOneFile(func(i int) string {
 		return site(i, "policy = function(vs) return vs.servers end,"+servers(2*i, 2, 8080))

@@ -42,14 +42,23 @@ func compare(work, unit string, ours float64, peer string, theirs float64) {
 	row("%s | %.1f %s | %s: %.1f %[3]s | %.2[6]f×", work, ours, unit, peer, theirs, ours/theirs)
 }
 
+// keepalivedFarm is the native form of a virtual server of [largeKeepalived], in which each server has its own check.
+func keepalivedFarm(i int) string {
+	const format = "  real_server '%s:8080' { weight = 1, check = check.tcp { rules = 'keepalived', every = 60, timeout = 3 } },\n"
+	list := each(5, func(k int) string { return fmt.Sprintf(format, server(5*i+k)) })
+	return fmt.Sprintf("virtual_server '%s:80' {\n  scheduler = 'wrr', policy = policy.keepalived {},\n%s}\n", vip(i), list)
+}
+
 func BenchmarkCheck(b *testing.B) {
 	imported, _ := run(b, *program, "import", largeKeepalived(b))
 	took := medians(7,
 		timeOf(b, *program, "check", tempFile(b, "site.lua", each(largeSite, farm))),
 		timeOf(b, "haproxy", "-c", "-f", largeHAProxy(b)),
-		timeOf(b, *program, "check", tempFile(b, "imported.lua", imported)))
+		timeOf(b, *program, "check", tempFile(b, "imported.lua", imported)),
+		timeOf(b, *program, "check", tempFile(b, "same.lua", each(largeSite, keepalivedFarm))))
 	compare("Check of a large site", "ms", took[0], "haproxy -c", took[1])
 	compare("Check of its import from keepalived", "ms", took[2], "native", took[0])
+	compare("Check of its import from keepalived", "ms", took[2], "native with the same checks and policy", took[3])
 }
 
 func BenchmarkReload(b *testing.B) {
