@@ -11,6 +11,7 @@ import (
 
 	"luavs/engine/ha/gossip"
 	"luavs/engine/model/history"
+	"luavs/internal/clock/schedule"
 )
 
 // pairTick is how often a pair looks for expired records and a changed secret.
@@ -122,7 +123,7 @@ func (p *pair) serve(ctx context.Context) error {
 
 // awaitOtherKey returns when the file has another valid secret, or ctx ends.
 func (p *pair) awaitOtherKey(ctx context.Context, used gossip.Key) {
-	for pause(ctx, pairTick) {
+	for pause(ctx, schedule.UntilBeat(pairTick)) {
 		key, err := p.g.Host.ReadKey(p.SecretFile)
 		if err == nil && key != used {
 			return
@@ -137,7 +138,7 @@ func (p *pair) keepPublishing(ctx context.Context) {
 		p.deliver()
 		select {
 		case <-p.g.toWrite:
-		case <-time.After(pairTick):
+		case <-time.After(schedule.UntilBeat(pairTick)):
 		case <-ctx.Done():
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine/model/history"
+	"luavs/internal/clock/schedule"
 )
 
 const (
@@ -56,7 +57,7 @@ func (s *Set) assignEvaluators() {
 // runEvaluator keeps the eligibility of the specs of a policy up to date until ctx ends.
 func (s *Set) runEvaluator(ctx context.Context, policy string) {
 	settledAt := time.Now()
-	repeat(ctx, evaluateEvery, func() {
+	for ctx.Err() == nil {
 		s.repeatMasters(policy)
 		for _, failure := range s.trackPolicy(policy) {
 			s.publish(failure)
@@ -70,7 +71,12 @@ func (s *Set) runEvaluator(ctx context.Context, policy string) {
 		if err == nil && !isSettling {
 			s.evaluate(ctx, policy, h)
 		}
-	})
+
+		select {
+		case <-ctx.Done():
+		case <-time.After(schedule.UntilBeat(evaluateEvery)):
+		}
+	}
 }
 
 // evaluate updates the eligibility of the specs of a policy. It does not wait for [Spec.Fit].
