@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/engine/status/summary"
 )
 
 // This file has the commands of scenarios (see TestScenarios) that compare the engine's status. SERVICE and SERVER are
@@ -27,6 +29,23 @@ func (s *scenario) serviceStatus(number string) status.ServiceStatus {
 	}
 	s.t.Fatalf("the status has no service %s", number)
 	return status.ServiceStatus{}
+}
+
+// compareOutlines returns how the rows of a display change if it reads all plain services in outline.
+func (s *scenario) compareOutlines() string {
+	all, err := s.engine.Stream(s.t.Context())
+	must(s.t, err)
+	rowsOf := func(stream status.Stream) (rows []summary.ServiceSummary) {
+		must(s.t, stream.Each(func(p *status.PolicyStatus, svc status.ServiceStatus) {
+			rows = append(rows, summary.OfService(p.Name, &svc))
+		}))
+		return rows
+	}
+	whole, outlined := rowsOf(all), rowsOf(all.Outlining(func(*status.Reading) bool { return true }))
+	if reflect.DeepEqual(whole, outlined) {
+		return ""
+	}
+	return fmt.Sprintf("- %+v\n+ %+v", whole, outlined)
 }
 
 var errNoServer = errors.New("no such server")

@@ -123,6 +123,9 @@ func (s *scenario) run() {
 			s.t.Errorf("line %d: %s: %v", i+1, strings.TrimSpace(line), err)
 		}
 		synctest.Wait()
+		if diff := s.compareOutlines(); diff != "" {
+			s.t.Errorf("line %d: the rows of whole services (-) and of outlines (+) differ:\n%s", i+1, diff)
+		}
 	}
 	s.stop()
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/health/server"
 	"luavs/engine/jobs"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
@@ -73,8 +74,8 @@ func (e *Engine) stream(ctx context.Context, which selection) (status.Stream, er
 	annotate := e.problemAnnotator(all.Policies, all.Now)
 	all.SetOpen(annotate(assess.DirectorProblems(all.Status)))
 	flapping := flappingProblems(e.History(), all.Now)
-	all.Services = func(policy string) iter.Seq2[status.ServiceStatus, error] {
-		return loops[policy].serviceStatuses(ctx, which, flapping, func(s *status.ServiceStatus) {
+	all.Services = func(policy string, suffices status.OutlineTest) iter.Seq2[status.ServiceStatus, error] {
+		return loops[policy].serviceStatuses(ctx, which, suffices, flapping, func(s *status.ServiceStatus) {
 			showClusterDrains(s, e.group.Load())
 			e.showListener(s)
 			s.Open = annotate(assess.OfService(policy, s).Open)
@@ -180,7 +181,7 @@ func (l policyLoop) status(now time.Time) status.PolicyStatus {
 // serviceStatuses iterates over the status of the selected services, which it copies from the loop in batches. It calls
 // finish for each status outside the loop.
 func (l policyLoop) serviceStatuses(
-	ctx context.Context, which selection, flapping problemsByService, finish func(*status.ServiceStatus),
+	ctx context.Context, which selection, suffices status.OutlineTest, flapping problemsByService, finish func(*status.ServiceStatus),
 ) iter.Seq2[status.ServiceStatus, error] {
 	return func(yield func(status.ServiceStatus, error) bool) {
 		var remaining []*service
@@ -194,7 +195,7 @@ func (l policyLoop) serviceStatuses(
 				if isFirst {
 					wanted = l.selectServices(which, raised)
 				}
-				batch, remaining = l.readBatch(wanted, raised)
+				batch, remaining = l.readBatch(wanted, suffices, raised)
 			})
 			if err != nil {
 				yield(status.ServiceStatus{}, err)
@@ -222,16 +223,12 @@ func (l policyLoop) selectServices(which selection, raised problemsByService) []
 	if which == everyService {
 		return all
 	}
-	return filter(all, func(s *service) bool {
-		// Testing the length first avoids formatting thousands of keys.
-		hasRaised := len(raised) > 0 && raised[s.key().String()] != nil
-		return hasRaised || l.isTroubled(s)
-	})
+	return filter(all, func(s *service) bool { return l.isTroubled(s, raised) })
 }
 
 // readBatch copies the state of the first services, up to about statusBatchSize servers, and returns the remaining
 // services. It skips those that have gone since they were selected.
-func (l policyLoop) readBatch(services []*service, raised problemsByService) ([]status.Reading, []*service) {
+func (l policyLoop) readBatch(services []*service, suffices status.OutlineTest, raised problemsByService) ([]status.Reading, []*service) {
 	var batch []status.Reading
 	size := 0
 	for len(services) > 0 && size < statusBatchSize {
@@ -240,12 +237,46 @@ func (l policyLoop) readBatch(services []*service, raised problemsByService) ([]
 		if s == nil {
 			continue
 		}
+		size += s.size()
+		if suffices != nil && l.isPlain(s, raised) {
+			if r := s.outline(); suffices(&r) {
+				batch = append(batch, r)
+				continue
+			}
+		}
 		r := l.reading(s)
 		r.Problems = append(r.Problems, raised[s.key().String()]...)
 		batch = append(batch, r)
-		size += s.size()
 	}
 	return batch, services
+}
+
+// isPlain reports whether a service is plain, as [status.ServerOutline] defines it.
+func (l policyLoop) isPlain(s *service, raised problemsByService) bool {
+	listed := s.roster.Listed()
+	hasOthers := len(s.members) != len(listed) || len(s.roster.Removed()) > 0 || len(s.postponed()) > 0
+	if hasOthers || s.removing || s.isReopening() || l.isTroubled(s, raised) {
+		return false
+	}
+	return !slices.ContainsFunc(listed, func(srv *server.Server) bool {
+		member, _ := plan.Find(s.members, srv.Addr())
+		return !srv.IsPlain() || !hasWeight(member)
+	})
+}
+
+// outline is like reading for a plain service, but copies only what a row of a display shows.
+func (s *service) outline() status.Reading {
+	r := status.Reading{
+		View:    &model.ServiceView{Policy: s.env.name, Name: s.decl.Name, Spec: s.decl.Spec, Settled: true, Reason: s.reason},
+		Silence: s.decl.Silence,
+		Outline: make([]status.ServerOutline, len(s.roster.Listed())),
+	}
+	s.history.AddTo(&r)
+	for i, srv := range s.roster.Listed() {
+		r.Outline[i] = status.ServerOutline{Name: srv.Name(), Addr: srv.Addr()}
+	}
+	status.CountActive(r.Outline, s.actual)
+	return r
 }
 
 // reading copies the state of a service, so that its status can be built outside the loop.

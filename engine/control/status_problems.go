@@ -81,10 +81,12 @@ func (l *loop) recordIgnored(s *service, rejected []error) {
 }
 
 // isTroubled reports whether a service may have a problem. It is much cheaper than building the service's status.
-func (l policyLoop) isTroubled(s *service) bool {
+func (l policyLoop) isTroubled(s *service, raised problemsByService) bool {
+	// Testing the length first avoids formatting thousands of keys.
+	hasRaised := len(raised) > 0 && raised[s.key().String()] != nil
 	isServer := func(d ipvs.Destination) bool { return hasWeight(d) && !s.decl.IsSorryPage(d.Addr) }
 	serves := s.isSettled() && s.quorum != model.QuorumLost && slices.ContainsFunc(s.members, isServer)
-	if !serves || s.closure != nil || len(l.serviceProblems(s)) > 0 {
+	if hasRaised || !serves || s.closure != nil || len(l.serviceProblems(s)) > 0 {
 		return true
 	}
 	if proxy, ok := l.kernel.(listeningDataplane); ok {

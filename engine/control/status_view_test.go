@@ -1,12 +1,15 @@
 package control
 
 import (
+	"encoding/json"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"luavs/engine/model"
+	"luavs/engine/status"
+	"luavs/engine/status/summary"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
@@ -148,4 +151,70 @@ func BenchmarkViewServer(b *testing.B) {
 			}
 		}
 	}
+}
+
+func TestADisplayOfALargeSiteReadsOnlyTheServersThatItNeeds(t *testing.T) {
+	const services, servers = 20, 5
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, sharingFarm(services, servers, farmCheck(passes)))
+		advance(11 * time.Second)
+		whole := mustStatus(t, e)
+		last := whole.Policies[0].Services[services-1]
+
+		// The first five would be shown with their servers if there were no more.
+		for query, want := range map[summary.Query]int{
+			{Limit: 100}:                        5,
+			{Limit: 100, Service: last.Service}: 6,
+			{Limit: 100, Find: "up"}:            services,
+		} {
+			stream, read := countingStream(t, e)
+			if got, want := displayOf(t, stream, query), displayOf(t, status.StreamOf(whole), query); got != want {
+				t.Errorf("%+v: got the view %s, want %s", query, got, want)
+			}
+			if *read != want {
+				t.Errorf("%+v: the servers of %d services were read, want %d", query, *read, want)
+			}
+		}
+	})
+}
+
+func TestASearchThatSkipsReasonsReadsOnlyWhatItFinds(t *testing.T) {
+	const services, servers = 20, 5
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, sharingFarm(services, servers, farmCheck(passes)))
+		advance(11 * time.Second)
+		last := mustStatus(t, e).Policies[0].Services[services-1]
+
+		for text, want := range map[string]int{last.Service: 1, last.Servers[0].Addr: services, "nothing": 0} {
+			query := summary.Query{Find: text, SkipsReasons: true}
+			stream, read := countingStream(t, e)
+			found, err := stream.Outlining(query.Rejects).With(query.Selects).Collect()
+			must(t, err)
+			if got := len(found.Policies[0].Services); got != want || *read != want {
+				t.Errorf("%s: %d services were found and %d read, want %d", text, got, *read, want)
+			}
+		}
+	})
+}
+
+// displayOf returns what a display gets for a query, in JSON.
+func displayOf(t *testing.T, stream status.Stream, query summary.Query) string {
+	view, err := summary.Look(stream, nil, query)
+	must(t, err)
+	text, err := json.Marshal(view)
+	must(t, err)
+	return string(text)
+}
+
+// countingStream returns the status, and counts the services whose servers are read from it.
+func countingStream(t *testing.T, e *Engine) (_ status.Stream, read *int) {
+	stream, err := e.Stream(t.Context())
+	must(t, err)
+	read = new(0)
+	return stream.With(func(s *status.ServiceStatus) bool {
+		if len(s.Servers) > 0 {
+			*read++
+		}
+		return true
+	}), read
 }

@@ -13,8 +13,8 @@ import (
 type Stream struct {
 	Status
 
-	// Services returns the services of one of the policies. An error ends the sequence.
-	Services func(policy string) iter.Seq2[ServiceStatus, error]
+	// Services returns the services of one of the policies. An error ends the sequence. The test may be nil.
+	Services func(policy string, suffices OutlineTest) iter.Seq2[ServiceStatus, error]
 }
 
 // StreamOf returns a status that is complete as a stream.
@@ -24,7 +24,7 @@ func StreamOf(all Status) Stream {
 	for i, p := range s.Policies {
 		services[p.Name], s.Policies[i].Services = p.Services, []ServiceStatus{}
 	}
-	s.Services = func(policy string) iter.Seq2[ServiceStatus, error] {
+	s.Services = func(policy string, _ OutlineTest) iter.Seq2[ServiceStatus, error] {
 		return func(yield func(ServiceStatus, error) bool) {
 			for _, service := range services[policy] {
 				if !yield(service, nil) {
@@ -38,9 +38,9 @@ func StreamOf(all Status) Stream {
 
 // With returns a stream whose services have passed edit. It leaves out those for which edit returns false.
 func (s Stream) With(edit func(*ServiceStatus) bool) Stream {
-	return Stream{s.Status, func(policy string) iter.Seq2[ServiceStatus, error] {
+	return Stream{s.Status, func(policy string, suffices OutlineTest) iter.Seq2[ServiceStatus, error] {
 		return func(yield func(ServiceStatus, error) bool) {
-			for service, err := range s.Services(policy) {
+			for service, err := range s.Services(policy, suffices) {
 				isIncluded := err != nil || edit(&service)
 				if isIncluded && !yield(service, err) {
 					return
@@ -53,7 +53,7 @@ func (s Stream) With(edit func(*ServiceStatus) bool) Stream {
 // Each calls f for each service, with its policy in s.Policies.
 func (s Stream) Each(f func(*PolicyStatus, ServiceStatus)) error {
 	for i := range s.Policies {
-		for service, err := range s.Services(s.Policies[i].Name) {
+		for service, err := range s.Services(s.Policies[i].Name, nil) {
 			if err != nil {
 				return err
 			}
@@ -85,7 +85,7 @@ func (s Stream) WriteJSON(to io.Writer) error {
 			break
 		}
 		separator := ""
-		for service, err := range s.Services(s.Policies[i].Name) {
+		for service, err := range s.Services(s.Policies[i].Name, nil) {
 			w.WriteString(separator)
 			if err == nil {
 				err = encoder.Encode(&service)

@@ -98,6 +98,8 @@ type Reading struct {
 	History History
 	Differs []plan.Step // what the kernel lacks
 
+	Outline []ServerOutline // see [ServiceStatus.Outline]
+
 	Problems []problem.Problem // that only the loop knows of
 	Silence  problem.Silence
 	Critical bool // see [model.Service.Critical]
@@ -114,6 +116,7 @@ func (r Reading) Status() ServiceStatus {
 	s.Silence = r.Silence
 	s.Critical = r.Critical
 	s.History = r.History
+	s.Outline = r.Outline
 	s.RecentConnections = r.recent.all.rounded()
 	if len(r.Differs) > 0 {
 		s.Differs = plan.StepLines(r.Differs)

@@ -28,7 +28,7 @@ func (s *Server) stream(ctx context.Context) (status.Stream, error) {
 	return status.StreamOf(all), err
 }
 
-// status answers GET /v1/status, perhaps with find, trouble, services, brief and explain of a query.
+// status answers GET /v1/status, perhaps with find, reasons, trouble, services, brief and explain of a query.
 func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
@@ -39,7 +39,7 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	q := ParseQuery(r.URL.Query())
-	all := visible.status.With(q.Selects)
+	all := visible.status.Outlining(q.Rejects).With(q.Selects)
 	if q.NoServices {
 		all = status.StreamOf(all.Status)
 	}
@@ -107,6 +107,7 @@ func ParseQuery(v url.Values) summary.Query {
 		Find: v.Get("find"), Trouble: v.Get("trouble") == "true", Sort: v.Get("sort"), Service: v.Get("service"),
 		Limit: min(cmp.Or(number(v, "limit"), 100), maxRows), Events: number(v, "events"), Brief: v.Get("brief") == "true",
 		Explain: v.Get("explain") == "true", NamesPeers: v.Get("names") == "true", NoServices: v.Get("services") == "false",
+		SkipsReasons: v.Get("reasons") == "false",
 	}
 }
 
@@ -119,7 +120,7 @@ func queryText(q summary.Query) string {
 	return url.Values{
 		"find": {q.Find}, "trouble": {fmt.Sprint(q.Trouble)}, "sort": {q.Sort}, "service": {q.Service},
 		"limit": {fmt.Sprint(q.Limit)}, "events": {fmt.Sprint(q.Events)}, "brief": {fmt.Sprint(q.Brief)}, "explain": {fmt.Sprint(q.Explain)},
-		"names": {fmt.Sprint(q.NamesPeers)}, "services": {fmt.Sprint(!q.NoServices)},
+		"names": {fmt.Sprint(q.NamesPeers)}, "services": {fmt.Sprint(!q.NoServices)}, "reasons": {fmt.Sprint(!q.SkipsReasons)},
 	}.Encode()
 }
 

@@ -30,7 +30,7 @@ func TestABriefStatusKeepsTheChecksOfAFailingServer(t *testing.T) {
 
 func TestAStatusWithoutServicesReadsNone(t *testing.T) {
 	all := status.StreamOf(status.Status{Policies: []status.PolicyStatus{{Name: "web.lua"}}})
-	all.Services = func(string) iter.Seq2[status.ServiceStatus, error] {
+	all.Services = func(string, status.OutlineTest) iter.Seq2[status.ServiceStatus, error] {
 		t.Error("the services were read")
 		return func(func(status.ServiceStatus, error) bool) {}
 	}

@@ -57,7 +57,7 @@ func (o *eventsOptions) run(client *api.Client, _ []string, env Env) error {
 	ctx := context.Background()
 	if q.Server != "" {
 		// After an error the name stays as it is, and the request for the history reports the cause.
-		status, _ := client.StatusOf(ctx, summary.Query{Find: q.Server, Brief: true})
+		status, _ := client.StatusOf(ctx, summary.Query{Find: q.Server, SkipsReasons: true, Brief: true})
 		q.Server, _ = fullName(status, q.Server)
 	}
 	w := newPage(ctx, env.Out, client)

@@ -129,7 +129,7 @@ func (o *statusOptions) searchInTime(name string) (status.Status, error) {
 	timeout := cmp.Or(o.timeout, defaultPluginTimeout)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	found, err := client.StatusOf(ctx, summary.Query{Find: name, Brief: true})
+	found, err := client.StatusOf(ctx, summary.Query{Find: name, SkipsReasons: true, Brief: true})
 	if err != nil && ctx.Err() != nil {
 		return found, fmt.Errorf("the daemon did not respond within %v; check whether it hangs, or raise --timeout", timeout)
 	}

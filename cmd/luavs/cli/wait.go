@@ -63,7 +63,7 @@ func (o *markOptions) waitForAll(changed []request.Result, env Env, goal await.G
 
 // readerFor reads the virtual server of some servers, or all if they are in several.
 func readerFor(client *api.Client, servers []request.Result, complete await.Completion) func(context.Context) (await.Reading, error) {
-	q := summary.Query{Find: servers[0].Service}
+	q := summary.Query{Find: servers[0].Service, SkipsReasons: true}
 	if slices.ContainsFunc(servers, func(r request.Result) bool { return r.Service != q.Find }) {
 		q.Find = ""
 	}

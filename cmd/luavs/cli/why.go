@@ -67,7 +67,7 @@ func whyCommand() command {
 }
 
 func (o *whyOptions) run(client *api.Client, args []string, env Env) error {
-	status, err := client.StatusOf(context.Background(), summary.Query{Find: args[0], Explain: true})
+	status, err := client.StatusOf(context.Background(), summary.Query{Find: args[0], SkipsReasons: true, Explain: true})
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ func addProxyTraffic(s *status.ServiceStatus, p *proxy.Proxy) {
 	}
 	s.Stats = status.Stats(table[0].Stats)
 	addServerTraffic(s.Servers, table[0].Destinations)
+	status.CountActive(s.Outline, &table[0])
 }
 
 func addServerTraffic(servers []status.ServerStatus, destinations []ipvs.DestinationEntry) {

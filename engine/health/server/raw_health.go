@@ -138,6 +138,11 @@ func (srv *Server) IsFalling() bool {
 	return slices.ContainsFunc(srv.checks, (*monitor.Monitor).IsFalling)
 }
 
+// IsPlain reports whether the server has checks and passes them, and whether nothing else affects its state.
+func (srv *Server) IsPlain() bool {
+	return len(srv.checks) > 0 && !srv.IsTroubled() && !srv.HasForce() && !srv.IsTakenOut()
+}
+
 // IsTroubled reports whether anything about the server may be worth reporting. It is false only if the server is up,
 // is not suspect, doubted or forced, and has passed the last run of every check and of its Combiner.
 func (srv *Server) IsTroubled() bool {

@@ -67,7 +67,8 @@ func (a *Service) gapOf(s *status.ServiceStatus) Gap {
 	if hasOwnClients && s.Closure != nil && s.Closure.Overdue {
 		return Gap{WeightLink, Bad, overdueSummary, AreAffected}
 	}
-	if hasOwnClients && s.Closure == nil && !s.Reopening {
+	isPlain := s.Outline != nil
+	if hasOwnClients && s.Closure == nil && !s.Reopening && !isPlain {
 		if isFailingOpen(s) && !a.hasHealthyMajority(s) {
 			return Gap{WeightLink, Bad, failingOpenEffect(s), GoToFailing}
 		}

@@ -34,6 +34,11 @@ func totalsOf(s *status.ServiceStatus) Totals {
 			t.Forced++
 		}
 	}
+	for _, srv := range s.Outline {
+		t.Servers++
+		t.Up++
+		t.Connections += int(srv.Active)
+	}
 	for _, m := range s.Members {
 		if m.Guest {
 			t.Connections += int(m.Active)

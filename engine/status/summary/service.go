@@ -67,6 +67,9 @@ func OfService(policy string, s *status.ServiceStatus) ServiceSummary {
 			r.Ailing++
 		}
 	}
+	for _, srv := range s.Outline {
+		r.names.AddName(srv.Name)
+	}
 	r.Problems = slices.DeleteFunc(GroupProblems(r.Open), ProblemGroup.IsShownByState)
 	for i, g := range r.Problems {
 		r.Problems[i].Text = g.Line()

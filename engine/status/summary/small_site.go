@@ -22,7 +22,7 @@ func (site *smallSite) isSmall() bool { return site.size <= maxSmallSite }
 
 // add counts a virtual server, and completes its row if the site is still small.
 func (site *smallSite) add(r *ServiceSummary, s *status.ServiceStatus, now time.Time) {
-	site.size += 1 + len(s.Servers) + len(s.Removed)
+	site.size += 1 + len(s.Servers) + len(s.Removed) + len(s.Outline)
 	if !site.isSmall() {
 		site.rows = nil
 		return

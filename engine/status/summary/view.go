@@ -31,6 +31,9 @@ type Query struct {
 	// NoServices is for a status of only the director and its policies, which costs the same on any site.
 	NoServices bool
 
+	// SkipsReasons lets a status omit the virtual servers that have Find only in a reason, which saves reading them.
+	SkipsReasons bool
+
 	// NamesPeers is for people: the texts of a view name VRRP peers, where scripts expect their addresses.
 	NamesPeers bool
 
@@ -50,6 +53,29 @@ func (q Query) Selects(s *status.ServiceStatus) bool {
 	}
 	address := history.Canonical(typed)
 	return address != typed && mentions(s, address)
+}
+
+// Rejects is the [status.OutlineTest] of a status. It reports whether Selects rejects a plain virtual server anyway.
+func (q Query) Rejects(r *status.Reading) bool {
+	if !q.SkipsReasons {
+		return false
+	}
+	texts := []string{r.View.Name, r.View.Spec.ServiceKey.String()}
+	for _, srv := range r.Outline {
+		texts = append(texts, srv.Name, srv.Addr.String())
+	}
+	typed := q.typed()
+	return !anyContains(texts, typed) && !anyContains(texts, history.Canonical(typed))
+}
+
+// outlineTest returns the test of a view. That needs whole servers only to search them, or to show them.
+func (q Query) outlineTest() status.OutlineTest {
+	size := 0
+	return func(r *status.Reading) bool {
+		size += 1 + len(r.Outline)
+		isOpened := q.Service != "" && q.Service == r.View.Spec.ServiceKey.String()
+		return size > maxSmallSite && !isOpened && q.typed() == ""
+	}
 }
 
 func (q Query) typed() string { return strings.ToLower(strings.TrimSpace(q.Find)) }
@@ -93,8 +119,8 @@ type View struct {
 	MoreWork int                   `json:"more_work,omitempty"` // work and windows that are left out
 }
 
-// The verdict of a view needs the status of all servers. So a display waits a second for each serversPerSecond of them,
-// and then takes about a hundredth of a core.
+// During a search or a large outage, a view needs the status of all servers. So a display waits a second for each
+// serversPerSecond of them.
 const (
 	serversPerSecond  = 1500
 	maxRefreshSeconds = 10
@@ -127,7 +153,7 @@ func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
 	v := View{Host: s.Host, Director: s.Director, Now: s.Now, VIPs: s.VIPs, Rows: []ServiceSummary{}, Events: []Event{}}
 	var tally Tally
 	var site smallSite
-	err := s.Each(func(p *status.PolicyStatus, service status.ServiceStatus) {
+	err := s.Outlining(q.outlineTest()).Each(func(p *status.PolicyStatus, service status.ServiceStatus) {
 		r := OfService(p.Name, &service)
 		tally.Add(r)
 		site.add(&r, &service, s.Now)
