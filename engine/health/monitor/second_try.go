@@ -41,10 +41,12 @@ func (m *Monitor) timeout() time.Duration {
 // secondTryTimeout lets the second try use the time that the first has left. If an early run or another check had
 // begun the search for the server, the first try has failed with that search, before a late network had its full time.
 func (m *Monitor) secondTryTimeout() time.Duration {
-	first := m.failures.firstTry
 	timeout := shortTryTimeout
-	if first.Cause == check.Unreachable {
-		unused := min(m.check.Timeout, neighbourSearch+shortTryTimeout) - first.Took
+	// A monitor that has inherited the history of another has lost its own first try.
+	knowsFirstTry := m.failures != nil && m.failures.firstTry != nil
+	if knowsFirstTry && m.failures.firstTry.Cause == check.Unreachable {
+		used := max(m.failures.firstTry.Took, shortTryTimeout)
+		unused := min(m.check.Timeout, neighbourSearch+shortTryTimeout) - used
 		timeout = max(timeout, unused.Round(timeoutStep))
 	}
 	return min(m.check.Timeout, timeout)

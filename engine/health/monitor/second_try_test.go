@@ -41,7 +41,7 @@ func TestASecondTryMakesUpForASearchThatEndedTheFirstEarly(t *testing.T) {
 		"the same, with much time":   {check.Unreachable, 9000 * ms, 1234 * ms, 0, 2800 * ms},
 		"the same, with little time": {check.Unreachable, 2000 * ms, 1500 * ms, 0, 1000 * ms},
 		"it began the search":        {check.Unreachable, 9000 * ms, 3100 * ms, 0, 1000 * ms},
-		"it had no route":            {check.Unreachable, 3000 * ms, 0, 1000 * ms, 3000 * ms},
+		"it had no route":            {check.Unreachable, 3000 * ms, 0, 1000 * ms, 2000 * ms},
 		"its connect timed out":      {check.Timeout, 3000 * ms, 1234 * ms, 0, 1000 * ms},
 	} {
 		decl := tcpCheck()
@@ -55,4 +55,16 @@ func TestASecondTryMakesUpForASearchThatEndedTheFirstEarly(t *testing.T) {
 		expect(t, name+": the delay", set.Queue.When(m).Sub(endedAt), tt.wantDelay)
 		expect(t, name+": the timeout", m.timeout(), tt.wantTimeout)
 	}
+}
+
+// A reload can make two checks equal while one of them is at its second try.
+func TestASecondTryStaysShortAfterItsMonitorHasInheritedAHistory(t *testing.T) {
+	decl := tcpCheck()
+	decl.Timeout = 3 * time.Second
+	m := monitorAfter(decl)
+	m.owningSet().scheduleSecondTry(m, check.Result{Outcome: check.Fail, Cause: check.Unreachable}, time.Now())
+
+	m.copyHistory(monitorAfter(decl))
+
+	expect(t, "the timeout", m.timeout(), time.Second)
 }

@@ -144,7 +144,7 @@ func (srv *Server) IsPlain() bool {
 }
 
 // IsTroubled reports whether anything about the server may be worth reporting. It is false only if the server is up,
-// is not suspect, doubted or forced, and has passed the last run of every check and of its Combiner.
+// is not suspect, doubted or forced, and has passed the last run of every check in time, and that of its Combiner.
 func (srv *Server) IsTroubled() bool {
 	if srv.State() != model.StateUp || srv.suspension != nil || srv.doubt != nil || srv.IsForced() {
 		return true
@@ -152,5 +152,9 @@ func (srv *Server) IsTroubled() bool {
 	if srv.combined != nil && srv.combined.result.Outcome != check.Pass {
 		return true
 	}
-	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool { return m.Result().Outcome != check.Pass })
+	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool {
+		last := m.Result()
+		isLateAgent := last.NoReply && last.Contact == check.Accepted
+		return last.Outcome != check.Pass || isLateAgent
+	})
 }

@@ -29,6 +29,7 @@ func TestUpdateReportsOnlyChanges(t *testing.T) {
 }
 
 func TestStateAndReasonFollowTheChecks(t *testing.T) {
+	lateAgent := check.Result{Outcome: check.Pass, Reason: "no reply", NoReply: true, Contact: check.Accepted}
 	synctest.Test(t, func(t *testing.T) {
 		for name, tt := range map[string]struct {
 			server           *fixture
@@ -42,6 +43,7 @@ func TestStateAndReasonFollowTheChecks(t *testing.T) {
 			"failed":        {after(t, results(fail)), model.StateDown, "refused", true, true},
 			"falling":       {after(t, results(pass, fail), needingTwoResults), model.StateUp, "refused", false, true},
 			"rising":        {after(t, results(fail, pass), needingTwoResults), model.StateDown, "ok", true, true},
+			"a late agent":  {after(t, results(lateAgent)), model.StateUp, "no reply", false, true},
 			"never been up": {after(t, results(unknown), initiallyDown), model.StateDown, "cannot run", false, true},
 		} {
 			expect(t, name+": state", tt.server.State(), tt.state)
