@@ -40,15 +40,21 @@ func (c command) adminState(now time.Time) model.AdminState {
 }
 
 // adminStateOn returns the drain or maintenance that a valid command gives a server that has some already. An amendment
-// returns one without a kind if there is nothing to amend.
+// returns one without a kind unless there is exactly one to amend.
 func (c command) adminStateOn(all model.AdminStateSet, now time.Time) model.AdminState {
 	asked := c.adminState(now)
 	if c.Amends == nil {
 		return asked
 	}
-	m := all.Without(func(o model.Owner) bool { return o.Kind() != model.OwnerOperator }).InEffect()
+	chosen := all.Without(func(o model.Owner) bool {
+		return o.Kind() != model.OwnerOperator || !slices.Contains(c.Amends.Owners, o)
+	})
+	if len(chosen) != 1 {
+		return model.AdminState{}
+	}
+	m := chosen[0]
 	m.Until = asked.Until
-	if c.Amends.Kind && m.Kind != "" {
+	if c.Amends.Kind {
 		m.Kind, m.By = asked.Kind, asked.By
 	}
 	if c.Amends.Why {

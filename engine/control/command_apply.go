@@ -119,7 +119,7 @@ func (r *commandRun) checkLimits(l *policyLoop, targets []commandTarget) error {
 		s := l.services.declared[t.key.service]
 		m := r.adminStateOn(s.allAdminStates(t.key.addr), time.Now())
 		if m.Kind == "" {
-			return fmt.Errorf("%s no longer has a drain or maintenance of an operator to change", t.serverLabel())
+			return fmt.Errorf("choose one drain or maintenance that %s still has", t.serverLabel())
 		}
 		if err := s.commands.Admit(t.key.addr, m, l.groupStatus); err != nil {
 			return err

@@ -142,10 +142,16 @@ func (p *supposition) effect(condition assess.Condition, format string, more ...
 	return effect{Effect: request.Effect{Condition: condition, Text: text}, gist: text}
 }
 
-// unknown returns a sentence which says that the clients cannot be forecast. The operator then judges by the states of the
-// servers, so a change of any of them counts as a change of the forecast.
+// unknown returns a sentence which says that the clients cannot be forecast. If a target has clients to lose, the operator
+// judges by the states of the servers, so a change of any of them counts as a change of the forecast.
 func (p *supposition) unknown(format string) effect {
 	e := p.effect("", format)
+	isServingTarget := func(srv *server.Server) bool {
+		return p.servers[srv.Addr()] != nil && plan.HasWeight(p.service.actual, srv.Addr())
+	}
+	if !slices.ContainsFunc(p.facts.Servers, isServingTarget) {
+		return e
+	}
 	var states strings.Builder
 	for _, srv := range p.view.Servers {
 		fmt.Fprintln(&states, srv.Destination.Addr, srv.State, srv.Destination.Weight > 0)
@@ -186,8 +192,21 @@ func (p *supposition) newClients(r rotation.Rotation) effect {
 	if healthy == len(names) && r.Quorum != model.QuorumLost && !p.leavesTooFew {
 		e.Condition = assess.Well
 	}
-	e.gist = p.facts.Decl.Name + strings.Join(names, ",")
+	// Other servers come and go whatever the command does, so those that get the clients are no part of the gist.
+	e.gist = fmt.Sprint(p.facts.Decl.Name, p.losers(r))
 	return e
+}
+
+// losers returns the destinations that get new clients now but not afterwards, apart from those that the operator takes
+// out on purpose. It must run in the loop.
+func (p *supposition) losers(r rotation.Rotation) (all []netip.AddrPort) {
+	for _, d := range cmp.Or(p.service.actual, &ipvs.Entry{}).Destinations {
+		if d.Weight > 0 && !plan.HasWeight(r.Entry, d.Addr) && !p.takenOut[d.Addr] {
+			all = append(all, d.Addr)
+		}
+	}
+	slices.SortFunc(all, netip.AddrPort.Compare)
+	return all
 }
 
 func (p *supposition) nameOf(addr netip.AddrPort) string {

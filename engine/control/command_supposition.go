@@ -160,6 +160,7 @@ func (p *supposition) setWeight(t commandTarget, weight int) {
 		p.displaceRecord(t.Server, fmt.Sprint("weight ", old.Weight), old, true)
 	}
 	if srv := p.servers[t.key.addr]; srv != nil {
+		srv.SetZeroedByOperator(weight == 0)
 		srv.SetWeight(weight, p.now)
 	}
 }

@@ -1,6 +1,9 @@
 package request
 
-import "luavs/engine/pool/override"
+import (
+	"luavs/engine/model"
+	"luavs/engine/pool/override"
+)
 
 // A Command is what an operator asks for one or more servers, such as a drain. Its JSON form is what the admin socket
 // accepts.
@@ -56,8 +59,8 @@ type Command struct {
 	// OwnOnly makes a resume without Owner end only the drain or maintenance that an operator has set without Owner.
 	OwnOnly bool `json:"-"`
 
-	// Amends makes a drain or maintenance change the one that an operator has set on each server, whatever its owner's
-	// name. It is nil for any other command.
+	// Amends makes a drain or maintenance change the one that an operator has set on each server, instead of setting
+	// its own. It is nil for any other command.
 	Amends *Amendment `json:"-"`
 
 	// Within restricts the command to some services, which are named as in Service. The servers of other services are
@@ -67,6 +70,9 @@ type Command struct {
 
 // An Amendment says which parts of a drain or maintenance a [Command] replaces. The others stay as each server has them.
 type Amendment struct {
+	// Owners says whose drain or maintenance changes. Each server must have that of exactly one of them.
+	Owners []model.Owner `json:"owners"`
+
 	Kind bool `json:"do"`
 	Why  bool `json:"why"`
 	For  bool `json:"for"`

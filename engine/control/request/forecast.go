@@ -22,8 +22,9 @@ type Forecast struct {
 	// AtRisk names a virtual server that may serve no client afterwards.
 	AtRisk string `json:"at_risk,omitempty"`
 
-	// Fingerprint has parts that are separated by dots. The first is a hash of what the command does to new clients and
-	// to other commands. The others count the destinations whose connections may finish, get a deadline, or are cut.
+	// Fingerprint has parts that are separated by dots. The first is a hash of who loses new clients through the command,
+	// whether any are served afterwards, and what it does to other commands. The others count the destinations whose
+	// connections may finish, get a deadline, or are cut.
 	Fingerprint string `json:"fingerprint"`
 }
 

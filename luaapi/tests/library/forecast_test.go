@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/engine/control/request"
+	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/internal/testkit/policytest"
 )
@@ -93,10 +94,11 @@ func TestACommandIsRefusedIfAndOnlyIfItWouldDoSomethingElse(t *testing.T) {
 	const applied = ""
 	for _, c := range []struct{ settings, before, command, meanwhile, refusedWith string }{
 		{"", forcedWeb1, "resume web1", "drain web2 web3", "will be refused"},
-		{"", "drain web1", "resume web1", "fail 1", "2 of 3 servers: web2, web3"},
+		{"", "force web1 for=1h", "resume web1", "fail 1", "2 of 3 servers: web2, web3"},
+		{"", "close", "reopen", "fail 1, fail 2, fail 3", "will be refused"},
+		{withBackup, "drain web1", "resume web1", "fail 2", "1 of 3 servers: web1"},
 		{"", "drain web1", "resume web1", "drain web1 for=3h", "ends the drain by alice (test)"},
 		{"", "close", "reopen", "close for=3h", "ends the closure by alice (test) on all servers, which lasts until"},
-		{"", "close", "reopen", "maintenance web1", "2 of 3 servers"},
 		{"", "", "close for=10m", "close for=3h", "replaces the closure by alice"},
 		{"", "close for=1h", "close for=2h", "close for=3h", "replaces the closure by alice"},
 		{"", "", "drain web1", "force web1 for=1h", "ends the force by alice"},
@@ -104,8 +106,15 @@ func TestACommandIsRefusedIfAndOnlyIfItWouldDoSomethingElse(t *testing.T) {
 		{"", forcedWeb1, "force web1 for=2h", "force web1 for=3h", "replaces the force by alice"},
 		{"", "", "weight web1 to=2", "weight web1 to=5", "replaces the weight 5 by alice"},
 		{"", "", "drain web1", "drain web1 owner=ansible deadline=1h", "will be cut within"},
-		{withPrimary, "drain web1", "resume web1", "drain web2 web3", "Only the policy function"},
+		{withPrimary, "", "drain web1", "drain web2", "Only the policy function"},
 
+		{"", "drain web1", "resume web1", "drain web3", applied},
+		{"", "drain web1", "resume web1", "fail 3", applied},
+		{"", "drain web1, fail 2", "resume web1", "pass 2, fail 1", applied},
+		{withPrimary, "drain web1", "resume web1", "fail 3", applied},
+		{"", "close", "reopen", "maintenance web1, fail 2", applied},
+		{withSorry, "close, fail 1", "reopen", "pass 1, fail 2", applied},
+		{"", "fail 2", "drain web1", "pass 2, fail 3", applied},
 		{"", "", "close", "drain web1", applied},
 		{"", "", "close deadline=5m", "drain web1", applied},
 		{withPrimary, "", "close", "drain web1", applied},
@@ -123,6 +132,7 @@ func TestACommandIsRefusedIfAndOnlyIfItWouldDoSomethingElse(t *testing.T) {
 				if strings.Contains(c.before+c.meanwhile, "deadline") {
 					l.Kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), 1, 0)
 				}
+				l.Kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(3), 1, 0)
 				takeSteps(l, "maria", c.before)
 				shown, shownText := forecastOf(l, c.command)
 
@@ -163,6 +173,8 @@ func TestAForecastNamesWhatTheTableGetsAndAsksOnlyIfNoClientIsServed(t *testing.
 		{"", "", "drain web1 web2", "web3", false},
 		{"", "", "weight web1 to=0", "web2 web3", false},
 		{"", "drain web2 web3", "weight web1 to=0", "", true},
+		{"", "drain web2 web3, weight web1 to=0", "weight web1 to=5", "web1", false},
+		{withBackup, "drain web2, weight web1 to=0", "weight web1 to=1", "web1", false},
 		{"", "fail 1, fail 2, fail 3", "force web1 for=1h", "web1", false},
 		{"keep = 1,", "fail 2, fail 3, " + forcedWeb1, "resume web1", "", true},
 		{"fail_open = true,", "fail 1, fail 2, fail 3", "drain web1 web2", "web3", true},
@@ -210,6 +222,7 @@ func TestAnAmendmentChangesOnlyWhatItNames(t *testing.T) {
 		takeSteps(l, "alice", "drain web1 for=3h owner=ansible, maintenance web2")
 		before := l.PolicyStatus().Services[0].Servers
 		c := request.Command{Do: request.DoDrain, Servers: []string{"web1", "web2"}, Deadline: "10m", By: "maria", Amends: &request.Amendment{}}
+		c.Amends.Owners = []model.Owner{model.OwnerOperator, model.OwnerOperator.Named("ansible")}
 
 		changed, err := l.Engine.Command(l.Context(), c)
 
@@ -223,7 +236,21 @@ func TestAnAmendmentChangesOnlyWhatItNames(t *testing.T) {
 		}
 		c.Servers = append(c.Servers, "web3")
 		_, err = l.Engine.Command(l.Context(), c)
-		l.ExpectIn("the error", fmt.Sprint(err), "no longer has a drain or maintenance")
+		l.ExpectIn("the error", fmt.Sprint(err), "(web3) still has")
+
+		takeSteps(l, "alice", "drain web2 owner=ansible")
+		c.Servers, c.For, c.Amends.For = []string{"web2"}, "5h", true
+		_, err = l.Engine.Command(l.Context(), c)
+		l.ExpectIn("the error for two owners", fmt.Sprint(err), "choose one drain or maintenance")
+
+		c.Amends.Owners = []model.Owner{model.OwnerOperator}
+		_, err = l.Engine.Command(l.Context(), c)
+		l.Expect("the error for one owner", fmt.Sprint(err), "<nil>")
+		for _, m := range l.PolicyStatus().Services[0].Servers[1].AdminStates() {
+			if m.Expires.IsZero() == (m.Owner == model.OwnerOperator) {
+				l.Errorf("that of %s expires at %v", m.Owner, m.Expires)
+			}
+		}
 	})
 }
 

@@ -19,15 +19,18 @@ const CLOSURE_COMMANDS = {
 
 function askClosure(label, service) {
   const pool = poolOf(drawn.view, service), { verb, intro } = CLOSURE_COMMANDS[label];
-  const { why, expires } = label === "Extend" ? pool.closure : {};
+  const values = () => {
+    const { why = "", expires } = poolOf(frame.view, service)?.closure ?? pool.closure;
+    return { why, lasts: expires ? remaining(expires) : "" };
+  };
   openDialog({
-    reason: { value: why },
     fields: verb === "close" && [
-      durationField("lasts", "Reopen after (without this, it raises an alert after an hour)", "for example, 2h", expires && remaining(expires)),
+      durationField("lasts", "Reopen after (without this, it raises an alert after an hour)", "for example, 2h"),
       deadlineField(),
     ],
     describe: (inputs) => ({
       order: { do: verb, service, ...durationsIn(inputs) },
+      values: label === "Extend" ? values() : {},
       heading: [el("h2", "", label === "Extend" ? "Extend the closure of " : `${label} `, named(pool.name)), el("p", "", intro)],
       label: label === "Extend" ? "Extend the closure" : `${label} ${pool.name}`,
     }),

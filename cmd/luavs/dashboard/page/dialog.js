@@ -11,6 +11,18 @@ const input = (name, more) => el("input", { name, autocomplete: "off", ...more }
 
 const durationField = (name, label, placeholder, value) => el("label", "", label, input(name, { class: "duration", placeholder, value }));
 
+// fill gives an input a value, which is undefined if the servers differ.
+function fill(field, value) {
+  if (field.type === "radio") {
+    field.checked = field.value === value;
+    return;
+  }
+  field.placeholder = value === undefined ? "unchanged" : "";
+  if (field.value === (value ?? "")) return;
+  field.value = value ?? "";
+  if (field === document.activeElement) field.select(); // The user may be about to type over it.
+}
+
 const notice = (condition, ...text) => el("p", `notice ${condition ?? "unknown"}`, icon(CONDITIONS[condition]?.shape ?? "unknown", condition), el("span", "", text));
 
 function commandLine(order) {
@@ -35,22 +47,24 @@ async function post(path, body) {
 
 // openDialog shows the dialog of a command. The choices come before the forecast, and the fields after the reason.
 //
-// describe gets the form's inputs as they are, and returns the order, the heading and the label of the button. If one
-// command line cannot say the same as the order, it also returns the equivalents.
-function openDialog({ choices, reason, fields, describe }) {
+// describe gets the form's inputs as they are, and the names of those that the user has edited. It returns the order, the
+// heading and the label of the button. If one command line cannot say the same as the order, it also returns the
+// equivalents. It may return values for inputs, which they follow until they are edited.
+function openDialog({ choices, fields, describe }) {
   const { key } = frame;
   const form = el("form", "", el("div", "heading"), choices,
     el("div", "outcome", el("div", { role: "alert" }), el("div", { class: "forecast", "aria-live": "polite" })),
     el("p", "changed warn", "The forecast has changed. ", el("button", { class: "act", type: "button", name: "read" }, "I have read it")),
     el("label", "override warn", input("override", { type: "checkbox" }), " Override the policy's keep setting"),
-    el("label", "", `Reason (recorded under the name “${key.name}”)`, input("why", reason)), fields,
+    el("label", "", `Reason (recorded under the name “${key.name}”)`, input("why")), fields,
     el("label", "sure warn", "To confirm, type ", named(""), input("sure")),
     el("div", "", el("small", "", key.see_only ? "Your key is read-only. Run this on the director instead:" : "Equivalent command"), el("pre", "")),
     el("div", "end", el("small", { id: "missing", hidden: key.see_only }), button("act", "cancel", "Cancel"),
       el("button", { class: "go", name: "go", hidden: key.see_only, "aria-describedby": "missing" })));
   const { why, override, read, sure, go } = form.elements, part = (selector) => form.querySelector(selector);
   const isOpen = () => form.isConnected && $("order").open;
-  const command = () => ({ ...describe(form.elements).order, keep: override.checked ? "0" : undefined });
+  const edited = new Set();
+  const command = () => ({ ...describe(form.elements, edited).order, keep: override.checked ? "0" : undefined });
   let question;      // the command whose forecast is shown or awaited, whether that has come, and whether Enter was pressed before
   let forecast = {}; // the last one, which stays in view while the next is awaited
   let failure;       // why that is not current
@@ -59,8 +73,16 @@ function openDialog({ choices, reason, fields, describe }) {
   const fingerprint = () => forecast.fingerprint.split(".");
   const hasChanged = () => Boolean(forecast.effects && accepted) && !matches(fingerprint(), accepted);
 
+  function followValues() {
+    const { values = {} } = describe(form.elements, edited);
+    for (const field of form.elements) {
+      if (field.name in values && !edited.has(field.name)) fill(field, values[field.name]);
+    }
+  }
+
   function draw() {
-    const { heading, label, equivalents = [{}] } = describe(form.elements), { refusal, effects = [] } = forecast;
+    followValues();
+    const { heading, label, equivalents = [{}] } = describe(form.elements, edited), { refusal, effects = [] } = forecast;
     update(part(".heading"), heading);
     update(part(".forecast"), failure && notice("warn", `There is no current forecast: ${failure}`),
       refusal && notice("bad", el("b", "", "LuaVS would refuse this: "), refusal), effects.map((e) => notice(e.condition, e.text)));
@@ -115,6 +137,8 @@ function openDialog({ choices, reason, fields, describe }) {
   // A duration or a reason changes at most what becomes of open connections, so any other change is somebody else's doing.
   function edit({ target }) {
     question.isEntered = false;
+    edited.add(target.name);
+    followValues();
     if (JSON.stringify(command()) === JSON.stringify(question.order)) return draw();
     if (!hasChanged()) accepted = target.matches(".duration, [name=why]") ? accepted?.slice(0, 1) : undefined;
     followForecast();
@@ -163,6 +187,7 @@ function openDialog({ choices, reason, fields, describe }) {
   $("order").replaceChildren(form);
   $("order").showModal();
   $("order").scrollTop = 0;
+  followValues();
   followForecast();
   why.focus({ preventScroll: true }); // The forecast comes first.
 }

@@ -7,7 +7,7 @@ const selection = new Set(); // addresses
 const isOfClosure = (mark) => Boolean(mark?.owner?.startsWith("closure"));
 const ownMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => !isOfClosure(mark));
 // Only this one can be changed, whatever the name of its owner. The policy or a source would set its own again.
-const operatorMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => mark?.owner?.startsWith("operator"));
+const operatorMarks = (s) => [s.mark, ...s.other_marks ?? []].filter((mark) => mark?.owner?.startsWith("operator"));
 const isUnmarked = (s) => !ownMark(s);
 const canResume = (s) => !isUnmarked(s) || Boolean(s.force);
 

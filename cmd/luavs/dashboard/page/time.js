@@ -19,7 +19,8 @@ const moment = (t) => isToday(t) ? clock(t) : `${dayOf(t)} ${clock(t)}`;
 
 // remaining returns the time until a moment as a duration that commands accept, such as "3d" or "1h30m".
 function remaining(t) {
-  const minutes = Math.max(1, Math.round((new Date(t) - new Date(frame.view.now)) / MINUTE));
+  const left = new Date(t) - new Date(frame.view.now), minutes = Math.round(left / MINUTE);
+  if (left < MINUTE) return `${Math.max(1, Math.round(left / SECOND))}s`;
   const parts = { d: Math.floor(minutes / (24 * 60)), h: Math.floor(minutes / 60) % 24, m: minutes % 60 };
   return Object.entries(parts).map(([unit, n]) => n ? n + unit : "").join("");
 }

@@ -259,12 +259,41 @@ func TestDashboardChangesOnlyWhatIsEdited(t *testing.T) {
 	b.eval(`window.marks = () => frame.view.service.servers.slice(0, 2).map((s) => s.mark); window.before = marks()`)
 
 	b.enter("#selection [data-command=change]", "")
+	b.toggle("[name=whose][value=all]")
 	b.fill("[name=deadline]", "10m")
 	b.shows("order", "--owner ansible --why release --deadline 10m --for ")
 	b.shows("order", "luavs maintenance 127.77.1.2:80 --service 'tcp 127.77.0.2:7080' --why 'bad disk' --deadline 10m")
 	b.screenshot("change-dialog")
 	b.confirm("")
 	b.until(`marks().every((m, i) => m.until && ["kind", "owner", "why", "by", "expires"].every((name) => m[name] === before[i][name]))`)
+
+	// Beside the drain of an owner, the operator adds their own.
+	openChange := func() {
+		b.toggle(`[data-select="127.77.1.1:80"]`)
+		b.enter("#selection [data-command=change]", "")
+	}
+	b.eval(`window.markOf = (owner) => operatorMarks(frame.view.service.servers[0]).find((m) => m.owner === owner)`)
+	openChange()
+	b.shows("order", "choose one drain or maintenance")
+	b.toggle("[name=whose][value=own]")
+	b.showsTexts(".go", "Drain web1")
+	b.confirm("disk")
+	b.until(`markOf("operator")?.why === "disk" && !markOf("operator").expires && markOf("operator ansible").why === "release"`)
+
+	// Of two drains, they choose one. The fields that they have not edited follow a colleague.
+	openChange()
+	b.shows("order", "web1 has a drain without an owner, by maria: disk.")
+	b.toggle(`[name=whose][value="operator ansible"]`)
+	b.fill("[name=why]", "long release")
+	b.forecast()
+	mustOrder(t, daemon, request.Command{Do: request.DoDrain, Server: "web1", Owner: "ansible", Why: "hotfix", For: "2h"})
+	b.acceptChange("(hotfix) on web1")
+	b.shows("order", ": hotfix.")
+	b.until(`/^(2h|1h5\dm)$/.test(document.querySelector("[name=lasts]").value)`)
+	b.until(`/--why 'long release' --for (2h|1h5\dm)$/.test(document.querySelector("#order pre").textContent)`)
+	b.screenshot("change-owner-dialog")
+	b.confirm("")
+	b.until(`markOf("operator ansible").why === "long release" && markOf("operator").why === "disk"`)
 
 	b.toggle(`[data-select="127.77.1.3:80"]`)
 	b.enter("#selection [data-command=weight]", "")

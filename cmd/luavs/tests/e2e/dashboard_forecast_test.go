@@ -127,6 +127,7 @@ func TestDashboardForecastsWhatClientsGet(t *testing.T) {
 			site.compare(request.Command{Do: request.DoForce, Server: "broken", For: "1h"}, c.forced)
 			if c.forced != notForcible {
 				site.openFor("resume", addrs["broken"])
+				b.shows("order", "otherwise down: status 503")
 				site.colleagueActs(request.Command{Do: request.DoForce, Server: "broken", For: "3h"}, "(first) on broken")
 				site.compare(request.Command{Do: request.DoResume, Server: "broken"}, c.normal)
 			}
