@@ -11,7 +11,6 @@ import (
 
 	"luavs/engine/ha/gossip"
 	"luavs/engine/model/history"
-	"luavs/internal/clock/schedule"
 )
 
 // pairTick is how often a pair looks for expired records and a changed secret.
@@ -123,7 +122,7 @@ func (p *pair) serve(ctx context.Context) error {
 
 // awaitOtherKey returns when the file has another valid secret, or ctx ends.
 func (p *pair) awaitOtherKey(ctx context.Context, used gossip.Key) {
-	for pause(ctx, schedule.UntilBeat(pairTick)) {
+	for pause(ctx, pairTick) {
 		key, err := p.g.Host.ReadKey(p.SecretFile)
 		if err == nil && key != used {
 			return
@@ -138,7 +137,7 @@ func (p *pair) keepPublishing(ctx context.Context) {
 		p.deliver()
 		select {
 		case <-p.g.toWrite:
-		case <-time.After(schedule.UntilBeat(pairTick)):
+		case <-time.After(pairTick):
 		case <-ctx.Done():
 		}
 	}

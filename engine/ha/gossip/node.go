@@ -134,12 +134,6 @@ func (n *Node) config(key Key) *memberlist.Config {
 	// The library would not say whether its own swaps succeed.
 	c.PushPullInterval = 0
 
-	// Its gossip passes on which members are dead, and a pair has no third member to tell. So that may share the wake-ups
-	// of the probes.
-	if len(n.due) == 1 {
-		c.GossipInterval = c.ProbeInterval
-	}
-
 	// It would log each probe. What matters is in the errors of swaps.
 	c.LogOutput = io.Discard
 	return c

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"luavs/engine/model/history"
-	"luavs/internal/clock/schedule"
 )
 
 const (
@@ -57,7 +56,7 @@ func (s *Set) assignEvaluators() {
 // runEvaluator keeps the eligibility of the specs of a policy up to date until ctx ends.
 func (s *Set) runEvaluator(ctx context.Context, policy string) {
 	settledAt := time.Now()
-	for ctx.Err() == nil {
+	repeat(ctx, evaluateEvery, func() {
 		s.repeatMasters(policy)
 		for _, failure := range s.trackPolicy(policy) {
 			s.publish(failure)
@@ -71,12 +70,7 @@ func (s *Set) runEvaluator(ctx context.Context, policy string) {
 		if err == nil && !isSettling {
 			s.evaluate(ctx, policy, h)
 		}
-
-		select {
-		case <-ctx.Done():
-		case <-time.After(schedule.UntilBeat(evaluateEvery)):
-		}
-	}
+	})
 }
 
 // evaluate updates the eligibility of the specs of a policy. It does not wait for [Spec.Fit].

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"luavs/engine/model/history"
-	"luavs/internal/clock/schedule"
 )
 
 const (
@@ -104,20 +103,20 @@ func (s *Set) exchange(ctx context.Context, toWorker io.WriteCloser, fromWorker 
 // A failed write means that the worker has exited, which [Set.supervise] reports.
 func (s *Set) sendInstructions(ctx context.Context, toWorker io.Writer) {
 	encoder := gob.NewEncoder(toWorker)
+	var heartbeats <-chan time.Time
+	if s.Forwarder == DaemonForwards {
+		heartbeats = time.Tick(heartbeatEvery)
+	}
 	next := s.instructions()
 	for {
 		err := encoder.Encode(next)
 		if err != nil {
 			return
 		}
-		var heartbeatDue <-chan time.Time
-		if s.Forwarder == DaemonForwards {
-			heartbeatDue = time.After(schedule.UntilBeat(heartbeatEvery))
-		}
 		select {
 		case <-s.changed:
 			next = s.instructions()
-		case <-heartbeatDue:
+		case <-heartbeats:
 			next = instructions{Kind: heartbeat}
 		case <-ctx.Done():
 			encoder.Encode(s.lastInstructions(context.Cause(ctx)))

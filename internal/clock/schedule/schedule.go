@@ -106,12 +106,6 @@ func onStep(t time.Time, interval time.Duration) time.Time {
 	return t.Add(-sinceStep)
 }
 
-// UntilBeat returns the time until the clock next shows a multiple of an interval. Frequent background work waits for
-// that, so that its parts wake the process together: waking it costs more than most of them do.
-func UntilBeat(interval time.Duration) time.Duration {
-	return interval - time.Duration(time.Now().UnixNano())%interval
-}
-
 // Next returns when the next run is due after one that was due at last. Missed runs are skipped.
 func (r Runs) Next(last, now time.Time) time.Time {
 	e, ok := r.Schedule.(Every)

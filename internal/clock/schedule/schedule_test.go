@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
@@ -151,16 +150,4 @@ func TestEarliestTakesTheZeroTimeForNever(t *testing.T) {
 			t.Errorf("Earliest(%v, %v) = %v, want %v", c.a, c.b, got, c.want)
 		}
 	}
-}
-
-func TestBeatsFallTogetherWheneverTheyBegin(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const interval = 200 * time.Millisecond
-		for _, want := range []time.Duration{interval, 130 * time.Millisecond, 60 * time.Millisecond, 190 * time.Millisecond} {
-			if got := UntilBeat(interval); got != want {
-				t.Errorf("at %s: got %v, want %v", time.Now().Format(time.StampMilli), got, want)
-			}
-			time.Sleep(70 * time.Millisecond)
-		}
-	})
 }

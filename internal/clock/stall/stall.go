@@ -5,13 +5,11 @@ import (
 	"log/slog"
 	"sync"
 	"time"
-
-	"luavs/internal/clock/schedule"
 )
 
 const (
-	// interval is how often the detector runs by itself. VRRP evaluates the eligibility at the same moments.
-	interval = 200 * time.Millisecond
+	// interval is how often the detector runs by itself.
+	interval = 250 * time.Millisecond
 
 	// threshold is the shortest stall, and the smallest shift of the clock that counts as one.
 	threshold = time.Second
@@ -50,10 +48,9 @@ func NewDetector(log *slog.Logger) *Detector {
 
 // Run runs the detector until ctx ends.
 func (d *Detector) Run(ctx context.Context) {
-	tick := time.NewTimer(interval)
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		tick.Reset(schedule.UntilBeat(interval))
 		select {
 		case <-ctx.Done():
 			return
