@@ -142,14 +142,16 @@ func (p *supposition) effect(condition assess.Condition, format string, more ...
 	return effect{Effect: request.Effect{Condition: condition, Text: text}, gist: text}
 }
 
-// unknown returns a sentence which says that the clients cannot be forecast. If a target has clients to lose, the operator
+// unknown returns a sentence which says that the clients cannot be forecast. If a target has clients or could take them, the operator
 // judges by the states of the servers, so a change of any of them counts as a change of the forecast.
 func (p *supposition) unknown(format string) effect {
 	e := p.effect("", format)
-	isServingTarget := func(srv *server.Server) bool {
-		return p.servers[srv.Addr()] != nil && plan.HasWeight(p.service.actual, srv.Addr())
+	isInUse := func(addr netip.AddrPort) bool {
+		listed := p.service.server(addr) // It is nil for a removed server.
+		isReady := listed != nil && rotation.CanTakeClients(listed)
+		return isReady || plan.HasWeight(p.service.actual, addr)
 	}
-	if !slices.ContainsFunc(p.facts.Servers, isServingTarget) {
+	if !p.hasTarget(isInUse) {
 		return e
 	}
 	var states strings.Builder
@@ -192,9 +194,19 @@ func (p *supposition) newClients(r rotation.Rotation) effect {
 	if healthy == len(names) && r.Quorum != model.QuorumLost && !p.leavesTooFew {
 		e.Condition = assess.Well
 	}
-	// Other servers come and go whatever the command does, so those that get the clients are no part of the gist.
+	// Who gets the clients counts only if a target passes its own on. Otherwise flapping servers would block a reopening.
 	e.gist = fmt.Sprint(p.facts.Decl.Name, p.losers(r))
+	leaves := func(addr netip.AddrPort) bool {
+		return plan.HasWeight(p.service.actual, addr) && !plan.HasWeight(r.Entry, addr)
+	}
+	if p.hasTarget(leaves) {
+		e.gist += strings.Join(names, ",")
+	}
 	return e
+}
+
+func (p *supposition) hasTarget(is func(netip.AddrPort) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(p.servers)), is)
 }
 
 // losers returns the destinations that get new clients now but not afterwards, apart from those that the operator takes

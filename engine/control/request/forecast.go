@@ -23,8 +23,8 @@ type Forecast struct {
 	AtRisk string `json:"at_risk,omitempty"`
 
 	// Fingerprint has parts that are separated by dots. The first is a hash of who loses new clients through the command,
-	// whether any are served afterwards, and what it does to other commands. The others count the destinations whose
-	// connections may finish, get a deadline, or are cut.
+	// who gets those of its targets, whether any are served afterwards, and what it does to other commands. The others count
+	// the destinations whose connections may finish, get a deadline, or are cut.
 	Fingerprint string `json:"fingerprint"`
 }
 

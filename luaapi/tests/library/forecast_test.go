@@ -107,6 +107,9 @@ func TestACommandIsRefusedIfAndOnlyIfItWouldDoSomethingElse(t *testing.T) {
 		{"", "", "weight web1 to=2", "weight web1 to=5", "replaces the weight 5 by alice"},
 		{"", "", "drain web1", "drain web1 owner=ansible deadline=1h", "will be cut within"},
 		{withPrimary, "", "drain web1", "drain web2", "Only the policy function"},
+		{withPrimary, "", "drain web2", "fail 3", "Only the policy function"},
+		{"", "", "drain web1", "drain web2", "1 of 3 servers: web3"},
+		{"", "", "weight web1 to=0", "fail 2", "1 of 3 servers: web3"},
 
 		{"", "drain web1", "resume web1", "drain web3", applied},
 		{"", "drain web1", "resume web1", "fail 3", applied},
@@ -114,7 +117,6 @@ func TestACommandIsRefusedIfAndOnlyIfItWouldDoSomethingElse(t *testing.T) {
 		{withPrimary, "drain web1", "resume web1", "fail 3", applied},
 		{"", "close", "reopen", "maintenance web1, fail 2", applied},
 		{withSorry, "close, fail 1", "reopen", "pass 1, fail 2", applied},
-		{"", "fail 2", "drain web1", "pass 2, fail 3", applied},
 		{"", "", "close", "drain web1", applied},
 		{"", "", "close deadline=5m", "drain web1", applied},
 		{withPrimary, "", "close", "drain web1", applied},

@@ -20,7 +20,8 @@ const CLOSURE_COMMANDS = {
 function askClosure(label, service) {
   const pool = poolOf(drawn.view, service), { verb, intro } = CLOSURE_COMMANDS[label];
   const values = () => {
-    const { why = "", expires } = poolOf(frame.view, service)?.closure ?? pool.closure;
+    const isOpened = frame.view.service?.service === service; // The overview has only a note on the closure.
+    const { why = "", expires } = (isOpened && frame.view.service.closure) || pool.closure;
     return { why, lasts: expires ? remaining(expires) : "" };
   };
   openDialog({

@@ -140,7 +140,7 @@ function openDialog({ choices, fields, describe }) {
     edited.add(target.name);
     followValues();
     if (JSON.stringify(command()) === JSON.stringify(question.order)) return draw();
-    if (!hasChanged()) accepted = target.matches(".duration, [name=why]") ? accepted?.slice(0, 1) : undefined;
+    if (!hasChanged()) accepted = target.matches(".duration, [name=why], [name=sure]") ? accepted?.slice(0, 1) : undefined;
     followForecast();
   }
 

@@ -159,7 +159,7 @@ func TestDashboardTakesOutAllPortsOfAMachine(t *testing.T) {
 	reportHealth(t, daemon, "fail", "status 503", "web2")
 	b.shows("verdict", "web2 is down")
 	b.fill("[name=why]", "new kernel")
-	b.shows("order", "New clients of https will go to 1 of 3 servers: web1.")
+	b.acceptChange("New clients of https will go to 1 of 3 servers: web1.")
 	b.showsTexts("#order pre", "luavs drain 127.77.1.3:80 127.77.1.3:443 --why 'new kernel'")
 	b.enter("[name=why]", "")
 	b.showsTexts(`.line[data-key^="127.77.1.3:"] .note`, "by maria: new kernel by maria: new kernel")

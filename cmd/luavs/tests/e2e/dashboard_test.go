@@ -58,7 +58,7 @@ func TestDashboardInABrowser(t *testing.T) {
 	reportHealth(t, daemon, "fail", markup, markup)
 	b.shows("verdict", markup+" is down")
 	b.fill("[name=why]", "it's the disk")
-	b.shows("order", "go to 1 of 3 servers")
+	b.acceptChange("go to 1 of 3 servers")
 	b.shows("order", `luavs drain 127.77.1.1:80 --service 'tcp 127.77.0.2:7020' --why 'it'\''s the disk'`)
 	b.eval(`for (const _ of [1, 2]) document.querySelector(".go").click()`)
 	b.enter("[data-details=history]", "")
