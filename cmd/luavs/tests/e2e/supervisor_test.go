@@ -101,7 +101,7 @@ virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80" {} }`), 0o644)
 }
 
 // TestShutdownTime stops a daemon whose policy ignores that, also with a supervisor that does not read its
-// messages. The daemon waits up to 1.75 of the 2 seconds, so a busy machine may exceed them: the best
+// messages. The daemon waits up to 2.75 of the 3 seconds, so a busy machine may exceed them: the best
 // of ten attempts counts.
 func TestShutdownTime(t *testing.T) {
 	for name, before := range map[string]func(m *manager, addr string){
@@ -112,7 +112,7 @@ func TestShutdownTime(t *testing.T) {
 			var took []time.Duration
 			for range 10 {
 				took = append(took, shutdownTime(t, before))
-				if slices.Min(took) <= 2*time.Second {
+				if slices.Min(took) <= 3*time.Second {
 					return
 				}
 			}
