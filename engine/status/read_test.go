@@ -45,10 +45,10 @@ func TestAStatusFromJSONKnowsTheAddressOfEachVirtualServer(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	service.ShowBackup([]vrrp.Status{
+	service.ShowVIP(ServiceVIPsOf([]vrrp.Status{
 		{Name: "db", ID: 1, State: vrrp.Master, Addresses: []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.2/32")}}},
 		{Name: "web", ID: 2, State: vrrp.Backup, Addresses: []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.1/32")}}},
-	})
+	}, nil))
 
 	if got, want := service.BackupOf, "vrrp web"; got != want {
 		t.Errorf("got the backup of %q, want %q", got, want)

@@ -159,9 +159,10 @@ func (p *process) status(ctx context.Context) (status.Stream, error) {
 	findings := status.Diagnosis{Findings: all.Findings}
 	clients := p.diagnoser.Diagnosis().Clients
 	omitted := p.omittedVIPs(all.Status)
+	vips := status.ServiceVIPsOf(all.VIPs, all.Open)
 	sockets := hostcheck.LocalSockets()
 	addDataplane := func(s *status.ServiceStatus) (keep bool) {
-		s.ShowVIP(all.VIPs, all.Open)
+		s.ShowVIP(vips)
 		if p.config.Dataplane == Kernel {
 			addListenerHints(s, sockets)
 			s.Findings = findings.ProblemsOf(s.Name, s.Service)

@@ -273,7 +273,7 @@ func (d *director) Status(ctx context.Context) (status.Status, error) {
 	all, err := e.Status(ctx)
 	for _, p := range all.Policies {
 		for i := range p.Services {
-			p.Services[i].ShowBackup(vips.Status())
+			p.Services[i].ShowVIP(status.ServiceVIPsOf(vips.Status(), nil))
 		}
 	}
 	return all, err

@@ -13,9 +13,8 @@ import (
 // with the address, or else the first without addresses, whose handlers move a floating IP. The zero address, which
 // fwmark services and monitors have, belongs to the first vrrp, and so does a wildcard.
 func electionOf(vips []vrrp.Status, addr netip.Addr) (vrrp.Status, bool) {
-	isAddr := func(a vrrp.Address) bool { return a.Prefix.Addr() == addr }
 	for _, vip := range vips {
-		if slices.ContainsFunc(vip.Addresses, isAddr) {
+		if vip.Has(addr) {
 			return vip, electsMaster(vip)
 		}
 	}
@@ -48,10 +47,16 @@ func VRRPOfPolicy(specs []vrrp.Spec, services []model.Service) (vrrp.Spec, bool)
 	}
 	slices.SortFunc(vips, func(a, b vrrp.Status) int { return cmp.Compare(a.Name, b.Name) })
 
+	byAddress := vrrp.ByAddress(vips)
+	withoutAddresses := slices.DeleteFunc(slices.Clone(vips), func(vip vrrp.Status) bool { return len(vip.Addresses) > 0 })
 	var names []string
 	for _, service := range services {
 		addr := service.Spec.Addr.Addr()
-		if vip, isElected := electionOf(vips, addr); isElected && addr.IsValid() && !addr.IsUnspecified() {
+		candidates, isListed := byAddress[addr]
+		if !isListed {
+			candidates = withoutAddresses
+		}
+		if vip, isElected := electionOf(candidates, addr); isElected && addr.IsValid() && !addr.IsUnspecified() {
 			names = append(names, vip.Name)
 		}
 	}

@@ -15,8 +15,9 @@ func (s *Set) Withdraw(next []Spec) (withdrawn []Spec) {
 		return nil
 	}
 	added := slices.DeleteFunc(slices.Clone(next), func(spec Spec) bool { return predecessorOf(spec, s.declared, next) != nil })
+	claims := claimsOf(next...)
 	for name, d := range s.declared {
-		isContinued := slices.ContainsFunc(next, d.Spec.isContinuedBy) || slices.ContainsFunc(added, d.Spec.hasSameRole)
+		isContinued := d.Spec.isContinuedBy(next, claims) || slices.ContainsFunc(added, d.Spec.hasSameRole)
 		// A director can hold the VIPs before its first event.
 		isMaster := d.lastState.Kind == history.Master || s.reported[name].State == Master
 		if isContinued || !isMaster {
@@ -39,6 +40,6 @@ func (s Spec) hasSameRole(other Spec) bool {
 
 // isContinuedBy reports whether the events of next say what becomes of the spec's addresses. A backup event of the old
 // spec would run beside them, and its handler could undo the work of a master event.
-func (s Spec) isContinuedBy(next Spec) bool {
-	return s.isSameRouter(next) || s.hasSameTitle(next) || slices.ContainsFunc(next.Addresses, s.competesFor)
+func (s Spec) isContinuedBy(next []Spec, claims addressClaims) bool {
+	return claims.competeWith(s) || slices.ContainsFunc(next, s.isSameRouter) || slices.ContainsFunc(next, s.hasSameTitle)
 }

@@ -2,14 +2,16 @@ package vrrp
 
 import (
 	"fmt"
+	"net/netip"
 	"reflect"
 	"slices"
 )
 
 // Conflict returns an error if the spec cannot be active together with others.
 func (s Spec) Conflict(others []Spec) error {
+	own := claimsOf(s)
 	for _, other := range others {
-		if overlap := s.overlap(other); overlap != "" {
+		if overlap := s.overlap(own, other); overlap != "" {
 			return fmt.Errorf("%v: %v of %s has %s", s, other, other.Policy, overlap)
 		}
 	}
@@ -17,9 +19,9 @@ func (s Spec) Conflict(others []Spec) error {
 }
 
 // overlap describes what two specs both have although only one may, or returns "".
-func (s Spec) overlap(other Spec) string {
+func (s Spec) overlap(own addressClaims, other Spec) string {
 	switch {
-	case slices.ContainsFunc(other.Addresses, s.competesFor):
+	case own.competeWith(other):
 		return "one of its addresses"
 	case s.Name == other.Name:
 		return "the same name"
@@ -31,13 +33,35 @@ func (s Spec) overlap(other Spec) string {
 	return ""
 }
 
-// competesFor reports whether the spec has an address too. A link-local one can exist once on each interface.
-func (s Spec) competesFor(other Address) bool {
-	ip := other.Prefix.Addr()
-	return slices.ContainsFunc(s.Addresses, func(own Address) bool {
-		isSameScope := !ip.IsLinkLocalUnicast() || own.Interface == other.Interface
-		return own.Prefix.Addr() == ip && isSameScope
-	})
+// An addressClaim is what only one spec may have. A link-local address can exist once on each interface.
+type addressClaim struct {
+	ip    netip.Addr
+	scope string
+}
+
+func (a Address) claim() addressClaim {
+	c := addressClaim{ip: a.Prefix.Addr()}
+	if c.ip.IsLinkLocalUnicast() {
+		c.scope = a.Interface
+	}
+	return c
+}
+
+type addressClaims map[addressClaim]bool
+
+func claimsOf(specs ...Spec) addressClaims {
+	claims := addressClaims{}
+	for _, spec := range specs {
+		for _, a := range spec.Addresses {
+			claims[a.claim()] = true
+		}
+	}
+	return claims
+}
+
+// competeWith reports whether a spec has one of the addresses too.
+func (c addressClaims) competeWith(s Spec) bool {
+	return slices.ContainsFunc(s.Addresses, func(a Address) bool { return c[a.claim()] })
 }
 
 // isSameRouter reports whether other directors see two specs as the same virtual router.

@@ -144,7 +144,7 @@ func TestAreClientsServed(t *testing.T) {
 		if c.edit != nil {
 			c.edit(&s)
 		}
-		service.ShowVIP(s.VIPs, assess.DirectorProblems(s))
+		service.ShowVIP(status.ServiceVIPsOf(s.VIPs, assess.DirectorProblems(s)))
 		service.Findings = status.Diagnosis{Findings: s.Findings}.ProblemsOf(service.Name, service.Service)
 
 		v, err := Look(status.StreamOf(s), nil, Query{Limit: 1})

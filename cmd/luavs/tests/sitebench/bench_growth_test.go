@@ -71,7 +71,9 @@ var shapes = []struct {
 	}},
 	{"vips", func(b *testing.B, dir string, units int) {
 		address := func(i int) string { return fmt.Sprintf("10.1.%d.%d", i/250, i%250+1) }
-		const perVRRP = 50
+		// A search through the VIPs is so cheap that it shows only with thousands.
+		const perVRRP, perUnit = 50, 7
+		units *= perUnit
 		vrrps := each(units/perVRRP, func(v int) string {
 			vips := each(perVRRP, func(i int) string { return "'" + address(perVRRP*v+i) + "'," })
 			return fmt.Sprintf("vrrp 'v%d' { interface = 'eth0', id = %[1]d, addresses = { %s } }\n", v+1, vips)
