@@ -5,7 +5,10 @@ import (
 	"time"
 
 	"luavs/engine/jobs/joblog"
+	"luavs/engine/model/problem"
 )
+
+// A job with once begins a run only after this director has claimed it; [joblog.JobClaim] decides whose turn it is.
 
 // fireOnce handles the due run of a job that only the director in charge runs.
 func (j *Job) fireOnce(now time.Time) {
@@ -98,4 +101,20 @@ func (j *Job) holdUp() string {
 		return director + " is still running it"
 	}
 	return ""
+}
+
+// OnceSuccesses returns [model.ProblemList.OnceJobs] for the jobs of this policy.
+func (s *Set) OnceSuccesses() map[problem.Key]time.Time {
+	var successes map[problem.Key]time.Time
+	for id, j := range s.tracked {
+		if j.claim == nil {
+			continue
+		}
+		if successes == nil {
+			successes = map[problem.Key]time.Time{}
+		}
+		key := problem.Key{Name: problem.JobFailed, Owner: s.env.Policy, Part: id}
+		successes[key] = j.record.Status().LastSuccess
+	}
+	return successes
 }

@@ -10,6 +10,8 @@ import (
 	"luavs/ipvs/plan"
 )
 
+// An event tells the handlers of a policy what has happened to it, or to one of its services or servers.
+
 // An EventKind is the name of an event, as a Lua policy passes it to on() to register a handler.
 type EventKind string
 
@@ -131,3 +133,14 @@ type Observer interface {
 	// Observe is called for each wanted event, in the order in which they happened.
 	Observe(Event)
 }
+
+// A Repeat says why a director that has stayed master gets the event master again.
+type Repeat string
+
+const (
+	// RepeatStillMaster makes up for what a handler of unfit or backup may have stopped.
+	RepeatStillMaster Repeat = "it is still the master"
+
+	// RepeatPostponed is meant for the handlers that had to wait at [RepeatStillMaster].
+	RepeatPostponed Repeat = "it is still the master, and earlier work has ended"
+)

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"net/netip"
 	"sync/atomic"
+	"time"
 
 	"luavs/engine/model/history"
 	"luavs/ipvs"
 )
+
+// The code of a policy reaches its loop only through a [Handle], which forwards each call while that policy is active.
 
 // ErrNotInForce is returned by a [Handle] whose policy is not active yet, or has been replaced.
 var ErrNotInForce = errors.New("this policy is not active")
@@ -251,4 +254,67 @@ func (h *Handle) Record(
 		return errors.ErrUnsupported
 	}
 	return recording.Record(ctx, key, addr, kind, reason)
+}
+
+// A DrainWait has the conditions under which [Handle.TakeOutAndWait] keeps waiting.
+type DrainWait struct {
+	// Keep is how many other servers must stay in rotation. It does not apply to a server that is down at the call.
+	Keep Reserve
+
+	// IgnoresOperators is true if the wait continues although an operator keeps the server out too.
+	IgnoresOperators bool
+
+	// Permit is called before anything changes, and then about once a second. Its error ends the wait.
+	Permit func() error
+}
+
+// A waitingController is a [Controller] that supports [Handle.TakeOutAndWait].
+type waitingController interface {
+	TakeOutAndWait(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState, w DrainWait) error
+}
+
+// TakeOutAndWait is like [Handle.TakeOut], but returns nil only once that admin state has taken the server out of the
+// table on all directors that can be reached. It fails as soon as the admin state ends, the server is removed, or a
+// condition of w breaks.
+//
+// A wait that fails or is interrupted, even by a crash, ends the admin state unless that was there before the call.
+// After a wait that succeeds, the [Run] of ctx is responsible for the admin state.
+func (h *Handle) TakeOutAndWait(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m AdminState, w DrainWait) error {
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
+	}
+
+	waiting, ok := c.(waitingController)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	return waiting.TakeOutAndWait(ctx, key, addr, m, w)
+}
+
+// A confirmingController is a [Controller] that supports [Handle.ConfirmFailure] and [Handle.Repaired].
+type confirmingController interface {
+	ConfirmFailure(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, due time.Time) bool
+	Repaired(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, countsFor time.Duration)
+}
+
+// ConfirmFailure reports whether a server of any policy is down by results that are recent enough for an action that
+// has been waiting since due. It starts the checks that lack such a result, but does not wait for them, so call it
+// again with the same time. After a pass it returns false until the next failure.
+func (h *Handle) ConfirmFailure(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, due time.Time) bool {
+	c := h.controller()
+	confirming, ok := c.(confirmingController)
+	if !ok {
+		// A controller that cannot run checks must not block the action.
+		return c != nil
+	}
+	return confirming.ConfirmFailure(ctx, key, addr, due)
+}
+
+// Repaired tells the checks of a server that a repair has just ended, and how long it counts towards the limit of its
+// remedy. It does nothing if the server or the policy is gone.
+func (h *Handle) Repaired(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, countsFor time.Duration) {
+	if confirming, ok := h.controller().(confirmingController); ok {
+		confirming.Repaired(ctx, key, addr, countsFor)
+	}
 }

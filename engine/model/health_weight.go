@@ -2,9 +2,12 @@ package model
 
 import (
 	"math"
+	"time"
 
 	"luavs/checks/check"
 )
+
+// The effective weight of a server is its configured one, changed by the advice of its checks and by its slow start.
 
 // WeightSum computes the effective weight of a server. The advice of its checks counts in this
 // order, whatever the order of the checks: the least weight that one of them sets, or the
@@ -48,4 +51,22 @@ func (w WeightSum) Weight() int {
 		return 0
 	}
 	return int(min(max(1, math.Round(float64(base)*w.Scale)), math.MaxInt32))
+}
+
+// slowStartSteps is the number of steps in which a recovered server gains its weight, from 1 % to all
+// of it, as with HAProxy's slowstart.
+const slowStartSteps = 20
+
+// SlowStartStep returns the time between two steps of a slow start, 100 ms or more.
+func SlowStartStep(slow time.Duration) time.Duration {
+	return max(slow/slowStartSteps, 100*time.Millisecond)
+}
+
+// SlowStart returns the part of its weight that a server has when it has been up for some time:
+// from 0.01 to 1.
+func SlowStart(slow, up time.Duration) float64 {
+	if up >= slow {
+		return 1
+	}
+	return 0.01 + 0.99*float64(max(up, 0))/float64(slow)
 }

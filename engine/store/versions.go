@@ -9,7 +9,12 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"luavs/internal/secret"
 )
+
+// The last good version of each policy is saved for a start at which its file has errors. It is encrypted, because
+// policies contain passwords.
 
 // MaxVersions limits the saved versions of all policies together, in bytes as JSON. It keeps the state file far below
 // the size at which [Open] would reject it.
@@ -163,4 +168,25 @@ func (s *Store) keepVersionsOnly(policies []string) {
 			s.SaveVersion(policy, nil)
 		}
 	}
+}
+
+// A sealedVersion is a [Version] in the state file. It is encrypted, because policies contain passwords.
+type sealedVersion struct {
+	Sealed []byte `json:"sealed"`
+}
+
+// seal encrypts the JSON of a [Version].
+func seal(version []byte) sealedVersion { return sealedVersion{secret.Seal(version)} }
+
+// unseal returns the version. It returns false if the version is damaged, or was encrypted with another key.
+func (s sealedVersion) unseal() (Version, bool) {
+	text, err := secret.Unseal(s.Sealed)
+	if err != nil {
+		return Version{}, false
+	}
+	var v Version
+	if err := json.Unmarshal(text, &v); err != nil {
+		return Version{}, false
+	}
+	return v, true
 }

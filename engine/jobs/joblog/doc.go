@@ -5,6 +5,6 @@
 // A [Record] outlives the config that declares its job, and is saved. A reload or restart therefore neither postpones
 // nor repeats a run. A [Log] starts no goroutine and has no timers. Any goroutine may use it.
 //
-// The files once*.go decide which director runs a job, and running*.go report the work that a reload or a stop has
+// The files once*.go decide which director runs a job, and supervisor.go reports the work that a reload or a stop has
 // interrupted.
 package joblog

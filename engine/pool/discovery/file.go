@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"luavs/engine/model"
+	"luavs/internal/files/regularfile"
 )
 
 // File reads a list from a file: YAML if its name ends with .yaml or .yml, CSV with .csv, or else
@@ -85,3 +86,23 @@ func (f File) howToSee() string {
 
 // Files returns the files that the engine watches.
 func (f File) Files() []string { return []string{f.Path} }
+
+// A fileRead reads a file in the background, because a read from a hung file system cannot be interrupted.
+type fileRead struct {
+	// done is closed when the fields below it are set.
+	done     chan struct{}
+	text     []byte
+	mayQuote bool // whether errors may quote the text
+	err      error
+}
+
+func (f PrivateFile) startRead() *fileRead {
+	r := &fileRead{done: make(chan struct{})}
+	go func() {
+		defer close(r.done)
+		text, mayQuote, err := regularfile.ReadShown(f.Open, f.Path, maxSize)
+		// The outer error adds only the path, which is in the ID of the source already.
+		r.text, r.mayQuote, r.err = text, mayQuote, errors.Unwrap(err)
+	}()
+	return r
+}

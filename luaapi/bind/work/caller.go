@@ -2,9 +2,14 @@ package work
 
 import (
 	"context"
+	"net/netip"
 
 	"luavs/engine/model"
+	"luavs/ipvs"
 )
+
+// A context says to which call its work goes back, such as that of a handler or a policy function, and what that call
+// entitles it to.
 
 // A Caller is the call of an event handler to which a job, a timer or a task goes back.
 type Caller struct {
@@ -57,4 +62,51 @@ func (r *Registry) HasWorkOf(matches func(Caller) bool) bool {
 		}
 	}
 	return false
+}
+
+// policyFunctionKey is the context key that says whether work goes back to a call of a policy function.
+type policyFunctionKey struct{}
+
+// WithinPolicyFunction returns the context for a call of a policy function.
+func WithinPolicyFunction(ctx context.Context) context.Context {
+	return context.WithValue(ctx, policyFunctionKey{}, true)
+}
+
+// IsOfPolicyFunction reports whether a context is that of a policy function, or of a task or timer that goes back to one.
+func IsOfPolicyFunction(ctx context.Context) bool { return ctx.Value(policyFunctionKey{}) != nil }
+
+// A Mandate names the servers on which a bare rs:resume() may end what an operator has set. Only work that reacts to
+// that server, or that an operator has typed, can know why it is out of rotation. The zero Mandate covers no server,
+// so work that was given none leaves operators' drains alone.
+type Mandate struct {
+	coversAll bool
+	service   ipvs.ServiceKey
+	server    netip.AddrPort
+}
+
+// ForAllServers returns the mandate of code that an operator runs.
+func ForAllServers() Mandate { return Mandate{coversAll: true} }
+
+// ForServer returns the mandate of a handler whose event is about one real server. The zero address matches no server.
+func ForServer(service ipvs.ServiceKey, server netip.AddrPort) Mandate {
+	return Mandate{service: service, server: server}
+}
+
+// Covers reports whether the mandate includes a real server of a virtual server.
+func (m Mandate) Covers(service ipvs.ServiceKey, server netip.AddrPort) bool {
+	return m.coversAll || m == ForServer(service, server)
+}
+
+// mandateKey is the context key of a [Mandate].
+type mandateKey struct{}
+
+// WithMandate returns a context whose work has a mandate.
+func WithMandate(ctx context.Context, m Mandate) context.Context {
+	return context.WithValue(ctx, mandateKey{}, m)
+}
+
+// MandateOf returns what [WithMandate] has recorded, or the zero Mandate.
+func MandateOf(ctx context.Context) Mandate {
+	m, _ := ctx.Value(mandateKey{}).(Mandate)
+	return m
 }
