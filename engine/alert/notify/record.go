@@ -1,9 +1,13 @@
 package notify
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
+
+	"luavs/internal/textfmt"
 )
 
 // record is the stage that tells the other directors what a delivery has achieved, and saves that for the next version
@@ -67,4 +71,82 @@ func (n *Notifier) saveTrackers(r *report) error {
 		sharedErr = save(n.sharedProblemsKey(), r.shared)
 	}
 	return errors.Join(ownErr, pairErr, sharedErr)
+}
+
+// A notifier that has failed counts as a problem until it delivers a message or a test, even if it has nothing left to
+// send. The reason is saved, because neither a reload nor a restart proves that the notifier works again.
+
+// NoteTest records that another process has delivered a test with this notifier. The next call of [Notifier.Run] clears
+// the last failure, and retries any undelivered messages. NoteTest does not block.
+func (n *Notifier) NoteTest() { n.wasTested.Store(true) }
+
+// clearFailureIfTested forgets the last failure if a test has been delivered since the last run.
+func (n *Notifier) clearFailureIfTested() error {
+	wasTested := n.wasTested.Swap(false)
+	if !wasTested {
+		return nil
+	}
+	// The receiver accepts messages again, so its Retry-After is outdated.
+	n.retries.notBefore = time.Time{}
+	n.retries.expedite()
+	return n.setLastFailure("")
+}
+
+// updateLastFailure records why a delivery has failed, or clears the last failure if a message has arrived and none has
+// failed. It returns an error if the reason cannot be saved.
+func (n *Notifier) updateLastFailure(d *delivery) error {
+	// A missing link says nothing about the receiver, and if the page is dropped, no message would clear that failure.
+	lackedLink := n.offline.isOffline && isUnsent(d.failure)
+	if policyWasReplaced(d.failure) || lackedLink {
+		return nil
+	}
+	// The failure of a relay lasts only as long as its retries. The owner of the message reports its own failure, and a
+	// backup may have nothing more to send that would clear this one.
+	hasOwnChanges := slices.ContainsFunc(d.changes, func(c change) bool { return c.relayed == nil })
+	err := cmp.Or(d.failure, d.rejection)
+	if err != nil && hasOwnChanges {
+		return n.setLastFailure(err.Error())
+	}
+	if d.delivered {
+		return n.setLastFailure("")
+	}
+	return nil
+}
+
+// failure returns why the notifier counts as a problem, or nil if it works.
+func (n *Notifier) failure() error {
+	last := n.loadLastFailure()
+	if n.retries.err != nil {
+		return n.retries.err
+	}
+	if last == "" {
+		return nil
+	}
+	if n.rejections.willRetry() {
+		return fmt.Errorf("%s; will retry", last)
+	}
+	return fmt.Errorf("%s; this remains a problem until a message or a test is delivered", last)
+}
+
+// loadLastFailure returns the reason of the last failure, or an empty string. Only the first call reads the store.
+func (n *Notifier) loadLastFailure() string {
+	if n.lastFailure == nil {
+		n.lastFailure = new(string)
+		n.load(n.ownKey(failureName), n.lastFailure)
+	}
+	return *n.lastFailure
+}
+
+// setLastFailure saves the reason of the last failure. An empty reason clears it.
+func (n *Notifier) setLastFailure(reason string) error {
+	reason = textfmt.Printable(reason, MaxSummary)
+	if reason == n.loadLastFailure() {
+		return nil
+	}
+	n.lastFailure = &reason
+	if reason == "" {
+		n.deleteSaved(n.ownKey(failureName))
+		return nil
+	}
+	return n.save(n.ownKey(failureName), reason)
 }

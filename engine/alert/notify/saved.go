@@ -5,12 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"time"
 
 	"luavs/engine/model/problem"
 	"luavs/engine/store"
 )
+
+// A notifier saves what it cannot rebuild in its policy's store, under keys that begin with [Notifier.Key].
 
 const (
 	// maxSavedIDs is the number of problem IDs that fit into one value of the store.
@@ -205,4 +208,17 @@ func (n *Notifier) savedOwnProblems(director string) problemSet {
 		n.deleteSaved(legacyKey)
 	}
 	return reported
+}
+
+// recordName matches the start of a notifier's key in the store: its kind and the checksum of its receiver, followed by
+// its number among the notifiers that have both in common.
+var recordName = regexp.MustCompile(`^(notify\.\w+ [\da-f]{8} )\d`)
+
+// RecordPrefix is the [store.RecordForm] of the records that notifiers keep in a policy's store.
+func RecordPrefix(name string) string {
+	match := recordName.FindStringSubmatch(name)
+	if match == nil {
+		return ""
+	}
+	return match[1]
 }

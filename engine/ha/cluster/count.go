@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,8 @@ import (
 
 	"luavs/engine/model"
 )
+
+// Every director counts the same ballots by the same rule, so they reach a verdict without a leader.
 
 const (
 	// countPause is how long votes gather before they are counted.
@@ -115,4 +118,135 @@ func (t *Target) setVerdict(v Verdict) {
 		t.voter.changed = append(t.voter.changed, t)
 		t.voter.ready.raise()
 	}
+}
+
+// notInRoster is the index of a director that does not vote.
+const notInRoster = -1
+
+// A poll is a snapshot of all that decides the targets of one bucket. It needs no lock, so a slow rule holds up no
+// loop. It evaluates one target at a time.
+type poll struct {
+	spec   *Spec
+	roster roster
+
+	// ballots has the ballot of each director in the roster, and ownIndex says which director is this one.
+	ballots  []ballot
+	ownIndex int
+
+	// doubts is as in [silence].
+	doubts bool
+
+	// observers are the indexes of the directors that check the selected target, and votes are theirs.
+	observers []int
+	votes     []*Vote
+}
+
+func (g *Group) newPoll(bucket int) *poll {
+	p := &poll{
+		spec:     g.spec,
+		roster:   g.roster,
+		ballots:  make([]ballot, len(g.roster)),
+		ownIndex: notInRoster,
+		doubts:   g.doubts,
+	}
+	for i, o := range g.roster {
+		if o.isHeard {
+			p.ballots[i] = g.ballotOf(o.name, bucket)
+		}
+		if o.name == g.Name {
+			p.ownIndex = i
+		}
+	}
+	return p
+}
+
+// selectTarget looks up the observers of a target and their votes, to which the other methods then refer.
+func (p *poll) selectTarget(t *Target) {
+	if p.spec == nil {
+		return
+	}
+	p.observers = p.roster.observersOf(t.id, p.spec.Observers, p.observers)
+	p.votes = p.votes[:0]
+	for _, i := range p.observers {
+		number := p.roster[i].ballotKey.number(t)
+		p.votes = append(p.votes, p.ballots[i].find(number))
+	}
+}
+
+func (p *poll) opinions() []model.Opinion {
+	var opinions []model.Opinion
+	for i, vote := range p.votes {
+		opinion := model.Opinion{Director: p.roster[p.observers[i]].name, State: vote.State()}
+		if vote != nil {
+			opinion.Reason = vote.Reason
+		}
+		opinions = append(opinions, opinion)
+	}
+	return opinions
+}
+
+// Opinions returns the present votes of the observers, sorted by name.
+func (t *Target) Opinions() []model.Opinion {
+	var p *poll
+	t.voter.locked(func() { p = t.voter.newPoll(bucketOf(t.id)) })
+	p.selectTarget(t)
+	return p.opinions()
+}
+
+func (p *poll) count(state model.State) int {
+	n := 0
+	for _, vote := range p.votes {
+		if vote.State() == state {
+			n++
+		}
+	}
+	return n
+}
+
+// majority is the built-in rule. It decides only when the missing votes could not change the result. If there are too
+// few directors for that, they must all agree.
+func (p *poll) majority() model.State {
+	neededForDown := min(p.spec.DownIf, len(p.votes))
+	neededForUp := min(p.spec.Observers-p.spec.DownIf+1, len(p.votes))
+	if p.count(model.StateDown) >= neededForDown {
+		return model.StateDown
+	}
+	if p.count(model.StateUp) >= neededForUp {
+		return model.StateUp
+	}
+	return model.StateUnknown
+}
+
+// verdict returns the verdict for the state that the rule has decided on. It uses up the votes.
+func (p *poll) verdict(state model.State) Verdict {
+	isObserver := slices.Contains(p.observers, p.ownIndex)
+	abstains := p.ownIndex == notInRoster
+	if state == model.StateUnknown && abstains && p.count(model.StateUp) > 0 {
+		// A director that abstains trusts any other more than itself.
+		state = model.StateUp
+	}
+	if state == model.StateUnknown {
+		return Verdict{Observer: isObserver}
+	}
+	return Verdict{
+		Vote:     p.medianVote(state),
+		Observer: isObserver,
+		Spared:   !isObserver && !abstains && !p.doubts,
+	}
+}
+
+// medianVote returns the middle one of the votes for a state, so that one slow director changes no weight.
+func (p *poll) medianVote(state model.State) *Vote {
+	agreeing := slices.DeleteFunc(p.votes, func(v *Vote) bool { return v.State() != state })
+	if len(agreeing) == 0 {
+		return &Vote{Down: state == model.StateDown, Reason: "decided by the rule function of share"}
+	}
+	slices.SortStableFunc(agreeing, func(a, b *Vote) int {
+		return cmp.Or(
+			cmp.Compare(a.Advice.Kind, b.Advice.Kind),
+			cmp.Compare(a.Advice.Value, b.Advice.Value),
+			cmp.Compare(a.Cause, b.Cause),
+		)
+	})
+	return agreeing[(len(agreeing)-1)/2]
 }

@@ -7,12 +7,15 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 )
+
+// A [Node] swaps the state of its director with each peer. What would delay a swap follows as a bulk message.
 
 const (
 	swapTimeout  = 3 * time.Second
@@ -200,3 +203,90 @@ func sleep(ctx context.Context, d time.Duration) {
 	case <-ctx.Done():
 	}
 }
+
+// A swap has to be quick, because an operator waits for it. A director with many stored values therefore withholds
+// them from its swaps, and sends its whole state on another connection, as a reliable message of memberlist.
+
+// bulkTimeout limits such a message. It is enough for MaxState at half a megabit per second.
+const bulkTimeout = 5 * time.Minute
+
+// keepSendingBulk sends a peer the values and offers that it lacks. It looks after each state that the peer has sent,
+// since only those say what has arrived.
+func (n *Node) keepSendingBulk(ctx context.Context, list *memberlist.Memberlist, peer netip.AddrPort) {
+	for {
+		select {
+		case <-n.heard[peer]:
+		case <-ctx.Done():
+			return
+		}
+		size := n.sendBulk(list, peer)
+		if size > 0 {
+			sleep(ctx, time.Duration(size)*bytePause)
+		}
+	}
+}
+
+// sendBulk sends what a peer lacks, and returns the size of that.
+func (n *Node) sendBulk(list *memberlist.Memberlist, peer netip.AddrPort) int {
+	s, isOwed := n.director.Bulk(peer)
+	if !isOwed {
+		return 0
+	}
+	s.From = n.Addr()
+	text := s.encode()
+	err := checkSize(len(text))
+	if err == nil {
+		member := &memberlist.Node{Name: peer.String(), Addr: peer.Addr().AsSlice(), Port: peer.Port()}
+		err = list.SendReliable(member, text)
+	}
+	n.director.SentBulk(peer, err)
+	return len(text)
+}
+
+// A delegate takes the calls of memberlist.
+type delegate struct{ *Node }
+
+// LocalState returns what to send in a swap. That is nothing if the state is too large, which [Node.swap] reports.
+func (d delegate) LocalState(bool) []byte {
+	s := d.director.State()
+	s.From = d.Addr()
+	s.Stopping = d.isStopping.Load()
+	text := s.encode()
+	d.stateSize.Store(int64(len(text)))
+	if checkSize(len(text)) != nil {
+		return nil
+	}
+	return text
+}
+
+// MergeRemoteState receives what a peer has sent in a swap.
+func (d delegate) MergeRemoteState(text []byte, _ bool) {
+	if s, ok := d.parse(text); ok {
+		d.director.Merge(s)
+		wake(d.heard[s.From])
+	}
+}
+
+// NotifyMsg receives what [Node.sendBulk] has sent.
+func (d delegate) NotifyMsg(text []byte) {
+	if s, ok := d.parse(text); ok {
+		d.director.MergeBulk(s)
+	}
+}
+
+// parse decodes a state, and reports whether it is valid and comes from a peer.
+func (d delegate) parse(text []byte) (State, bool) {
+	s, ok := parseState(text)
+	return s, ok && slices.Contains(d.sockets.peers, s.From)
+}
+
+// NotifyLeave follows failed probes. It only starts a swap, whose result says how the peer is.
+func (d delegate) NotifyLeave(member *memberlist.Node) {
+	peer, _ := netip.ParseAddrPort(member.Name)
+	d.Greet(peer)
+}
+
+func (delegate) NotifyJoin(*memberlist.Node)     {}
+func (delegate) NotifyUpdate(*memberlist.Node)   {}
+func (delegate) NodeMeta(int) []byte             { return nil }
+func (delegate) GetBroadcasts(_, _ int) [][]byte { return nil }

@@ -1,6 +1,7 @@
 package alertlib
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,9 +12,13 @@ import (
 
 	"luavs/engine/ha/leadership"
 	"luavs/engine/model/problem"
+	"luavs/internal/textfmt"
+	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/callback"
 	"luavs/luaapi/bind/host"
 )
+
+// An alert fires once its function has returned true for long enough. An error leaves it as it was.
 
 // tickInterval is how often an alert looks who is in charge, and whether its function is due.
 const tickInterval = time.Second
@@ -172,4 +177,59 @@ func (a *alert) save(isShared bool) error {
 		err = errors.Join(err, a.records.shared.save(p.status))
 	}
 	return err
+}
+
+// minTimeout is how long a function may run, unless its interval is longer. Without a limit, one that hangs would
+// disable its alert unnoticed.
+const minTimeout = time.Minute
+
+// defaultText is the text of an alert whose function returns none.
+const defaultText = "its function returns true"
+
+// A condition is what a run of the function has found.
+type condition uint8
+
+const (
+	unknown condition = iota
+	holds
+	doesNotHold
+)
+
+type result struct {
+	condition condition
+	text      string
+}
+
+// evaluate runs the function once. After an error, the condition is unknown.
+func (a *alert) evaluate(ctx context.Context, isFiring bool) (result, error) {
+	timeout := max(minTimeout, a.interval)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	var found result
+	arguments := func(*lua.LState) []lua.LValue { return []lua.LValue{lua.LBool(isFiring)} }
+	err := a.env.Call(ctx, a.function, arguments, func(_ *lua.LState, values []lua.LValue) (err error) {
+		found, err = readResult(values)
+		return err
+	})
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return result{}, fmt.Errorf("its function did not return within %v", timeout)
+	}
+	return found, err
+}
+
+func readResult(values []lua.LValue) (result, error) {
+	values = append(values, lua.LNil, lua.LNil)
+	text := textfmt.OneLine(lua.LVAsString(values[1]))
+	switch values[0] {
+	case lua.LTrue:
+		return result{condition: holds, text: cmp.Or(text, defaultText)}, nil
+	case lua.LFalse:
+		return result{condition: doesNotHold}, nil
+	}
+	got := args.Show(values[0])
+	if text != "" {
+		got += " (" + text + ")"
+	}
+	return result{}, fmt.Errorf("want true or false, got %s; the alert stays as it was", got)
 }
