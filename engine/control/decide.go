@@ -82,6 +82,29 @@ func (l *loop) decide(s *service) {
 	}
 }
 
+// decideWithoutFunction selects the servers that are up. It makes a view only if the service may have to fail open.
+func (s *service) decideWithoutFunction() model.Decision {
+	if !s.facts().FailOpen().MayApply() {
+		return model.Decision{Members: s.roster.Listed().Up()}
+	}
+	return s.decideWith(s.newView(), selectUp)
+}
+
+// selectUp is the policy of a service that has no function.
+func selectUp(v *model.ServiceView) (d model.Decision) {
+	for _, srv := range v.Up() {
+		d.Members = append(d.Members, srv.Destination)
+	}
+	plan.SortMembers(d.Members)
+	return d
+}
+
+// decideWith returns the decision of a policy that is part of the engine and cannot fail, with fail_open applied.
+func (s *service) decideWith(v *model.ServiceView, policy func(*model.ServiceView) model.Decision) model.Decision {
+	d, _ := s.facts().FailOpen().Decide(v, func(v *model.ServiceView) (model.Decision, error) { return policy(v), nil })
+	return d
+}
+
 // callPolicy calls the policy function in the background, and passes its view and its result to done in the loop. The
 // result is dropped if the policy was replaced in the meantime, or the service has turned out to be another program's.
 func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decision, error)) {

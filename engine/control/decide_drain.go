@@ -11,6 +11,7 @@ import (
 	"luavs/engine/health/server"
 	"luavs/engine/jobs/joblog"
 	"luavs/engine/model"
+	"luavs/engine/pool/override"
 	"luavs/engine/pool/roster"
 	"luavs/engine/rotation"
 	"luavs/engine/rotation/drain"
@@ -438,4 +439,21 @@ func (s *service) drainRemoved(srv *server.Server, now time.Time) {
 	if d, inRotation := plan.Find(s.members, addr); inRotation {
 		s.startDrain(d, srv, now)
 	}
+}
+
+// A roll updates a server once its drain has finished on every director. That drain therefore does not finish while a
+// remedy is repairing the machine. No further repair begins meanwhile, because remedies leave a drained server alone.
+
+// drainsAwaitingRepair returns the servers of a service whose drain has to wait for that reason, sorted.
+func (s *service) drainsAwaitingRepair(work *joblog.Supervisor) []netip.AddrPort {
+	rolled := filter(s.drains.TakenOut(), func(addr netip.AddrPort) bool {
+		return slices.ContainsFunc(s.adminStates[addr], override.IsOfRoll)
+	})
+	if len(rolled) == 0 {
+		return nil
+	}
+	running := work.List()
+	return filter(rolled, func(addr netip.AddrPort) bool {
+		return slices.ContainsFunc(running, func(w model.Work) bool { return w.Repairs == addr.Addr() })
+	})
 }

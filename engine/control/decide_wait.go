@@ -1,13 +1,21 @@
 package control
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
+	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
+	"luavs/engine/model"
+	"luavs/engine/rotation"
 	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
+
+// A decision waits while missing results of checks could mislead it. Each wait has a deadline, and a server that fails
+// meanwhile still leaves the rotation.
 
 // decisionWaits holds the deadlines of everything that a decision of a service can wait for.
 type decisionWaits struct {
@@ -159,4 +167,216 @@ func (s *service) awaitReplacements() (mustWait bool) {
 // removed while this process ran, or found in the kernel at its start.
 func (s *service) hasOldServers() bool {
 	return s.roster.HasOutgoing() || slices.ContainsFunc(s.roster.Initial(), s.facts().IsLeftOver)
+}
+
+// The first decision of a service waits for the first results of its health checks. Otherwise a restart would take
+// servers out of rotation only because they have not been checked yet.
+
+// firstResultsGrace is how long the first decision waits for results, beyond the longest timeout of a check.
+const firstResultsGrace = 10 * time.Second
+
+// awaitFirstResults reports whether the first decision has to wait, and starts the deadline of that wait. The decision
+// waits for the first run of each discovery source, and then for the servers that are known at that time; later ones do
+// not prolong the wait. After the deadline, one server with a result or a health is enough, because a report for a
+// check.ttl may take hours.
+func (s *service) awaitFirstResults() bool {
+	w := &s.waits.firstResults
+	if !s.listed.Polled() {
+		return true
+	}
+	isClosed := s.closure != nil && !s.isReopening()
+	if isClosed && !s.policyNeedsResults() {
+		// No result can put a server of a closed service in rotation, so its sorry server or page need not wait.
+		return false
+	}
+	if w.servers == nil {
+		// Until a removed server has a health, it is unknown whether an outage from before the start is over.
+		w.servers = filter(s.roster.All(), func(srv *server.Server) bool {
+			return !srv.Removed() || srv.Health() == model.StateUnknown
+		})
+	}
+	lacksResult := func(srv *server.Server) bool { return !srv.Answered() && s.roster.Find(srv.Addr()) == srv }
+	if !slices.ContainsFunc(w.servers, lacksResult) {
+		return false
+	}
+	isDetermined := func(srv *server.Server) bool { return srv.Answered() || srv.Health() != model.StateUnknown }
+	if w.hasExpired() && slices.ContainsFunc(s.roster.Listed(), isDetermined) {
+		return false
+	}
+	if !w.hasBegun() {
+		s.beginWait(w, longestTimeout(s.roster.Listed())+firstResultsGrace)
+	}
+	return true
+}
+
+// policyNeedsResults reports whether the service has a policy function that missing results could mislead. Dropping
+// its decision would not be enough, because a function may remember its choice.
+func (s *service) policyNeedsResults() bool {
+	return s.decl.Decider != nil && !s.decl.DecidesEarly
+}
+
+// longestTimeout returns the longest timeout of the servers' checks, except those that wait for reports.
+func longestTimeout(servers server.List) (longest time.Duration) {
+	for _, srv := range servers {
+		for _, c := range srv.Declared().Checks {
+			if c.ReportTimeout() == 0 {
+				longest = max(longest, c.Timeout)
+			}
+		}
+	}
+	return longest
+}
+
+// admitEarly puts servers that are up in rotation while the first decision waits, if the policy function selects them.
+// Only servers that are drained or in maintenance leave the rotation.
+func (l *loop) admitEarly(s *service) {
+	if s.decl.Decider == nil {
+		s.setMembers(plan.Union(s.members, l.earlyServers(s)))
+		return
+	}
+	// This takes out the servers that are drained or in maintenance, which never wait for a decision.
+	s.setMembers(s.members)
+	if !s.isDecisionDue() || !s.mayDecideEarly() {
+		return
+	}
+	l.callPolicy(s, func(_ *model.ServiceView, d model.Decision, err error) {
+		// A decision without a quorum selects backups that may not be needed. If the error or the lost quorum
+		// persists, the first decision reports it.
+		if err != nil || d.Quorum == model.QuorumLost {
+			return
+		}
+		up := plan.SortMembers(l.earlyServers(s))
+		selected := filter(d.Members, func(m ipvs.Destination) bool { return m.Weight != 0 && plan.Has(up, m.Addr) })
+		s.setMembers(plan.Union(s.members, selected))
+	})
+}
+
+// mayDecideEarly reports whether a server is waiting to enter the rotation, and missing results cannot mislead the
+// policy function. They cannot if the function is declared to cope with them, or if the service serves nobody and all
+// of its unchecked servers are declared to start as up.
+func (s *service) mayDecideEarly() bool {
+	waiting := plan.Exclude(s.roster.Listed().Early(), func(a netip.AddrPort) bool { return plan.Has(s.members, a) })
+	if len(waiting) == 0 {
+		return false
+	}
+	if s.decl.DecidesEarly {
+		return true
+	}
+	isUndetermined := func(srv *server.Server) bool { return !srv.Answered() && srv.Health() != model.StateUp }
+	return !rotation.Serves(s.members) && s.listed.Polled() && !slices.ContainsFunc(s.roster.Listed(), isUndetermined)
+}
+
+// awaitsFirstDecisions reports whether the first decision of a declared service is under way. That ends within the
+// timeouts of its sources, its checks and its policy function, even if no decision comes of it.
+func (l *loop) awaitsFirstDecisions() bool {
+	for _, s := range l.services.declared {
+		awaitsKernel := s.phase == phaseUnread && l.reader.problem == ""
+		awaitsResults := s.phase == phaseStarting && !s.waits.firstResults.hasExpired()
+		awaitsFunction := s.phase == phaseChecked && s.decisionError == ""
+		if awaitsKernel || awaitsResults || awaitsFunction {
+			return true
+		}
+	}
+	return false
+}
+
+// When servers are resumed while none is in rotation, as at the end of a closure, the decision waits for their results
+// as the first one does. Otherwise the fastest check would choose the server.
+
+// reopeningWait is the longest time for which that decision waits. It is short, because nobody is served meanwhile.
+const reopeningWait = 5 * time.Second
+
+// needsReopeningWait reports whether a resume begins the wait. Later servers join the wait, but do not prolong it.
+func (s *service) needsReopeningWait() bool {
+	if !s.isSettled() || s.waits.firstResults.hasBegun() {
+		return false
+	}
+	// A sorry server is not among the servers of the service.
+	isServing := func(d ipvs.Destination) bool { return hasWeight(d) && s.server(d.Addr) != nil }
+	return !slices.ContainsFunc(s.members, isServing) && !s.lastDecisionServed()
+}
+
+// lastDecisionServed reports whether the policy function last selected a server that could take clients. If none is in
+// rotation nevertheless, the function has yet to respond to a drain, and the backup that it will select must not wait.
+func (s *service) lastDecisionServed() bool {
+	if s.lastGood == nil {
+		return false
+	}
+	return slices.ContainsFunc(s.lastGood.Choices, func(c model.Choice) bool {
+		return !c.Guest && !c.State.IsTakenOut() && c.ReturnedWeight() > 0
+	})
+}
+
+// awaitsResumedServers reports whether the wait has begun. Any decision that applies ends it.
+func (s *service) awaitsResumedServers() bool {
+	return s.isSettled() && s.waits.firstResults.hasBegun()
+}
+
+// isReopeningWaitOver reports whether the results are complete, or the time is up. The wait never ends while the policy
+// function is running, because that call has an older view, and its decision would then apply.
+func (s *service) isReopeningWaitOver() bool {
+	if !s.awaitsResumedServers() || s.deciding {
+		return false
+	}
+	w := &s.waits.firstResults
+	isAwaited := func(srv *server.Server) bool { return srv.AwaitsResultSince(w.since) }
+	lacksResults := s.awaitsLuaChecks() || slices.ContainsFunc(s.roster.Listed(), isAwaited)
+	return w.hasExpired() || !lacksResults
+}
+
+// holdsBackPolicy reports whether the policy function must not be called yet.
+func (s *service) holdsBackPolicy() bool {
+	return s.awaitsResumedServers() && s.policyNeedsResults()
+}
+
+// isPremature reports whether a decision has to be dropped, because the missing results may lead to a better one. Only
+// one that serves the clients normally, with a regular server, need not wait.
+func (s *service) isPremature(d model.Decision) bool {
+	if !s.awaitsResumedServers() {
+		return false
+	}
+	isRegular := func(member ipvs.Destination) bool {
+		srv := s.server(member.Addr)
+		return hasWeight(member) && srv != nil && srv.State() == model.StateUp && !srv.IsBackup()
+	}
+	isEmergency := d.Quorum == model.QuorumLost || d.Problem != ""
+	return isEmergency || !slices.ContainsFunc(d.Members, isRegular)
+}
+
+// A reload keeps the verdicts of Lua checks, but not what they have told the policy function in tags and variables. They
+// therefore run again, and the function waits for them as it does for resumed servers.
+
+// rerunLuaChecks runs the Lua checks of the servers that are up, and begins that wait. A further reload does not prolong
+// it.
+func (s *service) rerunLuaChecks() {
+	if !s.isSettled() || !s.policyNeedsResults() {
+		return
+	}
+	w := &s.waits.firstResults
+	for _, srv := range s.roster.Listed() {
+		if srv.State() != model.StateUp {
+			continue
+		}
+		for _, m := range srv.Checks() {
+			m.RunNewCode()
+		}
+		if awaitsNewCode(srv) {
+			w.servers = append(w.servers, srv)
+		}
+	}
+	if len(w.servers) > 0 && !w.hasBegun() {
+		s.beginWait(w, reopeningWait)
+	}
+}
+
+// awaitsLuaChecks reports whether a run of rerunLuaChecks has yet to end. The wait is over once no server is left in
+// rotation, because any decision is then better than none.
+func (s *service) awaitsLuaChecks() bool {
+	lacksRun := s.isSettled() && slices.ContainsFunc(s.waits.firstResults.servers, awaitsNewCode)
+	return lacksRun && rotation.Serves(s.liveMembers())
+}
+
+func awaitsNewCode(srv *server.Server) bool {
+	isUp := !srv.Removed() && srv.State() == model.StateUp
+	return isUp && slices.ContainsFunc(srv.Checks(), (*monitor.Monitor).AwaitsNewCode)
 }

@@ -11,16 +11,8 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// originText says where a server comes from.
-func originText(srv *server.Server) string {
-	switch srv.Origin() {
-	case "":
-		return "declared in the policy file"
-	case model.OriginAdded:
-		return "added by luavs add or the policy's code"
-	}
-	return "listed by " + srv.Origin()
-}
+// The servers of a service follow its declaration, its sources and the commands that add servers. This file creates the
+// new ones, and passes those that are no longer listed to server_remove.go.
 
 // sourceListed is called after each run of a discovery source; see [membership.Env].
 func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) {
@@ -141,6 +133,50 @@ func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now t
 		l.catchUpCombiner(srv, s)
 	}
 	return srv
+}
+
+// newServer creates a server and starts its checks. If a removed server still has the address, that one continues
+// instead. If slowStart is true, the weight of a new server ramps up; see [service.joinsSlowly].
+func (l *loop) newServer(s *service, d server.Declaration, slowStart bool, now time.Time) *server.Server {
+	if srv := s.roster.FindRemoved(d.Destination.Addr); srv != nil {
+		l.relistServer(s, srv, d, now)
+		return srv
+	}
+	srv := server.New(s.decl, d)
+	if slowStart && !plan.HasWeight(s.actual, srv.Addr()) {
+		srv.JoinSlowly()
+	}
+	// A server that appears while the daemon is running may still be starting, and is given time for that.
+	isDaemonStart := l.config.generation == 1 && !s.isSettled()
+	if !isDaemonStart {
+		srv.BeginStartup(now)
+	}
+	if s.isSettled() {
+		srv.AwaitRegistry(now)
+	}
+	s.readCommands(srv)
+	if s.phase != phaseUnread {
+		srv.SetReady()
+	}
+	srv.Assign(l.monitors, now)
+	return srv
+}
+
+// joinsSlowly reports whether the new servers in a service's next list get a slow start. They do if another server that
+// is up stays to take the load in the meantime, which excludes the first list and a replacement of all servers.
+func (s *service) joinsSlowly(next []server.Declaration) bool {
+	return s.isSettled() && s.roster.Listed().KeepsOneUp(next)
+}
+
+// originText says where a server comes from.
+func originText(srv *server.Server) string {
+	switch srv.Origin() {
+	case "":
+		return "declared in the policy file"
+	case model.OriginAdded:
+		return "added by luavs add or the policy's code"
+	}
+	return "listed by " + srv.Origin()
 }
 
 func (s *service) removalEvent(srv *server.Server) event {

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -10,6 +11,39 @@ import (
 	"luavs/engine/model/history"
 	"luavs/ipvs/plan"
 )
+
+// Whatever can change the state of a server, such as the result of a check, ends in updateServer. That logs a new state
+// and records its event, and the caller requests a decision.
+
+// Checked updates a server, or a check that VRRP tracks, after a new result. The loop's monitors call it.
+func (l *loop) Checked(e monitor.Checked) {
+	if l.tracks.Has(e.Server) {
+		l.tracks.Checked(e)
+		return
+	}
+	srv := e.Server.(*server.Server)
+	s := l.services.serviceOf(srv)
+	if e.Counted {
+		// The result has moved the check towards another state. Remedies read that progress from the view.
+		l.changes.add(s, progressChanged|countersChanged)
+	}
+	changed := l.updateServer(srv, s, e.At)
+	// Old servers may be staying in rotation for this one. Whether they still have to depends on its progress, even if
+	// its state has not changed.
+	mayEndReplacement := e.Counted && len(s.roster.StandIns()) > 0
+	// Likewise, a failure ends the wait for a resumed server before it changes the state.
+	mayEndWait := e.First || mayEndReplacement || s.awaitsResumedServers()
+	if changed || mayEndWait {
+		l.changes.add(s, inputChanged)
+	}
+	if s.mustAbandon(srv) {
+		l.changes.add(s, listingChanged)
+	}
+	l.runCombiner(srv, s)
+	if s.decl.Observe != nil {
+		l.observing.Checked(srv, e.At)
+	}
+}
 
 // updateServer recomputes the state and the weight of a server after a change of its checks or admin states. It records a new
 // state in the log and the event history, and reports whether anything has changed.
@@ -40,43 +74,12 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 	return change.Any
 }
 
-// applyRegistryHealth updates the servers for which service discovery reports a new health. Their own checks run
-// immediately, to find the cause of a failure or to confirm a recovery.
-func (l *loop) applyRegistryHealth(s *service, now time.Time) {
-	for _, srv := range s.roster.Listed() {
-		if !s.isManaged() || !srv.HasRegistryNews(now) {
-			continue
-		}
-		l.updateServer(srv, s, now)
+// updateAndRequestDecision calls updateServer, and requests a decision if the server has changed.
+func (l *loop) updateAndRequestDecision(srv *server.Server, s *service, now time.Time) {
+	changed := l.updateServer(srv, s, now)
+	if changed {
 		l.changes.add(s, inputChanged)
-		for _, m := range srv.Checks() {
-			m.RunNow()
-		}
 	}
-}
-
-// historyKind returns the state of a server for the event history, which distinguishes a standby and a replaced primary
-// from a server that is down.
-func historyKind(srv *server.Server) history.Kind {
-	isDown := srv.State() == model.StateDown
-	switch {
-	case isDown && srv.IsReplaced():
-		return history.Replaced
-	case isDown && srv.HasOtherRole():
-		return history.Standby
-	}
-	return history.Kind(srv.State().String())
-}
-
-// historyReason returns the reason for a server's new state as the history has it. A drain or maintenance that is
-// restored after a restart says so, because its entry would otherwise read like a second command.
-func (l *loop) historyReason(srv *server.Server, old model.State) string {
-	since := srv.AdminState().Since
-	isRestored := old == model.StateUnknown && !since.IsZero() && since.Before(l.config.since)
-	if isRestored {
-		return srv.Reason() + " (restored when LuaVS restarted or reloaded)"
-	}
-	return srv.Reason()
 }
 
 // recordTransition logs a new state, and records its event. It does neither for a server that starts
@@ -129,6 +132,30 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old model.State,
 	}
 }
 
+// historyKind returns the state of a server for the event history, which distinguishes a standby and a replaced primary
+// from a server that is down.
+func historyKind(srv *server.Server) history.Kind {
+	isDown := srv.State() == model.StateDown
+	switch {
+	case isDown && srv.IsReplaced():
+		return history.Replaced
+	case isDown && srv.HasOtherRole():
+		return history.Standby
+	}
+	return history.Kind(srv.State().String())
+}
+
+// historyReason returns the reason for a server's new state as the history has it. A drain or maintenance that is
+// restored after a restart says so, because its entry would otherwise read like a second command.
+func (l *loop) historyReason(srv *server.Server, old model.State) string {
+	since := srv.AdminState().Since
+	isRestored := old == model.StateUnknown && !since.IsZero() && since.Before(l.config.since)
+	if isRestored {
+		return srv.Reason() + " (restored when LuaVS restarted or reloaded)"
+	}
+	return srv.Reason()
+}
+
 // transitionAttrs returns the attributes that all log lines about the state of a server have.
 func transitionAttrs(srv *server.Server, s *service, old model.State) []any {
 	attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
@@ -158,6 +185,55 @@ func (l *loop) logOmitted() {
 	}
 	l.assumedUp = 0
 	l.steps.Flush()
+}
+
+// applyRegistryHealth updates the servers for which service discovery reports a new health. Their own checks run
+// immediately, to find the cause of a failure or to confirm a recovery.
+func (l *loop) applyRegistryHealth(s *service, now time.Time) {
+	for _, srv := range s.roster.Listed() {
+		if !s.isManaged() || !srv.HasRegistryNews(now) {
+			continue
+		}
+		l.updateServer(srv, s, now)
+		l.changes.add(s, inputChanged)
+		for _, m := range srv.Checks() {
+			m.RunNow()
+		}
+	}
+}
+
+// runCombiner calls the function with which a policy combines the results of a server's checks into one state; see
+// [model.Combiner]. It does nothing if there is no such function, or if a check has no result yet. The function runs in
+// the background, and runs again if further results have arrived by the time it returns.
+func (l *loop) runCombiner(srv *server.Server, s *service) {
+	started := srv.StartCombiner()
+	if !started {
+		return
+	}
+	view := srv.View(s.actual)
+	combiner := srv.Declared().Combiner
+	generation := l.config.generation
+	l.inBackground(func(ctx context.Context) func() {
+		result := server.Combine(ctx, combiner, view)
+		return func() {
+			if generation != l.config.generation || s.roster.Find(srv.Addr()) != srv {
+				return
+			}
+			isFirst := srv.Combined(result, time.Now())
+			changed := l.updateServer(srv, s, time.Now())
+			if changed || isFirst {
+				l.changes.add(s, inputChanged)
+			}
+			l.catchUpCombiner(srv, s)
+		}
+	})
+}
+
+// catchUpCombiner calls the function if it has missed results, because the next one may be hours away.
+func (l *loop) catchUpCombiner(srv *server.Server, s *service) {
+	if srv.CombineAgain() {
+		l.runCombiner(srv, s)
+	}
 }
 
 // sharedChecks lists the shared checks to which a new or restored server may have given a state, each once.
@@ -197,14 +273,6 @@ func (l *loop) updateSharers() {
 	l.sharedChecks = sharedChecks{}
 }
 
-// updateAndRequestDecision calls updateServer, and requests a decision if the server has changed.
-func (l *loop) updateAndRequestDecision(srv *server.Server, s *service, now time.Time) {
-	changed := l.updateServer(srv, s, now)
-	if changed {
-		l.changes.add(s, inputChanged)
-	}
-}
-
 // scheduleRecovery schedules the next update of a server: when its hold-down ends or its slow
 // start takes the next step.
 func (l *loop) scheduleRecovery(srv *server.Server, now time.Time) {
@@ -228,6 +296,21 @@ func (l *loop) stopRecovery(srv *server.Server) {
 	}
 }
 
+// IsolationChanged is called when no server at all responds any more, or one responds again. If all servers are silent,
+// the director has probably lost its own network, so the check failures since the last reply are reverted.
+func (l *loop) IsolationChanged(e monitor.IsolationChange) {
+	kind := model.EventConnected
+	if e.Isolated {
+		kind = model.EventIsolated
+	}
+	l.events.record(event{kind: kind})
+	l.revertFailures(e.LastReply, e.At)
+	// No server is suspended during isolation, so the present suspensions have to be chosen again.
+	for s := range l.observing.withSuspects {
+		l.changes.add(s, rotationChanged)
+	}
+}
+
 // revertFailures undoes the check failures of all servers since lastReply, when the director last heard from any
 // server. Those failures were caused by its own isolation.
 func (l *loop) revertFailures(lastReply, now time.Time) {
@@ -244,37 +327,4 @@ func (l *loop) revertFailures(lastReply, now time.Time) {
 			l.updateAndRequestDecision(srv, s, now)
 		}
 	}
-}
-
-// newServer creates a server and starts its checks. If a removed server still has the address, that one continues
-// instead. If slowStart is true, the weight of a new server ramps up; see [service.joinsSlowly].
-func (l *loop) newServer(s *service, d server.Declaration, slowStart bool, now time.Time) *server.Server {
-	if srv := s.roster.FindRemoved(d.Destination.Addr); srv != nil {
-		l.relistServer(s, srv, d, now)
-		return srv
-	}
-	srv := server.New(s.decl, d)
-	if slowStart && !plan.HasWeight(s.actual, srv.Addr()) {
-		srv.JoinSlowly()
-	}
-	// A server that appears while the daemon is running may still be starting, and is given time for that.
-	isDaemonStart := l.config.generation == 1 && !s.isSettled()
-	if !isDaemonStart {
-		srv.BeginStartup(now)
-	}
-	if s.isSettled() {
-		srv.AwaitRegistry(now)
-	}
-	s.readCommands(srv)
-	if s.phase != phaseUnread {
-		srv.SetReady()
-	}
-	srv.Assign(l.monitors, now)
-	return srv
-}
-
-// joinsSlowly reports whether the new servers in a service's next list get a slow start. They do if another server that
-// is up stays to take the load in the meantime, which excludes the first list and a replacement of all servers.
-func (s *service) joinsSlowly(next []server.Declaration) bool {
-	return s.isSettled() && s.roster.Listed().KeepsOneUp(next)
 }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"log/slog"
 	"net/netip"
 
 	"luavs/engine/ha/vrrp"
@@ -12,6 +13,7 @@ import (
 	"luavs/engine/rotation"
 	"luavs/engine/rotation/drain"
 	"luavs/engine/status"
+	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
 )
 
@@ -91,6 +93,26 @@ type service struct {
 	quorumReported bool
 	// standingID is zero until the service is first rated for VRRP.
 	standingID vrrp.ServiceID
+}
+
+// A serviceEnv is the part of a loop that its services may use. Work that needs more, such as changing the kernel's
+// table, saving state or looking up another service, belongs to the loop.
+//
+// Other goroutines may only use name and log. In a preview only name is set.
+type serviceEnv struct {
+	// name is the name of the policy.
+	name    string
+	log     *slog.Logger
+	queue   schedule.Queue
+	changes changeQueue
+	events  eventLog
+	// departed knows the names of the servers that have left. All loops share it.
+	departed *roster.Departed
+	// boot is [Options.Boot].
+	boot string
+	// readTable reads services from the kernel.
+	readTable func(...ipvs.ServiceKey) (ipvs.Table, error)
+	drainPoll drainPoll
 }
 
 // A phase says how far the loop has come with taking charge of a service.
