@@ -3,21 +3,24 @@ package control
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"luavs/engine/control/request"
 	"luavs/engine/model"
-	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
+	"luavs/engine/status"
+	"luavs/engine/status/assess"
+	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
 
 // An operator or a policy closes a whole service with a maintenance of [override.AllServers]. This file issues and ends
-// that command, and admin_state_closure.go follows it.
+// that command, and tells the operator what it has done. admin_state_closure.go follows it.
 
 // wholeServiceTargets returns a target for each virtual server that a command closes or reopens, each once. It fails if
 // the command cannot be carried out for one of its names.
@@ -129,58 +132,127 @@ func (s *service) continuingClosure(m model.AdminState) model.AdminState {
 	return m
 }
 
-func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.AdminState) error {
-	return c.savedCommand(ctx, key, func(l *loop, s *service) error {
-		if key.IsMonitor() {
-			return errors.New("a monitor has no clients, so it cannot be closed")
+const (
+	// decisionPatience is how long the result of close waits for the policy functions to say what clients get instead,
+	// and decisionPoll is how often it looks.
+	decisionPatience = time.Second
+	decisionPoll     = 10 * time.Millisecond
+)
+
+// wholeServiceResults describes the virtual servers that a command has closed or reopened.
+func (c command) wholeServiceResults(applied []commandTarget) (changed []request.Result) {
+	deadline := time.Now().Add(decisionPatience)
+	for _, t := range applied {
+		result, isDecided := c.wholeServiceResult(t)
+		for !isDecided && c.Do == request.DoClose && time.Now().Before(deadline) {
+			time.Sleep(decisionPoll)
+			result, isDecided = c.wholeServiceResult(t)
 		}
-		m.Kind, m.Owner, m.By = model.AdminMaintenance, model.OwnerPolicyClosure, l.policyAuthor().By
-		l.settleRuns(s)
-		k := closureKey(m.Owner)
-		earlier := s.commands.Get(k)
-		now, before := time.Now(), s.commands.Closures()
-		own := before.Of(m.Owner)
-		// A job may repeat its call at every run, which must not fill the event history.
-		if own.Kind == "" {
-			l.events.events.Add(l.name, s.subject(nil), history.Close, m.Why, cmp.Or(m.By, history.ByPolicy))
-		}
-		// Nor must it postpone the deadline or the page, which both count from Since.
-		m.Since = cmp.Or(own.Since, now)
-		if losesItsEnd := m.Expires.IsZero() && !own.Expires.IsZero(); losesItsEnd {
-			m.Since = now
-		}
-		renewed, isChange := before.Renewed(m, now)
-		if isChange {
-			l.putCommand(s, override.OfAdminState(override.AllServers, s.continuingClosure(renewed)))
-		}
-		s.commands.Attribute(k, earlier, responsibleForClosure(m, model.RunOf(ctx)))
-		return nil
-	})
+		changed = append(changed, result)
+	}
+	return changed
 }
 
-// responsibleForClosure returns the caller if a warning is due should it not finish, and otherwise nil. A closure with
-// a duration ends by itself. That of a remedy or a roll belongs to no run, because their interruption ends their admin
-// states, and would reopen a site in the middle of its repair.
-func responsibleForClosure(m model.AdminState, caller *model.Run) *model.Run {
-	if caller == nil || caller.Kind != model.RunPlain || !m.Expires.IsZero() {
-		return nil
+// wholeServiceResult describes one virtual server, and reports whether its rotation is final.
+func (c command) wholeServiceResult(t commandTarget) (result request.Result, isDecided bool) {
+	result = request.Result{Service: t.Service, Name: t.Name, Server: status.AllServers}
+	var current *status.ServiceStatus
+	var guests []string
+	// The command has been carried out, so its result is read even if the caller has given up. With this context, read
+	// cannot fail; if the loop has stopped, current stays nil.
+	t.loop.read(context.Background(), func() {
+		s := t.loop.services.declared[t.key.service]
+		if s == nil {
+			return
+		}
+		current = new(t.loop.reading(s).Status())
+		if c.Do == request.DoClose {
+			result.Hint = s.closureHint(current.View)
+			s.noteConnections(&result, t.entryBefore)
+			guests = s.undeclaredGuests()
+		}
+	})
+	if current == nil {
+		return result, true
 	}
-	return caller
+
+	if current.Closure == nil {
+		result.State = model.StateUp
+		result.Reason = t.Name + " is open"
+		if current.Reopening {
+			result.State = model.StateUnknown
+			result.Reason += "; its servers get clients once they pass their checks"
+		}
+		return result, true
+	}
+	result.State = model.StateMaintenance
+	result.Reason = t.Name + " is " + assess.ClosureText(current)
+	if c.Do == request.DoClose {
+		result.Warning = closureWarnings(current, guests, t.adminStates.Of(model.OwnerClosure))
+	}
+	return result, !current.View.Deciding
 }
 
-func (c *policyAPI) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Closure, error) {
-	var remaining *model.Closure
-	err := c.savedCommand(ctx, key, func(l *loop, s *service) error {
-		own, author := closureKey(model.OwnerPolicyClosure), l.policyAuthor()
-		if s.commands.Get(own) != nil {
-			l.events.events.Add(l.name, s.subject(nil), history.Reopen, "", cmp.Or(author.By, history.ByPolicy))
-			l.endCommand(s, own, author)
-		}
-		remaining = s.describeClosure(time.Now())
-		return nil
-	})
-	if err != nil {
-		return nil, err
+// closureHint says what becomes of the clients that a service had when it was closed.
+func (s *service) closureHint(v *model.ServiceView) string {
+	if s.isSticky() {
+		return "persistence returns known clients to the real servers until those are removed; --deadline limits that time"
 	}
-	return remaining, nil
+	return v.Hint
+}
+
+// noteConnections says what becomes of the connections that the real servers had in the kernel's entry before a closure.
+func (s *service) noteConnections(result *request.Result, before *ipvs.Entry) {
+	for _, srv := range s.roster.All() {
+		d := plan.DestinationAt(before, srv.Addr())
+		switch {
+		case d == nil:
+		case plan.DestinationAt(s.actual, d.Addr) == nil:
+			result.CutOff += d.Active
+		default:
+			result.Active += d.Active
+		}
+	}
+	for _, d := range s.drains.Draining() {
+		if s.roster.Find(d.Destination.Addr) != nil {
+			result.Until = schedule.Latest(result.Until, d.Until)
+		}
+	}
+}
+
+// undeclaredGuests returns the addresses in rotation that are neither real servers nor a declared sorry server or page.
+// A closure cannot keep them out, although they may be the site itself, as the servers of a monitor are.
+func (s *service) undeclaredGuests() (addrs []string) {
+	for _, member := range s.members {
+		isMember := func(d ipvs.Destination) bool { return d.Addr == member.Addr }
+		isSorry := slices.ContainsFunc(s.decl.SorryServers, isMember) || s.decl.IsSorryPage(member.Addr)
+		isGuest := s.roster.Find(member.Addr) == nil
+		if hasWeight(member) && isGuest && !isSorry {
+			addrs = append(addrs, member.Addr.String())
+		}
+	}
+	return addrs
+}
+
+// closureWarnings returns what an operator should know who has closed a service, and perhaps replaced an earlier closure.
+func closureWarnings(s *status.ServiceStatus, guests []string, replaced model.AdminState) string {
+	var lines []string
+	isRefused := !slices.ContainsFunc(s.View.Serving(), hasWeight)
+	switch {
+	case s.Foreign:
+		lines = append(lines, s.Name+" belongs to another program, so its clients are not affected")
+	case isRefused && !s.View.Deciding:
+		lines = append(lines, "clients of "+s.Name+" will be refused; "+
+			"to show a maintenance page, declare it as sorry_server or sorry_page, and not among the backups")
+	case len(guests) > 0 && !s.View.Deciding:
+		lines = append(lines, "the policy function of "+s.Name+" still selects "+shortList(guests)+
+			"; unless that is your maintenance page, make the function test vs.closed")
+	}
+	if s.Closure.Expires.IsZero() {
+		lines = append(lines, "this closure has no end, so it counts as an outage after an hour; to prevent that, add --for")
+	}
+	if replaced.Kind != "" && replaced.Expires.IsZero() && !s.Closure.Expires.IsZero() {
+		lines = append(lines, "this replaces "+override.Describe(model.AdminStateSet{replaced})+", which had no end")
+	}
+	return strings.Join(lines, "\n")
 }

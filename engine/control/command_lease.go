@@ -8,30 +8,10 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
 	"luavs/internal/textfmt"
-	"luavs/ipvs"
 )
 
 // This file passes the leases of rolls to the store of commands. A lease is for a service and changes no server, so
 // it has no row in verbs and no entry in the event history.
-
-// BeginRun leases the machines of a roll job, on behalf of package rollout.
-func (c *policyAPI) BeginRun(ctx context.Context, key ipvs.ServiceKey, run override.Run) error {
-	return c.command(ctx, key, func(l *loop, s *service) error { return s.commands.BeginRun(run, l.groupStatus()) })
-}
-
-// Lease changes the lease of a roll job that has begun. It also works for a replaced policy, so that a roll can give
-// back its lease when a reload has cancelled it.
-func (c *policyAPI) Lease(ctx context.Context, key ipvs.ServiceKey, do override.LeaseVerb, owner model.Owner) error {
-	return c.l.doBeforeCycle(ctx, func() error {
-		s := c.l.services.declared[key]
-		if s == nil {
-			return model.ErrNotInForce
-		}
-		// A lease lasts as long as its drains, so those of a run that has just ended are settled first.
-		c.l.settleRuns(s)
-		return s.commands.Lease(do, owner, c.l.groupStatus())
-	})
-}
 
 func (c command) isLease() bool {
 	do := override.LeaseVerb(c.Do)

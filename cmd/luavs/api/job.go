@@ -10,6 +10,8 @@ import (
 	"luavs/engine/status"
 )
 
+// These requests run, cancel and pause the work of policies, and dismiss its warnings. Only the admin socket accepts them.
+
 // runJob answers POST /v1/jobs/run. Only the job's own timeout limits the wait for its result.
 func (s *Server) runJob(w http.ResponseWriter, r *http.Request) {
 	postHandler("job", func(ctx context.Context, request request.Job) (status.JobRun, error) {
@@ -65,4 +67,26 @@ func (c *Client) withoutTimeout() *Client { return &Client{path: c.path, remote:
 func (c *Client) RunJob(ctx context.Context, r request.Job) (run status.JobRun, err error) {
 	err = c.withoutTimeout().exchange(ctx, http.MethodPost, "/v1/jobs/run", r, &run)
 	return run, err
+}
+
+const pausePath = "/v1/jobs/pause"
+
+// PauseReply is the body of POST /v1/jobs/pause.
+type PauseReply struct {
+	// Pauses are those that were set or ended.
+	Pauses []status.PauseStatus `json:"pauses"`
+
+	// Warning has a line for each reason why the command may not hold after a restart or a failover.
+	Warning string `json:"warning,omitempty"`
+}
+
+func (s *Server) pause(ctx context.Context, request request.Pause) (PauseReply, error) {
+	request.By = peerName(ctx)
+	return s.Pause(ctx, request)
+}
+
+// Pause makes the daemon pause or resume jobs, remedies, windows or notifiers.
+func (c *Client) Pause(ctx context.Context, r request.Pause) (reply PauseReply, err error) {
+	err = c.exchange(ctx, http.MethodPost, pausePath, r, &reply)
+	return reply, err
 }

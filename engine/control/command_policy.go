@@ -3,8 +3,10 @@ package control
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"luavs/engine/health/server"
@@ -273,4 +275,114 @@ func (c *policyAPI) Problems() *model.ProblemList {
 		return list
 	}
 	return nil
+}
+
+// With reload_grace, the code of a replaced config can still set weights. An edit of the file is newer than that code,
+// and so outranks it.
+
+// isWeightEdited reports whether the file has given a server another weight, or its first, since this config.
+func (c *policyAPI) isWeightEdited(s *service, addr netip.AddrPort) bool {
+	if c.l.config.api == c {
+		return false
+	}
+	own := slices.IndexFunc(c.declared, func(d model.Service) bool { return d.Spec.ServiceKey == s.key() })
+	return own >= 0 && weightInFile(&c.declared[own], addr) != weightInFile(s.decl, addr)
+}
+
+// notInFile is the result of weightInFile for a server that is missing, added or discovered.
+const notInFile = -1
+
+func weightInFile(decl *model.Service, addr netip.AddrPort) int {
+	for _, srv := range decl.Servers {
+		if srv.Destination.Addr == addr {
+			return srv.Destination.Weight
+		}
+	}
+	return notInFile
+}
+
+// logIgnoredWeight logs once for each server, because a ramp sets many weights.
+func (c *policyAPI) logIgnoredWeight(s *service, srv *server.Server, weight int) {
+	key := serverKey{s.key(), srv.Addr()}
+	if c.outranked[key] {
+		return
+	}
+	c.outranked[key] = true
+	c.l.log.Warn("ignoring a weight from an old version of the policy", "service", s.decl.Name, "server", srv.Name(),
+		"weight", weight, "declared", srv.Declared().Destination.Weight)
+}
+
+func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.AdminState) error {
+	return c.savedCommand(ctx, key, func(l *loop, s *service) error {
+		if key.IsMonitor() {
+			return errors.New("a monitor has no clients, so it cannot be closed")
+		}
+		m.Kind, m.Owner, m.By = model.AdminMaintenance, model.OwnerPolicyClosure, l.policyAuthor().By
+		l.settleRuns(s)
+		k := closureKey(m.Owner)
+		earlier := s.commands.Get(k)
+		now, before := time.Now(), s.commands.Closures()
+		own := before.Of(m.Owner)
+		// A job may repeat its call at every run, which must not fill the event history.
+		if own.Kind == "" {
+			l.events.events.Add(l.name, s.subject(nil), history.Close, m.Why, cmp.Or(m.By, history.ByPolicy))
+		}
+		// Nor must it postpone the deadline or the page, which both count from Since.
+		m.Since = cmp.Or(own.Since, now)
+		if losesItsEnd := m.Expires.IsZero() && !own.Expires.IsZero(); losesItsEnd {
+			m.Since = now
+		}
+		renewed, isChange := before.Renewed(m, now)
+		if isChange {
+			l.putCommand(s, override.OfAdminState(override.AllServers, s.continuingClosure(renewed)))
+		}
+		s.commands.Attribute(k, earlier, responsibleForClosure(m, model.RunOf(ctx)))
+		return nil
+	})
+}
+
+// responsibleForClosure returns the caller if a warning is due should it not finish, and otherwise nil. A closure with
+// a duration ends by itself. That of a remedy or a roll belongs to no run, because their interruption ends their admin
+// states, and would reopen a site in the middle of its repair.
+func responsibleForClosure(m model.AdminState, caller *model.Run) *model.Run {
+	if caller == nil || caller.Kind != model.RunPlain || !m.Expires.IsZero() {
+		return nil
+	}
+	return caller
+}
+
+func (c *policyAPI) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Closure, error) {
+	var remaining *model.Closure
+	err := c.savedCommand(ctx, key, func(l *loop, s *service) error {
+		own, author := closureKey(model.OwnerPolicyClosure), l.policyAuthor()
+		if s.commands.Get(own) != nil {
+			l.events.events.Add(l.name, s.subject(nil), history.Reopen, "", cmp.Or(author.By, history.ByPolicy))
+			l.endCommand(s, own, author)
+		}
+		remaining = s.describeClosure(time.Now())
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return remaining, nil
+}
+
+// BeginRun leases the machines of a roll job, on behalf of package rollout.
+func (c *policyAPI) BeginRun(ctx context.Context, key ipvs.ServiceKey, run override.Run) error {
+	return c.command(ctx, key, func(l *loop, s *service) error { return s.commands.BeginRun(run, l.groupStatus()) })
+}
+
+// Lease changes the lease of a roll job that has begun. It also works for a replaced policy, so that a roll can give
+// back its lease when a reload has cancelled it.
+func (c *policyAPI) Lease(ctx context.Context, key ipvs.ServiceKey, do override.LeaseVerb, owner model.Owner) error {
+	return c.l.doBeforeCycle(ctx, func() error {
+		s := c.l.services.declared[key]
+		if s == nil {
+			return model.ErrNotInForce
+		}
+		// A lease lasts as long as its drains, so those of a run that has just ended are settled first.
+		c.l.settleRuns(s)
+		return s.commands.Lease(do, owner, c.l.groupStatus())
+	})
 }
