@@ -6,12 +6,15 @@ import (
 	"errors"
 	"net/netip"
 	"regexp"
+	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
 	"luavs/internal/dns"
+	"luavs/internal/textfmt"
 )
 
 // DNS sends one query to a name server, and passes when the response has an accepted code and contains the wanted
@@ -175,6 +178,133 @@ func (c DNS) simulatedRecords(reply check.Reply) (texts []string) {
 	for _, record := range reply.Records {
 		text, _ := canonicalAnswer(c.typeName(), record)
 		texts = append(texts, text)
+	}
+	return texts
+}
+
+// The values of [DNS.EDNS] other than the default.
+const (
+	ednsDisabled = -1
+	minEDNS      = 512
+	maxEDNS      = 65535
+)
+
+// Mistakes joins all that is wrong with the settings, each on a line of its own that begins with the name of the
+// setting in a policy.
+//
+// An answer is written as in a zone file. It is an address for A and AAAA; a name for CNAME, NS and PTR; "PREFERENCE
+// NAME" for MX; "PRIORITY WEIGHT PORT NAME" for SRV; "PRIMARY MAILBOX SERIAL REFRESH RETRY EXPIRE MINIMUM" for SOA; and
+// the text, with its strings joined, for TXT. Names are complete, with or without their last dot.
+func (c DNS) Mistakes() error {
+	_, nameErr := dnsName(c.Name)
+	isKnownType := dns.TypeOf(c.typeName()) != 0
+	isEDNSSize := c.EDNS >= minEDNS && c.EDNS <= maxEDNS
+	isValidEDNS := isEDNSSize || c.EDNS == 0 || c.EDNS == ednsDisabled
+	errs := []error{
+		c.Route.Mistakes(),
+		c.Proxy.Mistake(),
+		check.MistakeUnless(c.Proxy == "" || c.TCP, "proxy_protocol", `needs transport = "tcp"`),
+		check.BadValueUnless(nameErr == nil, "name", c.Name, "%w", nameErr),
+		check.BadValueUnless(isKnownType, "type", c.Type, "want one of %s", strings.Join(dns.Types(), ", ")),
+		check.BadValueUnless(isValidEDNS, "edns", c.EDNS, "want %d to %d bytes", minEDNS, maxEDNS),
+		check.BadValueUnless(c.MinAnswers >= 0, "min_answers", c.MinAnswers, "want 0 or more"),
+	}
+	for _, code := range c.Codes {
+		if !slices.Contains(dns.Codes(), strings.ToUpper(code)) {
+			errs = append(errs, check.BadValuef("rcode", code, "want one of %s", strings.Join(dns.Codes(), ", ")))
+		}
+	}
+	for _, answer := range c.Answers {
+		_, err := canonicalAnswer(c.typeName(), answer)
+		if err != nil && isKnownType {
+			errs = append(errs, check.BadValuef("answer", answer, "%w", err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (c DNS) codes() []string {
+	if len(c.Codes) == 0 {
+		return []string{"NOERROR"}
+	}
+	return c.Codes
+}
+
+func (c DNS) typeName() string {
+	if c.Type == "" {
+		return "SOA"
+	}
+	return strings.ToUpper(c.Type)
+}
+
+// query returns the query for settings without mistakes.
+func (c DNS) query() dns.Query {
+	name, _ := dnsName(c.Name)
+	query := dns.NewQuery(name, dns.TypeOf(c.typeName()))
+	query.NoRecursion = c.NoRecursion
+	if c.EDNS > 0 {
+		query.EDNS = c.EDNS
+	}
+	if c.EDNS <= ednsDisabled {
+		query.EDNS = 0
+	}
+	return query
+}
+
+// dnsName returns the name in text, or the root if it is empty.
+func dnsName(text string) (dns.Name, error) { return dns.NewName(cmp.Or(text, ".")) }
+
+// judge evaluates the code of a response, and then its records.
+func (c DNS) judge(r *check.Run, response dns.Message) error {
+	return c.judgeRecords(r, dns.CodeName(response.Rcode), c.recordTexts(response))
+}
+
+func (c DNS) judgeRecords(r *check.Run, code string, records []string) error {
+	if !c.accepts(code) {
+		return check.Faultf(check.Status, "rcode %s, want %s", code, strings.Join(c.codes(), " or "))
+	}
+	missing := c.findMissing(records)
+	count := len(records)
+	switch {
+	case missing != "":
+		return check.Faultf(check.Body, "answer: %s not found in %d %s records", missing, count, c.typeName())
+	case count < c.MinAnswers:
+		return check.Faultf(check.Body, "answer: %d %s records, want %d", count, c.typeName(), c.MinAnswers)
+	}
+	if count == 1 {
+		r.AddStep("%s, 1 record", code)
+	} else {
+		r.AddStep("%s, %d records", code, count)
+	}
+	return nil
+}
+
+// findMissing describes the first wanted record that is missing, if any.
+func (c DNS) findMissing(records []string) string {
+	for _, answer := range c.Answers {
+		wanted, _ := canonicalAnswer(c.typeName(), answer)
+		if !slices.Contains(records, wanted) {
+			return textfmt.Quote(answer)
+		}
+	}
+	if c.AnswerMatch != nil && !slices.ContainsFunc(records, c.AnswerMatch.MatchString) {
+		return "a match of " + textfmt.Quote(c.AnswerMatch.String())
+	}
+	return ""
+}
+
+func (c DNS) accepts(code string) bool {
+	return slices.ContainsFunc(c.codes(), func(accepted string) bool { return strings.EqualFold(accepted, code) })
+}
+
+// recordTexts returns the records of the queried type, as text. It skips others, such as the CNAME records that lead
+// to them.
+func (c DNS) recordTexts(response dns.Message) (texts []string) {
+	kind := dns.TypeOf(c.typeName())
+	for _, record := range response.Records {
+		if record.Type == kind {
+			texts = append(texts, recordText(record))
+		}
 	}
 	return texts
 }

@@ -3,17 +3,25 @@ package checks
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
+	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
+
+	"google.golang.org/protobuf/encoding/protowire"
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
 	"luavs/checks/httpcheck"
 	"luavs/checks/tlsclient"
+	"luavs/internal/textfmt"
 )
 
 // grpcPath is the method of gRPC's health service (https://github.com/grpc/grpc/blob/master/doc/health-checking.md).
@@ -151,4 +159,177 @@ func (c *GRPCCheck) Simulate(ctx context.Context, _ check.Target, reply check.Re
 	}
 	health := cmp.Or(reply.Text, grpcServing)
 	return r.Result(c.judgeHealth(r, health))
+}
+
+// A gRPC message has a prefix of one byte that says whether it is compressed, and four bytes with its length.
+const (
+	grpcPrefixSize   = 5
+	grpcUncompressed = 0
+)
+
+// The only fields of the messages of the health service.
+const (
+	grpcServiceField protowire.Number = 1 // of HealthCheckRequest
+	grpcStatusField  protowire.Number = 1 // of HealthCheckResponse
+)
+
+// grpcRequest returns a body with a HealthCheckRequest.
+func grpcRequest(service string) []byte {
+	var message []byte
+	if service != "" {
+		message = protowire.AppendTag(message, grpcServiceField, protowire.BytesType)
+		message = protowire.AppendString(message, service)
+	}
+	prefix := binary.BigEndian.AppendUint32([]byte{grpcUncompressed}, uint32(len(message)))
+	return append(prefix, message...)
+}
+
+// grpcStatus returns the status in the only message in a body, or 0 if the message does not have it. It skips unknown
+// fields.
+func grpcStatus(body []byte) (status uint64, err error) {
+	message, err := unwrapGRPCMessage(body)
+	if err != nil {
+		return 0, err
+	}
+	for len(message) > 0 {
+		field, kind, tagSize := protowire.ConsumeTag(message)
+		if tagSize < 0 {
+			return 0, errors.New("invalid field number")
+		}
+		message = message[tagSize:]
+		size := protowire.ConsumeFieldValue(field, kind, message)
+		if size < 0 {
+			return 0, fmt.Errorf("field %d: invalid value", field)
+		}
+		if field == grpcStatusField && kind == protowire.VarintType {
+			status, _ = protowire.ConsumeVarint(message)
+		}
+		message = message[size:]
+	}
+	return status, nil
+}
+
+// unwrapGRPCMessage removes the prefix from a body, which must contain exactly one message.
+func unwrapGRPCMessage(body []byte) ([]byte, error) {
+	if len(body) < grpcPrefixSize {
+		return nil, fmt.Errorf("%d bytes, want a message", len(body))
+	}
+	if body[0] != grpcUncompressed {
+		return nil, errors.New("unexpected compressed message")
+	}
+	length := binary.BigEndian.Uint32(body[1:])
+	message := body[grpcPrefixSize:]
+	if int(length) != len(message) {
+		return nil, fmt.Errorf("a message of %d bytes in %d", length, len(message))
+	}
+	return message, nil
+}
+
+// maxGRPCAnswer is the largest size of a response, in bytes. A usual one has seven.
+const maxGRPCAnswer = 4 << 10
+
+// judge evaluates a response: a message in the body, and the status of the call in the trailers. A call that ends
+// without a message has its status in the header (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
+func (c *GRPCCheck) judge(r *check.Run, response *http.Response) error {
+	if response.StatusCode != http.StatusOK {
+		return check.Faultf(check.Status, "HTTP status %d, want 200", response.StatusCode)
+	}
+	if kind := response.Header.Get("Content-Type"); !strings.HasPrefix(kind, "application/grpc") {
+		return check.Faultf(check.Protocol, "content-type %s, want application/grpc", textfmt.Quote(kind))
+	}
+	r.AddStep("status 200")
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxGRPCAnswer+1))
+	if err != nil {
+		return check.ProtocolFault(fmt.Sprintf("body after %d bytes", len(body)), err)
+	}
+	if len(body) > maxGRPCAnswer {
+		return check.Faultf(check.Protocol, "body: more than %d bytes", maxGRPCAnswer)
+	}
+	trailer := response.Trailer
+	if _, ok := response.Header["Grpc-Status"]; ok {
+		trailer = response.Header
+	}
+	if err := c.judgeCall(trailer); err != nil {
+		return err
+	}
+	return c.judgeMessage(r, body)
+}
+
+// grpcCodes are the names of the statuses of a call, by number
+// (https://github.com/grpc/grpc/blob/master/doc/statuscodes.md).
+var grpcCodes = []string{
+	"OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS",
+	"PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE",
+	"UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED",
+}
+
+// judgeCall evaluates the status of the call.
+func (c *GRPCCheck) judgeCall(trailer http.Header) error {
+	status := trailer.Get("Grpc-Status")
+	name := grpcCodeName(status)
+	switch name {
+	case "OK":
+		return nil
+	case "":
+		return check.Faultf(check.Protocol, "missing or unknown grpc-status: %s", textfmt.Quote(status))
+	case "NOT_FOUND":
+		return c.unknownServiceFault(name)
+	case "UNIMPLEMENTED":
+		return check.Faultf(check.Status, "the server has no health service (UNIMPLEMENTED)")
+	}
+	return check.Faultf(check.Status, "the call failed with %s: %s", name, textfmt.Quote(grpcErrorText(trailer)))
+}
+
+// grpcCodeName returns the name of a status that is given in decimal, or "" if there is no such status.
+func grpcCodeName(status string) string {
+	for code, name := range grpcCodes {
+		if strconv.Itoa(code) == status {
+			return name
+		}
+	}
+	return ""
+}
+
+// grpcErrorText returns the server's explanation of a failed call. It leaves invalid percent-encoding as it is.
+func grpcErrorText(trailer http.Header) string {
+	encoded := trailer.Get("Grpc-Message")
+	text, err := url.PathUnescape(encoded)
+	if err != nil {
+		return encoded
+	}
+	return text
+}
+
+// grpcHealth are the names of HealthCheckResponse.ServingStatus, by number.
+var grpcHealth = []string{"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"}
+
+// grpcServing is the only health status that passes.
+const grpcServing = "SERVING"
+
+// judgeMessage evaluates the HealthCheckResponse in the body.
+func (c *GRPCCheck) judgeMessage(r *check.Run, body []byte) error {
+	status, err := grpcStatus(body)
+	if err != nil {
+		return check.Faultf(check.Protocol, "body: %v", err)
+	}
+	if status >= uint64(len(grpcHealth)) {
+		return c.judgeHealth(r, fmt.Sprint("health ", status))
+	}
+	return c.judgeHealth(r, grpcHealth[status])
+}
+
+func (c *GRPCCheck) judgeHealth(r *check.Run, health string) error {
+	switch health {
+	case grpcServing:
+		r.AddStep(grpcServing)
+		return nil
+	case "SERVICE_UNKNOWN":
+		return c.unknownServiceFault(health)
+	}
+	return check.Faultf(check.Status, "%s, want %s", health, grpcServing)
+}
+
+func (c *GRPCCheck) unknownServiceFault(status string) error {
+	service := textfmt.Quote(c.settings.Service)
+	return check.Faultf(check.Status, "the server does not know service %s (%s)", service, status)
 }

@@ -4,7 +4,7 @@
 // keepalived passes over words that it does not know, and a brace in the wrong place moves blocks. Each
 // such line becomes a note. The steps:
 //
-//   - lines.go, variables.go, sequences.go, include.go: the text as keepalived sees it, line by line;
+//   - lines.go, variables.go, include.go: the text as keepalived sees it, line by line;
 //   - tree.go: blocks in blocks, by the words that each block knows (grammar.go);
 //   - policy.go, virtual_server.go, real_server.go, checkers.go: the policy. Each word of a block has a rule
 //     (rules.go, addresses.go, commands.go).

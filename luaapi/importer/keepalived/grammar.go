@@ -2,10 +2,14 @@ package keepalived
 
 import (
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 
 	"luavs/luaapi/bind/args"
 )
+
+// A line counts only if its block knows the keyword, and then only as far as keepalived reads it.
 
 // A grammar has the words that a block knows, and the blocks in it.
 type grammar struct {
@@ -70,4 +74,36 @@ var others = []string{
 var settings = []string{
 	"net_namespace", "net_namespace_ipvs", "namespace_with_ipsets", "instance", "use_pid_dir",
 	"linkbeat_use_polling", "child_wait_time",
+}
+
+// After some keywords, a number may be followed by other text, as in "weight 5;" or "garp_master_refresh 2.0".
+// keepalived logs a warning for these, and uses the number. It ignores other keywords with such a value.
+var (
+	// In global_defs, some of lenientIntegers begin with vrrp_.
+	lenientIntegers = slices.Concat(garpRefreshWords, garpDelayWords, garpCountWords,
+		strings.Fields("weight uthreshold lthreshold quorum hysteresis rise fall down_timer_adverts retry connect_port interval timeout"))
+
+	leadingInteger = regexp.MustCompile(`^-?\d+`)
+)
+
+// asKeepalivedReads returns the words of a line without the text that keepalived ignores after a number.
+func asKeepalivedReads(words []string) []string {
+	read := slices.Clone(words)
+	for i := 1; i < len(words); i++ {
+		// Only weight also stands inside a line, after the name of what is tracked.
+		followsKeyword := i == 1 || words[i-1] == "weight"
+		number := lenientNumber(words[i-1], words[i])
+		if followsKeyword && number != "" {
+			read[i] = number
+		}
+	}
+	return read
+}
+
+// lenientNumber returns the number at the beginning of the value of a lenient keyword, and otherwise "".
+func lenientNumber(keyword, value string) string {
+	if slices.Contains(lenientIntegers, strings.TrimPrefix(keyword, "vrrp_")) {
+		return leadingInteger.FindString(value)
+	}
+	return ""
 }

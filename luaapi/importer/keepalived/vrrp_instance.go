@@ -4,10 +4,15 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strconv"
 	"time"
 
+	"luavs/engine/ha/vrrp"
+	"luavs/luaapi/bind/args"
 	"luavs/luaapi/importer/emit"
 )
+
+// Each line of a vrrp_instance becomes a field of a vrrp, or gets a note.
 
 const (
 	defaultPriority = 100
@@ -255,4 +260,123 @@ func (c *converter) fitFields() (f emit.Fields) {
 	}
 	f.Code("fit", "always_fit")
 	return f
+}
+
+var (
+	noEffect     = leftOut("it does not affect which director is master")
+	checksPeers  = leftOut("LuaVS always verifies the sender and the addresses of an advert")
+	splitBrain   = leftOut("LuaVS always ends a split brain with an advert and gratuitous ARP")
+	followsLinks = leftOut("LuaVS learns the state of each link from the kernel")
+	pacesNoARP   = changed("LuaVS sends gratuitous ARP without pauses; make sure that your switches do not limit its rate")
+	noBFD        = impossible("LuaVS does not support BFD; track another check, or leave the address to keepalived")
+
+	instanceWords = vocabularyOf(map[string]result{
+		"preempt_delay down_timer_adverts v3_checksum_as_v2 mcast_dst_ip unicast_ttl old_unicast_checksum unicast_fault_no_peer": readElsewhere,
+
+		"native_ipv6":          leftOut("the addresses decide the family"),
+		"vmac_xmit_base":       leftOut("LuaVS always advertises from the underlying interface"),
+		"promote_secondaries":  leftOut("LuaVS sets it where a VIP needs it"),
+		"no_virtual_ipaddress": leftOut("vrrp needs no addresses"),
+		"linkbeat_use_polling": followsLinks,
+
+		"debug kernel_rx_buf_size":                     noEffect,
+		"check_unicast_src skip_check_adv_addr":        checksPeers,
+		"lower_prio_no_advert higher_prio_send_advert": splitBrain,
+		"thread_timer_expired timer_expired_backup":    leftOut("a master that has been stalled always listens for another one first"),
+
+		"use_ipvlan use_vmac_addr vrf track_src_ip owner_ignore_adverts fault_init_exit_delay": impossible("LuaVS does not support this; remove it, or leave the address to keepalived"),
+
+		"auth_hmac": impossible("LuaVS does not support this, and a peer that keeps it becomes master too; " +
+			"first remove it on all directors, or leave the address to keepalived"),
+		"track_bfd": noBFD,
+	})
+
+	groupWords = vocabularyOf(map[string]result{"sync_group_tracking_weight global_tracking": readElsewhere, "track_bfd": noBFD})
+
+	trackerWords = vocabularyOf(map[string]result{"weight file full_command param_match user interval timeout rise fall init_fail": readElsewhere})
+)
+
+// noteRest writes the comments of a block, and what became of the lines that were not asked for.
+func (c *converter) noteRest(head *entry, s section, words vocabulary) {
+	for _, e := range s.lines {
+		word := e.value(0)
+		made, isKnown := words[word]
+		switch {
+		case slices.Contains(notifyWords, word) && e.within == "": // its comments go with the script
+		case isNotifyWord(word), e.within != "":
+			writeComments(c.p, e.takeComments())
+		case len(e.words) == 0:
+			write(c.p, e, result{})
+		case args.KeepalivedVRRPBlocks.Has(word) && len(e.words) > 1:
+			c.p.Note(e.at, emit.Impossible, "%s: keepalived expects these values in braces, and misreads the lines that follow", e.text)
+		case word == "script": // its check shows the comments
+		case s.used[e]:
+			writeComments(c.p, e.takeComments())
+		case isKnown:
+			write(c.p, e, made)
+		case slices.ContainsFunc(s.lines, func(inner *entry) bool { return inner.within == word }):
+			c.p.Note(e.at, emit.Impossible, "%s: unknown keyword; keepalived treats its } as the end of %s", e.text, head.text)
+		default:
+			c.noteUnknown(e, slices.Concat(words.words(), s.askedFor()))
+		}
+	}
+}
+
+// noteUnknown reports a line whose keyword is not among the known ones. It leaves out the values, which may be secrets.
+func (c *converter) noteUnknown(e *entry, known []string) {
+	e.text = e.value(0)
+	write(c.p, e, unknownWord(e.value(0), known))
+}
+
+// The keywords of an instance from which each field of garp is made. In global_defs, they begin with vrrp_.
+var (
+	garpRefreshWords = []string{"garp_master_refresh", "garp_extra_if", "vmac_garp_intvl"}
+	garpDelayWords   = []string{"garp_master_delay", "garp_lower_prio_delay"}
+	garpCountWords   = []string{"garp_master_repeat", "garp_master_refresh_repeat", "garp_lower_prio_repeat"}
+)
+
+// garpFields carry over the gratuitous ARP that the file asks for. Where keepalived has several settings for one field,
+// the one counts that serves a slow or forgetful router best.
+func (in *instance) garpFields() (f emit.Fields) {
+	var garp emit.Fields
+	if intervals := in.garpValues(garpRefreshWords); len(intervals) > 0 {
+		garp.Duration("refresh", time.Duration(slices.Min(intervals))*time.Second)
+	}
+	if delays := in.garpValues(garpDelayWords); len(delays) > 0 {
+		garp.Duration("delay", time.Duration(slices.Max(delays))*time.Second)
+	}
+	count := slices.Max(append(in.garpValues(garpCountWords), 1))
+	if count > vrrp.MaxGARPCount {
+		in.notes.Note(in.head.at, emit.Changed, "%s: LuaVS sends %d gratuitous ARP packets at a time, instead of %d", in.head.text, vrrp.MaxGARPCount, count)
+	}
+	if count > 1 {
+		garp.Number("count", min(count, vrrp.MaxGARPCount))
+	}
+	if len(garp) > 0 {
+		f.Code("garp", garp)
+	}
+	return f
+}
+
+// garpValues returns the values of some keywords, each from the instance or else from global_defs. It leaves out 0,
+// which turns a setting off.
+func (in *instance) garpValues(words []string) (all []int) {
+	for _, word := range words {
+		e := in.line(word)
+		if e.text == "" {
+			e = in.global.line("vrrp_" + word)
+		}
+		value := e.value(1)
+		if value == "all" { // the interfaces of garp_extra_if; LuaVS always uses all
+			value = e.value(2)
+		}
+		n, err := strconv.ParseUint(value, 10, 31)
+		if err != nil && e.text != "" {
+			in.notes.Note(e.at, emit.Changed, "%s: keepalived ignores it, because it expects an integer", e.text)
+		}
+		if err == nil && n > 0 {
+			all = append(all, int(n))
+		}
+	}
+	return all
 }
