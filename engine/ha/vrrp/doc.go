@@ -19,6 +19,6 @@
 // Directors compare what they could serve in packets that precede their adverts (standing.go, instance_standings.go).
 //
 // A lone director keeps its VIPs when the daemon exits, because they have a lifetime only while another director is
-// known. So does a master whose backups are ineligible (instance_last_resort.go). If the daemon itself forwards the
+// known. So does a master whose backups are ineligible (instance_probes.go). If the daemon itself forwards the
 // clients, the VIPs always have a lifetime; see [Forwarder].
 package vrrp

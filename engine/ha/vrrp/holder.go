@@ -1,12 +1,17 @@
 package vrrp
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"syscall"
 	"time"
 )
+
+// A holder first adopts what an earlier process has left in the kernel. It then makes the kernel follow each wish of its
+// instance: a master has all that the spec declares, and a backup none of it.
 
 const (
 	// retryEvery is how often a backup tests whether the kernel still rejects an address.
@@ -263,4 +268,122 @@ func (h *holder) announceOnce(w wish) {
 				a, err)
 		}
 	}
+}
+
+// unknownSilence is so long that the instance listens for another master before it advertises.
+const unknownSilence time.Duration = math.MaxInt64
+
+// adopt takes over what an earlier process has left in the kernel. If that includes a VIP, or the wish says that
+// the process is master, the holder completes the spec. Otherwise, it removes the leftovers. lastPulse is when that
+// process last renewed a VIP, by the kernel's clock.
+func (h *holder) adopt(w wish, lastPulse uint32) {
+	h.held = w.spec.leftovers(w.links)
+	vip, found := firstAddress(h.held)
+	if !found && !w.holds {
+		h.removeAll()
+		return
+	}
+	h.setHolds(true)
+	h.place(w)
+	if found {
+		h.silence = h.silenceSince(lastPulse, w.spec, vip)
+	}
+}
+
+// silenceSince returns the time since lastPulse. It reads the kernel's clock from a VIP that has just been renewed.
+func (h *holder) silenceSince(lastPulse uint32, spec Spec, vip Address) time.Duration {
+	all, err := h.net.read()
+	if err != nil {
+		return unknownSilence
+	}
+	carrier := spec.carrier(vip, all, all.get(h.virtual.name))
+	present, found := carrier.find(vip.Prefix.Addr())
+	if !found {
+		return unknownSilence
+	}
+	return time.Duration(present.renewed-lastPulse) * centisecond
+}
+
+// leftovers returns the interface and the addresses of a spec that the kernel has, and the routes and rules that it
+// may have.
+func (s Spec) leftovers(all links) []setting {
+	var found []setting
+	v := s.virtualLink(all)
+	virtual, hasVirtual := all.byName[v.name]
+	if hasVirtual {
+		found = append(found, v)
+	}
+	for _, a := range s.Addresses {
+		found = append(found, s.presentOn(a, all, all.get(a.Interface), virtual)...)
+		if carrier := s.carrier(a, all, virtual); carrier.exists() {
+			found = append(found, s.subnetRoutes(a, carrier)...)
+		}
+	}
+	return append(found, s.routingSettings(all)...)
+}
+
+// presentOn returns an address as some interfaces have it. An earlier version of the policy may have declared it with
+// another prefix length.
+func (s Spec) presentOn(a Address, all links, candidates ...link) []setting {
+	var found []setting
+	for _, l := range candidates {
+		if present, ok := l.find(a.Prefix.Addr()); ok {
+			a.Prefix = present.prefix
+			found = append(found, s.addressOn(a, l, all))
+		}
+	}
+	return found
+}
+
+func firstAddress(all []setting) (Address, bool) {
+	for _, s := range all {
+		if a, isAddress := s.(address); isAddress {
+			return a.Address, true
+		}
+	}
+	return Address{}, false
+}
+
+// Values of the options of an interface.
+const (
+	answerOwnAddresses = 1 // arp_ignore
+	askFromOwnAddress  = 2 // arp_announce
+	looseFilter        = 2 // rp_filter
+)
+
+// placeVirtualLink creates the interface with the virtual MAC, and returns it if the spec needs one.
+func (h *holder) placeVirtualLink(w wish) []setting {
+	v := w.spec.virtualLink(w.links)
+	first := slices.IndexFunc(w.spec.Addresses, w.spec.isOnVirtualLink)
+	if first < 0 || v.parent == 0 {
+		h.virtual = link{}
+		return nil
+	}
+	err := h.createVirtualLink(v, w.links.get(w.spec.Interface))
+	if isRejection(err) {
+		h.virtual = link{}
+		h.noteRejection(w.spec.Addresses[first], v, err)
+	} else if err != nil {
+		h.problem = fmt.Sprintf("add %v: %v", v, err)
+	}
+	return []setting{v}
+}
+
+// createVirtualLink also makes sure that the neighbours learn each address with one MAC only. Replies leave
+// through the parent, which a strict reverse path filter would not allow.
+func (h *holder) createVirtualLink(v virtualLink, parent link) error {
+	if err := h.net.add(v, 0); err != nil {
+		return err
+	}
+	virtual, err := h.net.lookUp(v.name)
+	if err != nil {
+		return err
+	}
+	h.virtual = virtual
+	return cmp.Or(
+		h.net.raise(parent, arpIgnore, answerOwnAddresses),
+		h.net.raise(parent, arpAnnounce, askFromOwnAddress),
+		h.net.raise(virtual, arpIgnore, answerOwnAddresses),
+		h.net.raise(virtual, rpFilter, looseFilter),
+	)
 }

@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// The loop of the worker follows the daemon's instructions, and steps each group when it is due. It never waits for the
+// kernel: helpers do, and post their results to it.
+
 const (
 	// maxEvents is how many events can wait for the daemon. The oldest are dropped, so that the last one stays true.
 	maxEvents = 4096
@@ -206,4 +209,170 @@ func (l *loop) report() report {
 		}
 	}
 	return r
+}
+
+// follow takes new instructions from the daemon.
+func (l *loop) follow(latest instructions) {
+	l.rewireAt = time.Now()
+	if latest.Kind == runSpecs {
+		l.forwarder = latest.Forwarder
+		l.assign(latest.All)
+	} else {
+		l.leave(latest)
+	}
+}
+
+// leave makes all instances hand over and stop.
+func (l *loop) leave(last instructions) {
+	l.leaving = true
+	l.hasCrashed = last.Kind == leaveAfterCrash
+	l.withdraws = last.Withdraw || l.forwarder == DaemonForwards
+	for _, in := range l.instances {
+		if in.end == continues {
+			in.end = exits
+		}
+	}
+}
+
+// assign starts, updates and stops instances. One that has the interface and ID of an assignment, or else its name,
+// keeps its state.
+func (l *loop) assign(all []assignment) {
+	next := make([]*instance, len(all))
+	for i, a := range all {
+		next[i] = l.takeInstance(a.Spec.isSameRouter)
+	}
+	for i, a := range all {
+		if next[i] == nil {
+			next[i] = l.takeInstance(a.Spec.hasSameTitle)
+		}
+		if next[i] == nil {
+			next[i] = newInstance(l, a)
+		} else {
+			next[i].follow(a)
+		}
+	}
+
+	undeclared := l.instances
+	for _, in := range undeclared {
+		in.end = removed
+	}
+	l.instances = append(next, undeclared...)
+	l.groups = groupsOf(l.instances)
+	l.hasNews = true
+}
+
+// takeInstance removes the first running instance whose spec matches from the list, and returns it or nil.
+func (l *loop) takeInstance(matches func(Spec) bool) *instance {
+	for i, in := range l.instances {
+		if in.end == continues && matches(in.Spec) {
+			l.instances = slices.Delete(l.instances, i, i+1)
+			return in
+		}
+	}
+	return nil
+}
+
+// dropFinished forgets the instances that have finished. Those that stop with the daemon stay for the last report.
+func (l *loop) dropFinished() {
+	l.groups = slices.DeleteFunc(l.groups, (*group).isOver)
+	before := len(l.instances)
+	l.instances = slices.DeleteFunc(l.instances, func(in *instance) bool { return in.end == removed && in.isOver() })
+	if len(l.instances) < before {
+		l.rewire(time.Now())
+	}
+}
+
+// startHelpers starts the syncer, and the goroutine that watches the interfaces. Both run until ctx ends.
+func (l *loop) startHelpers(ctx context.Context) {
+	l.post = func(call func()) {
+		select {
+		case l.posted <- call:
+		case <-ctx.Done():
+		}
+	}
+	postLinks := func(all links, err error) {
+		l.post(func() { l.noteLinks(all, err) })
+	}
+	postSyncProblem := func(problem string) {
+		l.post(func() { l.noteSyncProblem(problem) })
+	}
+	l.helpers.Go(func() { l.net.watch(ctx, postLinks) })
+	l.helpers.Go(func() { l.syncer.run(ctx, postSyncProblem) })
+}
+
+// noteLinks takes a reading of the interfaces. After an error, the previous reading stays in use.
+func (l *loop) noteLinks(all links, err error) {
+	l.rewireAt = time.Now()
+	if err != nil {
+		l.linkProblem = "read the interfaces: " + err.Error()
+		return
+	}
+	for _, in := range l.instances {
+		if in.Spec.isAffected(l.links, all) {
+			in.repair()
+		}
+	}
+	l.links = all
+	l.hasLinks = true
+	l.linkProblem = ""
+}
+
+func (l *loop) noteSyncProblem(problem string) {
+	l.syncProblem = problem
+	l.rewireAt = time.Now()
+}
+
+// updateSyncer passes the spec with [Spec.Sync] to the syncer. It waits for all adoptions, because which daemons may
+// run depends on whether the director holds VIPs.
+func (l *loop) updateSyncer() {
+	var w syncWish
+	for _, in := range l.instances {
+		if in.hasHolder() && !in.adopted {
+			return
+		}
+		if in.Spec.Sync != "" && in.end != removed {
+			w = newSyncWish(in.Spec, l.links)
+		}
+	}
+	if w != l.lastSyncWish {
+		l.lastSyncWish = w
+		replace(l.syncer.wishes, w)
+	}
+}
+
+// runHolder runs the holder of an instance in a new goroutine.
+func (l *loop) runHolder(in *instance, first wish) {
+	h := newHolder(l.net, l.syncer)
+	wishes := in.wishes
+	lastPulse := l.links.lastRenewal(l.vips)
+	postOutcome := func(o outcome) {
+		l.post(func() { in.noteOutcome(o) })
+	}
+	l.helpers.Go(func() { h.run(first, lastPulse, wishes, postOutcome) })
+}
+
+// startProbes combines all waiting requests into one probe, because each probe takes [probeTimeout].
+func (l *loop) startProbes() {
+	if l.isProbing || len(l.probes) == 0 {
+		return
+	}
+	requests := l.probes
+	l.probes = map[*instance][]target{}
+	l.isProbing = true
+
+	var all []target
+	for _, targets := range requests {
+		all = append(all, targets...)
+	}
+	l.helpers.Go(func() {
+		answers := l.net.probe(all)
+		l.post(func() { l.noteAnswers(requests, answers) })
+	})
+}
+
+func (l *loop) noteAnswers(requests map[*instance][]target, answers probeAnswers) {
+	l.isProbing = false
+	for in, targets := range requests {
+		in.noteAnswers(time.Now(), targets, answers)
+	}
 }

@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// A master advertises at each interval, and a backup takes over when its deadline passes. What an advert does to that
+// deadline is in machine_receive.go.
+
 // A role is the state of a machine in the election.
 type role int
 
@@ -346,5 +349,43 @@ func (m *machine) advertise(now time.Time) {
 func (m *machine) send(priority uint8) {
 	if m.eligibility.Freeze != longFreeze && !slices.Contains(m.out.adverts, priority) {
 		m.out.adverts = append(m.out.adverts, priority)
+	}
+}
+
+// usualRepeats are the times after an announcement at which it is always repeated, in case it was lost.
+var usualRepeats = []time.Duration{200 * time.Millisecond, time.Second, 5 * time.Second}
+
+// A series is an announcement with its repetitions. It holds no schedule, so that a changed [GARP] applies immediately.
+type series struct{ first, last time.Time }
+
+// next returns when the neighbours are told again, and false if they are not.
+func (s series) next(g GARP) (time.Time, bool) {
+	var coming []time.Time
+	for _, delay := range append([]time.Duration{g.Delay}, usualRepeats...) {
+		if due := s.first.Add(delay); due.After(s.last) {
+			coming = append(coming, due)
+		}
+	}
+	if g.Refresh > 0 {
+		coming = append(coming, s.last.Add(g.Refresh))
+	}
+	if len(coming) == 0 {
+		return time.Time{}, false
+	}
+	return slices.MinFunc(coming, time.Time.Compare), true
+}
+
+// announce tells the neighbours now, and begins a new series.
+func (m *machine) announce(now time.Time) {
+	m.out.announce = true
+	m.series = series{first: now, last: now}
+}
+
+// repeatAnnouncement tells the neighbours once, however many repetitions are due.
+func (m *machine) repeatAnnouncement(now time.Time) {
+	due, repeats := m.series.next(m.garp)
+	if repeats && !now.Before(due) {
+		m.out.announce = true
+		m.series.last = now
 	}
 }

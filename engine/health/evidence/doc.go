@@ -7,5 +7,5 @@
 //
 // A rule reads nothing but the facts that it is given. The callers gather those, keep all state, and do the scheduling.
 //
-// To add a rule, add a row to rules.go and a case to rules_test.go.
+// To add a rule, add a row to rules.go, any function that it needs to run_rules.go, and a case to rules_test.go.
 package evidence

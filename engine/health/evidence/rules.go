@@ -33,7 +33,7 @@ var runRules = [...][]runRule{
 //
 //   - When isolation begins or ends, the failures since the last reply are reverted (monitor/isolation.go).
 //   - In a cluster, the verdict of all directors replaces the state that this one has counted (monitor/votes.go).
-//   - The policy's groups of checks, or its combine function, give the server its state (server/raw_health.go).
+//   - The policy's groups of checks, or its combine function, give the server its state (server/state.go).
 
 // serverRules lists the rules for a server that has failed. The first rule of a stage that applies decides that stage.
 // Weak evidence is resolved first, and fail_open concerns the servers that are still down after that.

@@ -18,8 +18,8 @@
 //
 // A check runs ahead of its schedule if an action needs a current result (confirm.go), or waits for its state (retry.go).
 //
-// Package evidence decides whether a result counts, from the facts that weigh.go gives it. They include two faults of
-// the director, which is the machine that runs LuaVS: a stall of the process (stall.go), and the loss of its own
+// Package evidence decides whether a result counts, from the facts that results.go gives it. They include two faults of
+// the director, which is the machine that runs LuaVS: a stall of the process (timing.go), and the loss of its own
 // network, called isolation (isolation.go).
 //
 // In a cluster, the directors divide the checks among themselves and vote on the results. A monitor then reports the

@@ -1,11 +1,19 @@
 package monitor
 
 import (
+	"fmt"
+	"math"
 	"slices"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"luavs/engine/model"
 )
+
+// A run waits while its policy has too many in progress, or the process has too few file descriptors. Runs that start
+// late cause a warning.
 
 const (
 	// defaultConcurrency is how many checks may run concurrently unless the policy sets a limit.
@@ -137,4 +145,102 @@ func (l *limiter) dequeue() waitingRun {
 		l.queues = append(l.queues, queue)
 	}
 	return run
+}
+
+// checksFilePercent is the share of the file descriptors that checks may use. The rest is reserved for policy files,
+// the admin socket and the connection to the kernel.
+const checksFilePercent = 75
+
+// OpenFiles keeps the running checks of all policies from using up the file descriptors of the process. It assumes one
+// descriptor for each check. It is safe for concurrent use, and a nil *OpenFiles imposes no limit.
+type OpenFiles struct {
+	limit   int64
+	running atomic.Int64
+}
+
+// NewOpenFiles reads the limit of the process, which the Go runtime has already raised as far as the system allows.
+func NewOpenFiles() *OpenFiles {
+	var rlimit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &rlimit); err != nil {
+		// An unknown limit is treated as no limit, so that checks still run.
+		return &OpenFiles{limit: math.MaxInt32}
+	}
+	return &OpenFiles{limit: int64(min(rlimit.Cur, math.MaxInt32))}
+}
+
+func (f *OpenFiles) areUsedUp() bool {
+	return f != nil && f.running.Load() >= f.limit*checksFilePercent/100
+}
+
+func (f *OpenFiles) addRunning(delta int) {
+	if f != nil {
+		f.running.Add(int64(delta))
+	}
+}
+
+// LimitFiles makes the checks of the set count against a limit that all sets share. Call done after the last use of the
+// set, to release the descriptors that are still counted for its unfinished runs.
+func (s *Set) LimitFiles(files *OpenFiles) (done func()) {
+	s.limiter.files = files
+	return func() { files.addRunning(-s.limiter.running) }
+}
+
+const (
+	// maxStartDelay is how late a run may start without a warning.
+	maxStartDelay = time.Second
+
+	// recoveryTime is how long all runs must start on time before the warning ends.
+	recoveryTime = 30 * time.Second
+)
+
+// lateness describes the last run that started too late. It is zero while runs start on time.
+type lateness struct {
+	delay     time.Duration
+	startedAt time.Time
+}
+
+func (l lateness) isLate() bool { return l.delay > 0 }
+
+// recordLateness records the delay with which a run starts. Only the first late run of a series is logged.
+func (s *Set) recordLateness(delay time.Duration, now time.Time) {
+	if delay <= maxStartDelay {
+		return
+	}
+	// A stall of the process has been logged already, and every policy would otherwise add a warning of its own.
+	isCausedByStall := now.Sub(s.lastStall.Ended) <= maxStartDelay
+	if isCausedByStall {
+		return
+	}
+
+	if !s.lateness.isLate() {
+		s.Log.Warn("checks start late; the schedule cannot be met", "late", delay.Round(time.Millisecond),
+			"running", s.limiter.running, "limit", s.limiter.limit, "waiting", s.limiter.waiting)
+	}
+	s.lateness = lateness{delay: delay, startedAt: now}
+}
+
+// clearLateness ends the warning once runs have started on time for long enough.
+func (s *Set) clearLateness(now time.Time) {
+	if s.lateness.isLate() && now.Sub(s.lateness.startedAt) >= recoveryTime {
+		s.lateness = lateness{}
+		s.Log.Info("checks start on time again")
+	}
+}
+
+// latenessProblem describes for the status how late runs start. It returns "" if they are on time.
+func (s *Set) latenessProblem() string {
+	if !s.lateness.isLate() {
+		return ""
+	}
+	problem := fmt.Sprintf("checks start %v late: %d running, %d waiting",
+		s.lateness.delay.Round(time.Millisecond), s.limiter.running, s.limiter.waiting)
+	if s.limiter.lackedFiles {
+		problem += fmt.Sprintf("; LuaVS may open only %d files: raise LimitNOFILE in systemd, or ulimit -Hn",
+			s.limiter.files.limit)
+	}
+	if s.limiter.waitedForBacklog {
+		problem += fmt.Sprintf("; %d MiB of responses wait for the functions of their checks: "+
+			"request smaller pages, or check less often", fullBacklog>>20)
+	}
+	return problem
 }

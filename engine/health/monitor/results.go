@@ -11,6 +11,9 @@ import (
 	"luavs/internal/textfmt"
 )
 
+// The rules of package evidence weigh each result. The monitor then stores and counts it, schedules its next run, and
+// notifies the owner.
+
 // handleResult counts a result, schedules the next run and notifies the owner.
 func (s *Set) handleResult(m *Monitor, result check.Result, now time.Time) {
 	isFirst := !m.hasResult
@@ -213,3 +216,64 @@ func (c resultCache) intern(result check.Result) *check.Result {
 	c[result] = cached
 	return cached
 }
+
+// weigh applies one stage of the rules of evidence to a result, and stores what they need to remember. The caller acts
+// on their conclusions, which are valid until the next call.
+func (s *Set) weigh(stage evidence.RunStage, m *Monitor, result check.Result, now time.Time) *evidence.Run {
+	run := &s.weighed
+	*run = evidence.Run{
+		Result:      result,
+		StartedAt:   timesOf(result, now).startedAt(),
+		EndedAt:     now,
+		UsualStart:  s.early[m],
+		Check:       m.check,
+		Service:     m.servers[0].Service(),
+		Server:      m.servers[0].Declared(),
+		Health:      m.health,
+		Memory:      evidence.Memory{IgnoredFailures: m.ignoredFailures, Worsening: m.worsening},
+		HasResult:   m.hasResult,
+		TriedTwice:  m.triedTwice,
+		Last:        m.last,
+		LastFailure: m.latestFailure(),
+		Writer:      s.writerWaits[m],
+		Machine:     s.Machine,
+		LastStall:   s.lastStall,
+		Isolation:   s.isolation.factsFor(m),
+	}
+	if m.failures != nil {
+		run.HasHistory = true
+		run.FirstTry = m.failures.firstTry
+		run.Memory.HasVerdict = m.failures.hasVerdict
+		run.Memory.LostHandshakes = m.failures.lostHandshakes
+	}
+
+	evidence.Weigh(stage, run)
+	m.remember(run.Memory)
+	return run
+}
+
+// remember allocates nothing for a check that has never failed.
+func (m *Monitor) remember(memory evidence.Memory) {
+	m.ignoredFailures = memory.IgnoredFailures
+	m.worsening = memory.Worsening
+	if m.failures != nil || memory.HasVerdict {
+		m.ensureFailures().hasVerdict = memory.HasVerdict
+		m.failures.lostHandshakes = memory.LostHandshakes
+	}
+}
+
+// runTimes says when a finished run began and ended.
+type runTimes struct {
+	endedAt time.Time
+
+	// took and waited are documented at [checks.Result].
+	took, waited time.Duration
+}
+
+func timesOf(result check.Result, endedAt time.Time) runTimes {
+	return runTimes{endedAt: endedAt, took: result.Took, waited: result.Waited}
+}
+
+// startedAt returns when the run began. A run in a busy policy may have had its response long before it ended, so its
+// result is only as recent as this time.
+func (r runTimes) startedAt() time.Time { return r.endedAt.Add(-r.took - r.waited) }

@@ -229,3 +229,187 @@ func (srv *Server) TimeToFinish() time.Duration {
 	}
 	return min(longest, maxTimeToFinish)
 }
+
+const (
+	// overloadTime is how long a sign of overload counts. An overloaded server passes some of its checks, and a full
+	// listen queue drops several handshakes in a row, so the latest result alone says little.
+	overloadTime = 20 * time.Second
+
+	// copingTime is how long a server must stay up in spite of its timeouts to show that it copes with its load.
+	copingTime = time.Minute
+)
+
+// An overload is what the recent timeouts of a server say about its load.
+type overload struct {
+	// timeouts is present while a check times out.
+	timeouts sign
+
+	// contact is present while the checks reach the server during or between timeouts. A full listen queue lets some
+	// handshakes through, and a dead machine none.
+	contact sign
+
+	// decline is present while the server is not up, and at its first timeout.
+	decline sign
+
+	// copes is true if the decline is more than copingTime ago.
+	copes bool
+
+	// respondsWrongly is true if the latest result of a check is a wrong response.
+	respondsWrongly bool
+
+	// dropsHandshakes is documented at [Server.DropsHandshakes].
+	dropsHandshakes bool
+}
+
+// A sign is a condition that still counts for some time after it has ended.
+type sign struct {
+	isPresent bool
+	endedAt   time.Time
+}
+
+func (s *sign) set(isPresent bool, now time.Time) {
+	if s.isPresent && !isPresent {
+		s.endedAt = now
+	}
+	s.isPresent = isPresent
+}
+
+func (s sign) isWithin(limit time.Duration, now time.Time) bool {
+	return s.isPresent || now.Sub(s.endedAt) < limit
+}
+
+// overload returns nil unless a check has timed out lately.
+func (srv *Server) overload() *overload {
+	if srv.history == nil {
+		return nil
+	}
+	return srv.history.overload
+}
+
+// updateOverload follows the latest results, which in a cluster may be the verdicts of other directors. It also
+// does so without fail_open, which an operator may add in the middle of a surge.
+func (srv *Server) updateOverload(now time.Time) {
+	if srv.overload().hasExpired(now) {
+		srv.history.overload = nil
+	}
+	timesOut := srv.hasResult(isTimeout)
+	if timesOut && srv.overload() == nil {
+		srv.ensureHistory().overload = &overload{decline: sign{endedAt: now}}
+	}
+	o := srv.overload()
+	if o == nil || !srv.allChecksHaveRun() {
+		return
+	}
+
+	o.timeouts.set(timesOut, now)
+	o.contact.set(!srv.hasResult(lacksContact), now)
+	o.decline.set(srv.health != model.StateUp, now)
+	o.respondsWrongly = srv.hasResult(isWrong)
+	o.copes = !o.decline.isWithin(copingTime, now)
+	if srv.hasResult(rulesOutOverload) {
+		srv.history.overload = nil
+	}
+}
+
+// resumedOverload returns the overload of a server that was busy before a restart.
+func resumedOverload(now time.Time) *overload {
+	recent := sign{endedAt: now}
+	return &overload{timeouts: recent, contact: recent, decline: recent}
+}
+
+func (o *overload) hasExpired(now time.Time) bool {
+	return o != nil && !o.timeouts.isWithin(overloadTime, now)
+}
+
+// explains reports whether a failure is a handshake that a full listen queue may have dropped.
+func (o *overload) explains(r check.Result, now time.Time) bool {
+	return o != nil && isLostHandshake(r) && o.contact.isWithin(overloadTime, now)
+}
+
+// IsBusy reports whether the server has timed out lately, and so has no room for the clients of another. If it is down,
+// nothing else must be wrong with it at present. It is always false with [model.FailOpenNever].
+func (srv *Server) IsBusy() bool {
+	o := srv.overload()
+	if o == nil || o.copes || srv.service.FailOpen == model.FailOpenNever {
+		return false
+	}
+	// By default, only a web server stays beside others, because a late database must not become a second writer.
+	mayShareClients := srv.HasHealthPage() || srv.service.FailOpen == model.FailOpenAll
+	isOnlyBusy := srv.stillResponds && !o.respondsWrongly && mayShareClients
+	return srv.health == model.StateUp || isOnlyBusy
+}
+
+// DropsHandshakes reports whether the server [Server.StillResponds] only on the assumption that its listen queue is full.
+func (srv *Server) DropsHandshakes() bool {
+	o := srv.overload()
+	return o != nil && o.dropsHandshakes
+}
+
+// hasResult reports whether the latest result of any check that the director runs meets a condition.
+func (srv *Server) hasResult(meets func(check.Result) bool) bool {
+	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool {
+		return m.Answered() && meets(m.Result()) && !isPassive(m)
+	})
+}
+
+// isPassive reports whether a check only waits for reports, so that its timeout says nothing about load.
+func isPassive(m *monitor.Monitor) bool {
+	_, waits := m.Passive()
+	return waits
+}
+
+// Servers that fail together probably share a cause, such as a surge or a broken health page. One that fails while the
+// others stay healthy has a fault of its own, which their later failure does not mend. This is also recorded without
+// fail_open, because an operator may add that option in the middle of an outage.
+
+// togetherTime is how far apart servers may fail from one cause, unless their checks need longer to notice it.
+const togetherTime = time.Minute
+
+// SetReplaced records after each decision whether healthy servers get the clients while this one gets none.
+func (srv *Server) SetReplaced(isReplaced bool, now time.Time) {
+	h := srv.history
+	if h == nil || srv.HasOwnFault(now) {
+		return
+	}
+	failsAlone := isReplaced && srv.checkedHealth().state == model.StateDown
+	if !failsAlone {
+		h.failsAloneSince = time.Time{}
+	} else if h.failsAloneSince.IsZero() {
+		h.failsAloneSince = now
+	}
+}
+
+// HasOwnFault reports whether the server has long failed its checks while healthy ones had its clients. That stays
+// true until it passes them, whatever becomes of the other servers.
+func (srv *Server) HasOwnFault(now time.Time) bool {
+	if !srv.failsAlone() {
+		return false
+	}
+	return now.Sub(srv.history.failsAloneSince) >= srv.timeToFailTogether()
+}
+
+// timeToFailTogether returns how long after this server others may go down from the same cause. By default a failed server
+// can only stay, so that is no longer than the checks need to notice a fault.
+func (srv *Server) timeToFailTogether() time.Duration {
+	var toFall, timeout time.Duration
+	for i, m := range srv.checks {
+		toFall = max(toFall, m.TimeToFall())
+		timeout = max(timeout, srv.decl.Checks[i].Timeout)
+	}
+	switch srv.service.FailOpen {
+	case model.FailOpenLate, model.FailOpenHealthPages:
+		return toFall + timeout
+	}
+	return max(toFall, togetherTime)
+}
+
+func (srv *Server) failsAlone() bool {
+	return srv.history != nil && !srv.history.failsAloneSince.IsZero()
+}
+
+// updateOwnFault ends the fault once the checks are up, even if a hold-down still keeps the server down.
+func (srv *Server) updateOwnFault() {
+	if srv.failsAlone() && srv.Answered() && srv.checkedHealth().state == model.StateUp {
+		srv.history.failsAloneSince = time.Time{}
+	}
+}
