@@ -10,6 +10,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/httpcheck"
+	"luavs/checks/program"
 	"luavs/engine/model"
 	"luavs/engine/store/identity"
 	"luavs/internal/undo"
@@ -19,6 +20,9 @@ import (
 	"luavs/luaapi/bind/settings"
 	"luavs/luaapi/modules/checklib"
 )
+
+// A call such as check.tcp {...} declares a check. The policy must use each one, unless it is optional and its program is
+// missing, or a module offers it to several policies.
 
 // A checkObject is the value that a call such as check.tcp {...} returns. It is one of three things: a check with a
 // probe in Go (Spec.Probe), a check that runs a Lua function (script), or a group of other checks (group). A probe
@@ -306,4 +310,65 @@ func (cc *checkCollector) closers() []io.Closer {
 		}
 	}
 	return closers
+}
+
+// omitAbsent implements omit_absent(CHECK), with which the built-in Lua library supports optional checks. If CHECK is a
+// check.exec whose program is missing, it calls [checkCollector.omit] and returns true. Otherwise it returns false.
+func (cc *checkCollector) omitAbsent(L *lua.LState) int {
+	c, _ := cc.rt.objects.checks.Value(L.Get(1))
+	isAbsent := c.isAbsent()
+	if isAbsent {
+		cc.omit(c, "this optional check is left out")
+	}
+	L.Push(lua.LBool(isAbsent))
+	return 1
+}
+
+// omit records that an optional check is skipped because its program is missing. The check is then not reported as
+// unused, and the user gets a hint that begins with the text of effect.
+func (cc *checkCollector) omit(c *checkObject, effect string) {
+	cc.markUsed(c)
+	cc.hints.add(c.at, effect+", until a reload finds its program")
+}
+
+// isAbsent reports whether c is a check.exec whose program is missing or not executable. It accepts a nil receiver.
+func (c *checkObject) isAbsent() bool {
+	return c != nil && program.IsAbsent(c.startError())
+}
+
+// startError returns why the program of a check.exec cannot be started now. It returns nil if the program can be
+// started, and for all other kinds of check.
+func (c *checkObject) startError() error {
+	if exec, ok := c.Probe.(*program.Exec); ok {
+		return exec.CannotStart()
+	}
+	return nil
+}
+
+// exportedChecks returns the checks that files loaded with require offer to the policy, each with the key under which
+// it is stored. It searches the tables that these files have returned, at any depth. Several policies can share such a
+// file, so it is not an error if one of them leaves a check unused.
+func (m *moduleLoader) exportedChecks() map[*checkObject]string {
+	found := map[*checkObject]string{}
+	if m.loaded == nil {
+		return found
+	}
+
+	// A module may refer to _G, but the policy's global variables are not exports of that module.
+	seen := map[*lua.LTable]bool{m.rt.VM.State().G.Global: true}
+	queue := []*lua.LTable{m.loaded}
+	for len(queue) > 0 {
+		table := queue[0]
+		queue = queue[1:]
+		table.ForEach(func(key, v lua.LValue) {
+			if c, ok := m.rt.objects.checks.Value(v); ok {
+				found[c] = key.String()
+			}
+			if nested, ok := v.(*lua.LTable); ok && !seen[nested] {
+				seen[nested] = true
+				queue = append(queue, nested)
+			}
+		})
+	}
+	return found
 }

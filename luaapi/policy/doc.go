@@ -13,7 +13,7 @@
 //	load*            the entry points [Load] and [Exec], require, and the errors of a load
 //	globals*         the global names, their editor definitions, and names that are misspelt or undefined
 //	hints*           warnings about a policy that loads
-//	policy*          the result of a load: its limits, notifiers and problems, and its succession at a reload
+//	policy*          the result of a load: its settings, notifiers and problems, and its succession at a reload
 //	runtime*         what the running policy needs: its Lua objects, the console, and simulation
 //	virtual_server*  the declaration of a virtual server, its object, and the methods that add and remove servers
 //	real_server*     the declaration of a real server, its object, and the methods that drain, resume and weigh it

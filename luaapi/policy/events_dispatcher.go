@@ -3,6 +3,7 @@ package policy
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 	"luavs/luaapi/modules/alertlib"
+	"luavs/luaapi/modules/joblib"
 )
 
 // A dispatcher receives the events of the engine and calls the policy's handlers, each in its [work.Lane].
@@ -265,4 +267,147 @@ func subjectName(e model.Event) string {
 		return e.Service.Spec.ServiceKey.String()
 	}
 	return "the policy"
+}
+
+// remedyLibrary is the library of the handlers that are remedies.
+const remedyLibrary = "remedy"
+
+// library returns the field of a [work.Lane] for the handler. The files of one directory share a lane.
+func (h *handler) library() string {
+	file, isShipped := libraryFileOf(h.f)
+	if !isShipped {
+		return ""
+	}
+	name, _, _ := strings.Cut(file, ".")
+	return name
+}
+
+// An eventSubject identifies what an event concerns: a real server, a virtual server or a VIP. The zero value stands
+// for the whole policy.
+type eventSubject struct {
+	service ipvs.ServiceKey
+	server  netip.AddrPort
+	vip     string
+}
+
+// subjectOf returns what an event concerns.
+func subjectOf(e model.Event) eventSubject {
+	subject := eventSubject{vip: e.VIP}
+	if e.Service != nil {
+		subject.service = e.Service.Spec.ServiceKey
+	}
+	if e.Server != nil {
+		subject.server = e.Server.Destination.Addr
+	}
+	return subject
+}
+
+// A handler for start or reload may be an endless loop, which cannot be told from a slow handler on which the next one
+// depends. The next one therefore waits, but only for these times.
+const (
+	// idleSetUpPatience applies once the handler has called sleep or wait, as nearly all loops do.
+	idleSetUpPatience = 3 * time.Second
+
+	// setUpPatience leaves time for a call to reach its default timeout, and for a fall-back.
+	setUpPatience = 10 * time.Second
+)
+
+// handleSetUp starts the handlers for start or reload in their order.
+func (d *dispatcher) handleSetUp(ctx context.Context, handlers []*handler, e model.Event) {
+	for i, h := range handlers {
+		hasReturned := d.startSetUp(ctx, h, e)
+		if !hasReturned && i+1 < len(handlers) {
+			d.rt.Log().Info("set-up handler has not returned; starting the next one",
+				"at", h.at.String(), "next", handlers[i+1].at.String(),
+				"fix", "put steps that depend on each other into one handler")
+		}
+	}
+}
+
+// startSetUp starts a handler for start or reload, and returns when the next one may start.
+func (d *dispatcher) startSetUp(ctx context.Context, h *handler, e model.Event) (hasReturned bool) {
+	idled, done := make(chan struct{}), make(chan struct{})
+	ctx = joblib.WithIdleWatcher(ctx, sync.OnceFunc(func() { close(idled) }))
+	go func() {
+		defer close(done)
+		d.call(ctx, h, e)
+	}()
+
+	select {
+	case <-done:
+		return true
+	case <-time.After(idleSetUpPatience):
+	}
+	select {
+	case <-done:
+		return true
+	case <-idled:
+	case <-time.After(setUpPatience - idleSetUpPatience):
+	}
+	return false
+}
+
+// A handler that has failed without any effect is called again, as long as the state that its event reports lasts.
+
+// retryPauses come before the repetitions.
+var retryPauses = []time.Duration{5 * time.Second, 15 * time.Second, time.Minute}
+
+var quorumEvents = []model.EventKind{model.EventQuorumLost, model.EventQuorumGained, model.EventQuorumFound}
+
+// An occurrence tells the events of one VIP or quorum apart.
+type occurrence struct {
+	kind model.EventKind
+	at   time.Time
+}
+
+// noteLatest ends the repetitions for the earlier events of the same VIP or quorum, and the programs of an earlier role.
+func (d *dispatcher) noteLatest(e model.Event) {
+	if work.IsRole(e.Kind) {
+		d.rt.Work.NoteRole(e.VIP, e.Kind)
+	}
+	if e.VIP != "" || slices.Contains(quorumEvents, e.Kind) {
+		d.latest.Store(subjectOf(e), occurrence{e.Kind, e.At})
+	}
+}
+
+// followsQuorum reports whether an event can outdate that of a handler, and so is needed even if it has none itself.
+func (d *dispatcher) followsQuorum(kind model.EventKind, service ipvs.ServiceKey) bool {
+	isHandled := func(k model.EventKind) bool { return len(d.handlersFor(k, service)) > 0 }
+	return slices.Contains(quorumEvents, kind) && slices.ContainsFunc(quorumEvents, isHandled)
+}
+
+// callAndRetry calls a handler, and calls it again after each of the pauses while it fails. The lane is free during a
+// pause, but each call is in the lane, so that no later event overtakes it.
+func (d *dispatcher) callAndRetry(ctx context.Context, l work.Lane, h *handler, e model.Event, pauses []time.Duration) {
+	if e.VIP != "" {
+		d.rt.Work.NoteCalled(e.VIP)
+		defer d.rt.Work.NoteHandled(e.VIP)
+	}
+	failed := d.call(ctx, h, e)
+	isRetried := work.IsRole(e.Kind) || slices.Contains(quorumEvents, e.Kind)
+	if failed == nil || !isRetried || len(pauses) == 0 || l.Library != "" {
+		return
+	}
+
+	retry := e
+	retry.Retry = func(ctx context.Context) {
+		if d.mayRetry(h, e, failed) {
+			d.rt.Log().Info("calling a failed handler again", "in", h.title(), "of", subjectName(e))
+			d.callAndRetry(ctx, l, h, e, pauses[1:])
+		}
+	}
+	time.AfterFunc(pauses[0], func() {
+		if d.mayRetry(h, e, failed) {
+			d.rt.Work.Enqueue(l, retry)
+		}
+	})
+}
+
+// mayRetry reports whether the event still holds, and a second call would double neither an effect of the failed one nor
+// a job or a task that it has left running.
+func (d *dispatcher) mayRetry(h *handler, e model.Event, failed *work.Item) bool {
+	latest, _ := d.latest.Load(subjectOf(e))
+	isWanted := latest == occurrence{e.Kind, e.At} && !h.canceled.Load() && d.rt.isCurrent() && !d.rt.Work.IsStopping()
+	isOfCall := func(c work.Caller) bool { return c == callerOf(h, e) }
+	return isWanted && !failed.HasEffect() && !d.rt.Work.HasWorkOf(isOfCall)
 }

@@ -1,6 +1,8 @@
 package policy
 
 import (
+	"sync"
+
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/bind/host"
@@ -10,7 +12,11 @@ import (
 	"luavs/luaapi/modules/halib"
 	"luavs/luaapi/modules/ipvslib"
 	"luavs/luaapi/modules/stdlib"
+	"luavs/luaapi/stubs"
 )
+
+// One table lists the global names that LuaVS adds to Lua. A policy gets only the modules that it can use, and a surplus
+// argument of any function is reported.
 
 // A global describes a function or a module that LuaVS adds to the global names of Lua.
 type global struct {
@@ -246,4 +252,25 @@ func loaderFunction(method func(*loader, *lua.LState) int) func(*loader) lua.LGF
 // standardModule returns the constructor of a module of package stdlib.
 func standardModule(name string) func(*loader, *lua.LState) *lua.LTable {
 	return func(ld *loader, _ *lua.LState) *lua.LTable { return ld.standardModules[name]() }
+}
+
+// signatures returns how many arguments each Lua function takes according to [stubs.Files]. It is used to find surplus
+// arguments, which Lua would ignore silently.
+var signatures = sync.OnceValue(func() misuse.Signatures {
+	all := misuse.Signatures{}
+	files, _ := stubs.Files() // Reading an embedded file cannot fail.
+	for _, text := range files {
+		all.Read(string(text))
+	}
+	return all
+})
+
+// reportSurplus rejects a policy that passes a surplus argument while it loads. Later it only warns, because luavs check
+// cannot find such a call, and an error would end a handler in the middle of an outage.
+func (rt *runtime) reportSurplus(L *lua.LState, function, why string) {
+	if rt.Loading.Load() {
+		rt.ReportMisuse(L, "%s: %s", function, why)
+	} else {
+		misuse.Ignore(L, function, why)
+	}
 }

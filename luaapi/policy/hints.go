@@ -3,16 +3,24 @@ package policy
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/httpcheck"
+	"luavs/engine/model"
 	"luavs/internal/undo"
+	"luavs/ipvs"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
+	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/compile"
+	"luavs/luaapi/policy/lint"
 )
+
+// A hint warns of something in a policy that is valid, but probably not intended. It never fails a load.
 
 // likelyMillisecondsOfRecovery is the number from which a plain number in slow_start or hold_down was probably meant as
 // milliseconds, not seconds. It is higher than [args.LikelyMilliseconds], because an hour is plausible there.
@@ -161,4 +169,116 @@ func (h *hintList) inspectCheckLookups(at host.Position, callee, field string, f
 func (h *hintList) advise(L *lua.LState) int {
 	h.add(argPosition(L, 1), L.CheckString(2))
 	return 0
+}
+
+// inspectQuorumHandlers adds a hint for each handler that waits for the quorum of virtual servers that have none.
+// Only a policy function or a sorry page defines a quorum.
+func (h *hintList) inspectQuorumHandlers(d *draft) {
+	const format = "this handler never gets %s, because a virtual server without a policy or a sorry page has no quorum; " +
+		"set policy = policy.standard {}"
+	// With data.follow, a virtual server with a quorum may still arrive.
+	mayAnyHaveQuorum := len(d.followers) > 0 || slices.ContainsFunc(d.services, hasQuorum)
+
+	for _, kind := range []model.EventKind{model.EventQuorumLost, model.EventQuorumGained, model.EventQuorumFound} {
+		for _, handler := range d.handlers.byKind[kind] {
+			canRun := mayAnyHaveQuorum
+			if handler.service != nil {
+				canRun = hasQuorum(d.byKey[*handler.service])
+			}
+			if !canRun {
+				h.add(handler.at, fmt.Sprintf(format, kind))
+			}
+		}
+	}
+}
+
+// hasQuorum is false for nil, which stands for a virtual server that is not declared.
+func hasQuorum(s *declaredService) bool {
+	if s == nil {
+		return false
+	}
+	return s.service.Decider != nil || s.service.SorryPage != nil
+}
+
+// inspectObjects adds hints for the wrong use of objects in all files, and returns what their code may do to servers.
+func (h *hintList) inspectObjects() (traits model.CodeTraits) {
+	for _, chunk := range *h.files {
+		// A file without functions has run completely, and may be a very long list.
+		if len(chunk.Proto().FunctionPrototypes) == 0 {
+			continue
+		}
+		report := lint.Inspect(chunk.Tree())
+		traits.AddsServers = traits.AddsServers || report.MayAddServers
+		traits.SetsWeights = traits.SetsWeights || report.MaySetWeights
+		traits.AssignsWeights = traits.AssignsWeights || report.MayAssignWeights
+
+		hintAt := func(uses []lint.Use, text func(lint.Use) string) {
+			for _, use := range uses {
+				h.add(host.Position{File: chunk.Name(), Line: use.Line}, text(use))
+			}
+		}
+		hintAt(report.Fields, unknownFieldHint)
+		hintAt(report.SnapshotKeys, snapshotKeyHint)
+		hintAt(report.MemberKeys, memberKeyHint)
+		hintAt(report.QuorumConditions, quorumConditionHint)
+		for _, path := range report.JSONPaths {
+			h.add(host.Position{File: chunk.Name(), Line: path.Line}, jsonPathHint(path.Text))
+		}
+	}
+	return traits
+}
+
+func unknownFieldHint(use lint.Use) string {
+	names := namesOfClass(use.Class)
+	if slices.Contains(names, use.Field) {
+		return ""
+	}
+	return fmt.Sprintf("this %s has no field %q%s, so the line raises an error when it runs",
+		use.Class, use.Field, args.Hint(use.Field, names))
+}
+
+func snapshotKeyHint(use lint.Use) string {
+	field := "addr"
+	if use.Class == lint.Service {
+		field = "name"
+	}
+	return fmt.Sprintf("each call of a policy function gets a new object for this %s, "+
+		"so as a key it matches nothing from before; use its %s", use.Class, field)
+}
+
+func memberKeyHint(lint.Use) string {
+	return "each read of members makes new objects, so as a key this one matches no other; use its addr"
+}
+
+func quorumConditionHint(lint.Use) string {
+	return `quorum is "gained" or "lost", and Lua counts both as true; ` +
+		"use has_quorum, or write quorum ~= nil to ask whether the policy reports one"
+}
+
+// jsonPathHint returns a hint for a malformed path of res:json, or "". It is no error, because the method json may be
+// that of another object.
+func jsonPathHint(path string) string {
+	_, err := httpcheck.ParseJSONPath(path)
+	if err == nil {
+		return ""
+	}
+	return "the method json of a response raises an error for the malformed " + err.Error()
+}
+
+// namesOfClass returns the fields and methods of a class.
+func namesOfClass(class lint.Class) (names []string) {
+	switch class {
+	case lint.Service:
+		names = virtualServerTemplate.Names()
+	case lint.Server:
+		names = realServerTemplate.Names()
+	case lint.Event:
+		names = eventTemplate.Names()
+	case lint.Stats:
+		for field := range reflect.TypeFor[ipvs.Stats]().Fields() {
+			names = append(names, object.Snake(field.Name))
+		}
+	}
+	slices.Sort(names)
+	return names
 }

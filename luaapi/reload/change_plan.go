@@ -1,12 +1,14 @@
 package reload
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"luavs/engine/config"
 	"luavs/internal/textfmt"
+	"luavs/ipvs"
 )
 
 // A changePlan decides which changed files can become active together. It has no side effects. Its maps are indexed by
@@ -105,4 +107,139 @@ func (c *changePlan) failures() map[string]error {
 	all := maps.Clone(c.invalid)
 	maps.Copy(all, c.blocked)
 	return all
+}
+
+// serviceOwners says which file each service belongs to.
+type serviceOwners map[ipvs.ServiceKey]string
+
+// owners returns the owners in the plan's result. If several files declare a service, it belongs to the one that has it
+// now, or else to the first by name.
+func (c *changePlan) owners() serviceOwners {
+	current := serviceOwners{}
+	for file, config := range c.active {
+		for _, service := range config.Services {
+			current[service.Spec.ServiceKey] = file
+		}
+	}
+
+	owners := serviceOwners{}
+	result := c.result()
+	for _, file := range slices.Sorted(maps.Keys(result)) {
+		for _, service := range result[file].Services {
+			key := service.Spec.ServiceKey
+			if owners[key] == "" || current[key] == file {
+				owners[key] = file
+			}
+		}
+	}
+	return owners
+}
+
+// rejectServiceConflicts rejects or blocks the files that declare a service of another file. It examines all files
+// before it withdraws any, so that their order does not matter.
+func (c *changePlan) rejectServiceConflicts() {
+	owners := c.owners()
+	conflicts := map[string]error{}
+	waits := map[string]error{}
+	for file := range c.next {
+		conflict, wait := c.checkOwners(file, owners)
+		if conflict != nil {
+			conflicts[file] = conflict
+		} else if wait != nil {
+			waits[file] = wait
+		}
+	}
+
+	for file, reason := range conflicts {
+		c.reject(file, reason)
+	}
+	for file, reason := range waits {
+		c.block(file, reason)
+	}
+}
+
+// checkOwners returns an error for each service of a changed file that belongs to another one. If the change of that
+// owner has failed, this is only a reason to wait, because the service may be moving here.
+func (c *changePlan) checkOwners(file string, owners serviceOwners) (conflict, wait error) {
+	for _, service := range c.next[file].Services {
+		key := service.Spec.ServiceKey
+		owner := owners[key]
+		if owner == file {
+			continue
+		}
+		if c.invalid[owner] == nil && c.blocked[owner] == nil {
+			conflict = errors.Join(conflict, config.Conflict(file, key, owner))
+			continue
+		}
+		reason := fmt.Errorf("%s: virtual server %v is still declared by policy %s; waiting until that file is fixed",
+			file, key, owner)
+		wait = errors.Join(wait, reason)
+	}
+	return conflict, wait
+}
+
+// blockDroppedServices blocks the files that drop a service which may have moved to an invalid file.
+func (c *changePlan) blockDroppedServices() {
+	if len(c.invalid) == 0 {
+		return
+	}
+	owners := c.owners()
+	for file, next := range c.next {
+		dropped := owners.unowned(c.active[file])
+		if len(dropped) == 0 {
+			continue
+		}
+		change := "no longer declares"
+		if next.Name == "" {
+			change = "was deleted and declared"
+		}
+		c.blockPossibleMove(file, change+" virtual server "+textfmt.ShortList(dropped, 1, ", "))
+	}
+}
+
+// unowned returns the services of a configuration that belong to no file.
+func (o serviceOwners) unowned(config config.Config) (keys []ipvs.ServiceKey) {
+	for _, service := range config.Services {
+		if key := service.Spec.ServiceKey; o[key] == "" {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// rejectJobWithoutOnce rejects an edited file with a cron job that needs the option once. A last good version goes on
+// without it, and keeps following its data.
+func (c *changePlan) rejectJobWithoutOnce() {
+	if !hasOtherDirectors(c.result()) {
+		return
+	}
+	c.rejectLast(func(next config.Config) error {
+		if c.unedited[next.Name] {
+			return nil
+		}
+		return next.JobsWithoutOnce()
+	})
+}
+
+// rejectFirstPeers rejects the file that would make the active job of another file need the option once. A last good
+// version may lack it among several directors already, and then holds back no other file.
+func (c *changePlan) rejectFirstPeers() {
+	if hasOtherDirectors(c.active) {
+		return
+	}
+	all := c.result()
+	c.rejectLast(func(next config.Config) error {
+		if !next.HasOtherDirectors() {
+			return nil
+		}
+		var configs []config.Config
+		for _, file := range slices.Sorted(maps.Keys(all)) {
+			configs = append(configs, all[file])
+		}
+		return config.RequireOnce(configs...)
+	})
+}
+
+func hasOtherDirectors(byFile map[string]config.Config) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(byFile)), config.Config.HasOtherDirectors)
 }

@@ -12,6 +12,8 @@ import (
 	"luavs/luaapi/policy"
 )
 
+// A slow load must not hold up the other files. It continues in the background, and a later reload collects its result.
+
 const (
 	// quickLoad is how long a reload waits for one file. After that, it applies the others.
 	quickLoad = time.Second / 2
@@ -213,5 +215,37 @@ func (r *runningLoad) abandon(closePolicy func(*Policy)) {
 	<-r.done
 	if r.policy != nil {
 		closePolicy(r.policy)
+	}
+}
+
+// A stillLoading is the error of a file that takes longer than quickLoad.
+type stillLoading struct {
+	path string
+
+	// done is closed when the load has succeeded or failed.
+	done <-chan struct{}
+}
+
+// Error returns the message.
+func (s *stillLoading) Error() string { return fmt.Sprintf("policy %s: still loading", s.path) }
+
+// isSlow reports whether a file in err is still loading.
+func isSlow(err error) bool {
+	_, found := errors.AsType[*stillLoading](err)
+	return found
+}
+
+// awaitSlow waits for the first file in err that is still loading. It returns false if there is none, or if ctx is
+// cancelled.
+func awaitSlow(ctx context.Context, err error) bool {
+	slow, found := errors.AsType[*stillLoading](err)
+	if !found {
+		return false
+	}
+	select {
+	case <-slow.done:
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }

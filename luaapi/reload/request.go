@@ -3,8 +3,11 @@ package reload
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 )
+
+// Other goroutines act on a set through requests, which the goroutine of Run carries out one at a time.
 
 // Reload reloads all policies. One that has not changed may finish its running work first, for which Reload does not
 // wait. The error names those that failed, whose active versions keep running. If ctx is cancelled, Reload returns, but
@@ -62,4 +65,24 @@ func (s *Set) do(ctx context.Context, f func(context.Context) error) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// NoteNotifierTest records that a test message has been delivered, which ends the problem of each active notifier with
+// the given ID.
+func (s *Set) NoteNotifierTest(ctx context.Context, id string) error {
+	return s.do(ctx, func(context.Context) error {
+		found := false
+		for _, p := range s.active {
+			for _, notifier := range p.Notifiers() {
+				if notifier.ID() == id {
+					notifier.NoteTest()
+					found = true
+				}
+			}
+		}
+		if !found {
+			return fmt.Errorf("no active policy has the notifier %q", id)
+		}
+		return nil
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 	"luavs/engine/store"
 	"luavs/luaapi/policy"
 )
+
+// Only Start, and then the goroutine of Run, changes which policies are active. Signals wake it up, and a callback tells
+// the daemon of the result.
 
 // pollInterval is how often the files are compared even if no change was reported. Network file systems and some
 // containers never report one.
@@ -193,3 +197,55 @@ func (s *Set) poll() {
 // Loads returns how many policy files became active and how many were rejected since the start. A file counts once for
 // each change.
 func (s *Set) Loads() (loaded, rejected uint64) { return s.activations.Load(), s.rejections.Load() }
+
+// A signal wakes up the goroutine of [Set.Run]. However often it is raised in the meantime, it is received once.
+type signal chan struct{}
+
+func newSignal() signal { return make(signal, 1) }
+
+// raise never blocks.
+func (s signal) raise() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}
+
+// callbacks lets the daemon follow reloads.
+type callbacks struct {
+	onChange func() // may be nil
+
+	// lastReported is the state of the set that onChange already knows.
+	lastReported changeSummary
+}
+
+// A changeSummary differs from an earlier one if the active policies or their problems have changed.
+type changeSummary struct {
+	activations uint64
+	files       int
+	problems    string
+}
+
+// OnChange sets a function that Run calls, in its goroutine, after the active policies or the problems have changed.
+// Call it before Run.
+func (s *Set) OnChange(f func()) {
+	s.callbacks.onChange = f
+	s.callbacks.lastReported = s.summary()
+}
+
+func (s *Set) summary() changeSummary {
+	return changeSummary{
+		activations: s.activations.Load(),
+		files:       len(s.active),
+		problems:    strings.Join(s.Problems(), "\n"),
+	}
+}
+
+// reportChange calls onChange, unless it already knows the current state.
+func (c *callbacks) reportChange(current changeSummary) {
+	if c.onChange == nil || current == c.lastReported {
+		return
+	}
+	c.lastReported = current
+	c.onChange()
+}

@@ -10,6 +10,8 @@ import (
 	"luavs/engine/ha/vrrp"
 )
 
+// A VIP belongs to one file. The VIPs of all files are declared in one step, and their tracked checks keep their states.
+
 // declareVIPs passes the vrrp declarations of the active policies on. This is one step for all files, so that a VIP
 // stays up when its declaration moves to another file.
 func (s *Set) declareVIPs() {
@@ -91,4 +93,32 @@ func (c *changePlan) blockDroppedVIP() {
 func isAmong(vip vrrp.Spec, declarations []vrrp.Spec) bool {
 	vip.Sync = ""
 	return vip.Conflict(declarations) != nil
+}
+
+// A trackKey identifies a check that a vrrp tracks, in whichever file it is declared.
+type trackKey struct {
+	vrrp, name      string
+	isWeightAdvised bool
+}
+
+func trackKeyOf(t config.Track) trackKey {
+	return trackKey{vrrp: t.Of, name: t.Server.Name, isWeightAdvised: t.WeightAdvised}
+}
+
+// passOnTracks lets the tracks of new policies start from the state that they have in the active ones. The engine does
+// that within one file; this covers a vrrp that moves to another.
+func (s *Set) passOnTracks(d *draft) {
+	states := map[trackKey]*config.TrackState{}
+	for _, p := range s.active {
+		for _, track := range p.Config().Tracks {
+			states[trackKeyOf(track)] = track.State
+		}
+	}
+	for _, p := range d.loaded {
+		for _, track := range p.Config().Tracks {
+			if previous := states[trackKeyOf(track)]; previous != nil {
+				track.State.Set(previous.Get())
+			}
+		}
+	}
 }

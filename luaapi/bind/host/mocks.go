@@ -59,3 +59,35 @@ func (h *Host) File(path string) (AllowedFile, error) {
 	}
 	return file, err
 }
+
+type socketKey struct{}
+
+// ThroughSocket is the simulated transport of a client that connects to the Unix socket at Path.
+type ThroughSocket struct {
+	Path string
+	Next http.RoundTripper
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (s ThroughSocket) RoundTrip(r *http.Request) (*http.Response, error) {
+	return s.Next.RoundTrip(r.WithContext(context.WithValue(r.Context(), socketKey{}, s.Path)))
+}
+
+// SocketOf returns the Unix socket of a simulated request, or "" if the request is for the network.
+func SocketOf(r *http.Request) string {
+	path, _ := r.Context().Value(socketKey{}).(string)
+	return path
+}
+
+type unverifiedKey struct{}
+
+// Unverified is the simulated transport of a client with verify = false.
+type Unverified struct{ Next http.RoundTripper }
+
+// RoundTrip implements [http.RoundTripper].
+func (u Unverified) RoundTrip(r *http.Request) (*http.Response, error) {
+	return u.Next.RoundTrip(r.WithContext(context.WithValue(r.Context(), unverifiedKey{}, true)))
+}
+
+// IsUnverified reports whether a simulated request accepts any certificate.
+func IsUnverified(r *http.Request) bool { return r.Context().Value(unverifiedKey{}) != nil }

@@ -1,14 +1,21 @@
 package host
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
+	"luavs/internal/files/regularfile"
 	"luavs/luaapi/lua/compile"
 )
+
+// A policy may use only the files, variables, addresses and sockets that the operator has allowed.
 
 // Permissions are the programs, files, variables and sockets that the operator lets policies use.
 // The zero Permissions allow none.
@@ -114,4 +121,109 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 		return netip.Prefix{}, fmt.Errorf(`want an address or a network such as "203.0.113.0/24", got %q`, text)
 	}
 	return p, nil
+}
+
+// AddSocket lets policies connect to one Unix socket, which need not exist yet. It fails for a directory, and unless
+// the path is absolute.
+func (p *Permissions) AddSocket(path string) error {
+	if err := CheckSocketPath(path); err != nil {
+		return err
+	}
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return errors.New("it is a directory; name each socket in it with a flag of its own")
+	}
+	p.Sockets = append(p.Sockets, path)
+	return nil
+}
+
+// Socket returns the allowed socket that a policy means by a path, or an error if there is none. Connect to the result,
+// which is the operator's path: a link in the policy's path could lead elsewhere by then.
+func (p Permissions) Socket(path string) (allowed string, err error) {
+	if err := CheckSocketPath(path); err != nil {
+		return "", err
+	}
+	if p.AnySocket || slices.Contains(p.Sockets, path) {
+		return path, nil
+	}
+	for _, socket := range p.Sockets {
+		if SameSocket(socket, path) {
+			return socket, nil
+		}
+	}
+	return "", fmt.Errorf("the socket %s is not allowed here: start luavs with --allow-socket=%[1]s", path)
+}
+
+// literalSocket returns the socket that the text of a call names, or "" if it names none or computes the path.
+func literalSocket(module string, call compile.ModuleCall) string {
+	switch {
+	case module == "tcp" && filepath.IsAbs(call.Text):
+		return call.Text
+	case module == "http", module == "prometheus":
+		return call.Options["socket"]
+	}
+	return ""
+}
+
+// An AllowedFile is a file in a directory that policies may read. Symbolic links cannot
+// lead out of that directory.
+type AllowedFile struct{ folder, Name string }
+
+// OpenShown opens a regular file whose content messages may show: in the directory of the
+// policy or below, or in one that policies may read.
+func (h *Host) OpenShown(path string) (*os.File, error) {
+	own, err := filepath.Abs(filepath.Dir(h.Name))
+	if err != nil {
+		return nil, err
+	}
+	file, err := Permissions{Folders: append([]string{own}, h.Allow.Folders...)}.File(path)
+	if err != nil {
+		return nil, err
+	}
+	return file.open()
+}
+
+// open opens a regular file. The environment of a process is none that can be allowed as a file:
+// policies may have only the variables in [Permissions].
+func (p AllowedFile) open() (*os.File, error) {
+	file, err := regularfile.OpenIn(p.folder, p.Name)
+	if err == nil && isEnvironment(file) {
+		file.Close()
+		return nil, fmt.Errorf("%s: contains environment variables; start luavs with --allow-env=NAME and call env.get", file.Name())
+	}
+	return file, regularfile.Explain(filepath.Join(p.folder, p.Name), err)
+}
+
+// isEnvironment reports whether a file is /proc/PID/environ, by whatever path it was opened.
+func isEnvironment(file *os.File) bool {
+	var system unix.Statfs_t
+	if err := unix.Fstatfs(int(file.Fd()), &system); err != nil || system.Type != unix.PROC_SUPER_MAGIC {
+		return false
+	}
+	path, err := os.Readlink(fmt.Sprintf("/proc/self/fd/%d", file.Fd()))
+	return err != nil || filepath.Base(path) == "environ"
+}
+
+// Read returns the content of a regular file of at most most bytes. The error for a larger
+// one names the field max, with which policies set this limit.
+func (p AllowedFile) Read(most int) (string, error) {
+	file, err := p.open()
+	if err != nil {
+		return "", err
+	}
+	text, err := regularfile.ReadAll(file, most)
+	if err != nil && len(text) == most {
+		err = fmt.Errorf("%s is larger than max, which is %d bytes", file.Name(), most)
+	}
+	return string(text), err
+}
+
+// Stat describes the file or directory.
+func (p AllowedFile) Stat() (os.FileInfo, error) {
+	root, err := os.OpenRoot(p.folder)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	info, err := root.Stat(p.Name)
+	return info, regularfile.Explain(filepath.Join(p.folder, p.Name), err)
 }

@@ -10,8 +10,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/connect"
 	"luavs/luaapi/bind/args"
 )
+
+// These functions read addresses, and the routes that lead to them. The error for an address says what to write instead.
 
 // explainAddr returns what is wrong with a text that [ParseServer] rejects, and what to
 // write instead.
@@ -183,4 +186,31 @@ func ReadNetwork(f *args.Fields, name string) netip.Prefix {
 		f.Mistake(name, `want an address or a network such as "10.1.0.0/16", got %q`, text)
 	}
 	return network
+}
+
+// ReadRoute reads where a check connects, and how: the fields addr, port, source,
+// interface and mark. It returns the zero Route if they have mistakes.
+func ReadRoute(f *args.Fields) connect.Route {
+	route := ReadHostRoute(f)
+	route.Port = uint16(f.Int("port", 0, 1, math.MaxUint16))
+	return route
+}
+
+// ReadHostRoute reads the route of a check that uses no port.
+func ReadHostRoute(f *args.Fields) connect.Route {
+	route := ReadOutgoing(f)
+	route.Addr = readIP(f, "addr")
+	if NoteSettings(f, route.Mistakes()) {
+		return connect.Route{}
+	}
+	return route
+}
+
+// ReadOutgoing reads how packets leave this machine: source, interface and mark.
+func ReadOutgoing(f *args.Fields) connect.Route {
+	return connect.Route{
+		Source:    readIP(f, "source"),
+		Interface: f.String("interface", ""),
+		Mark:      uint32(f.Int("mark", 0, 1, math.MaxUint32)),
+	}
 }

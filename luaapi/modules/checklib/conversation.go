@@ -1,6 +1,7 @@
 package checklib
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -9,7 +10,66 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/luaapi/bind/args"
+	"luavs/luaapi/bind/settings"
 )
+
+// check.tcp and check.udp can hold a conversation with a server: they send data, and expect a response.
+
+// readTCP reads check.tcp {...}.
+func readTCP(f *args.Fields, to Route) Probe {
+	tcp := checks.TCP{Route: to.Route, Proxy: settings.ReadProxyProtocol(f), KeepsResponse: hasFunction(f)}
+	steps := readSteps(f)
+	if tcp.KeepsResponse && !slices.ContainsFunc(steps, expectsResponse) {
+		f.Mistake("", `its function would get no response: set expect to the text that ends it, such as expect = "\n"`)
+	}
+	if len(steps) == 1 && steps[0].ExpectHex.String() == "" {
+		step := steps[0]
+		tcp.Send, tcp.Expect, tcp.ExpectMatch = step.Send, step.Expect, step.ExpectMatch
+	} else {
+		tcp.Steps = steps
+	}
+	return accepted(f, tcp, tcp.Mistakes())
+}
+
+func expectsResponse(step checks.Step) bool {
+	return len(step.Expect) > 0 || step.ExpectMatch != nil || step.ExpectHex.String() != ""
+}
+
+// readPattern reads a regular expression in Go's syntax (RE2).
+func readPattern(f *args.Fields, name string) *regexp.Regexp {
+	text := f.String(name, "")
+	if text == "" {
+		return nil
+	}
+	re, err := regexp.Compile(text)
+	if err != nil {
+		f.Mistake(name, "%v", err)
+	}
+	return re
+}
+
+// readUDP reads check.udp {...}.
+func readUDP(f *args.Fields, to Route) Probe {
+	step := readStep(f)
+	const most = 65507 // bytes in a datagram
+	udp := checks.UDP{
+		Route: to.Route,
+		Send:  step.Send, Expect: step.Expect, ExpectMatch: step.ExpectMatch, ExpectHex: step.ExpectHex,
+		MinLength: f.Int("min_length", 0, 1, most),
+		MaxLength: f.Int("max_length", 0, 1, most),
+
+		KeepsResponse: hasFunction(f),
+	}
+	wants := slices.ContainsFunc([]string{"expect", "expect_match", "expect_hex", "min_length", "max_length"}, f.Has)
+	udp.Reply = f.Bool("reply", wants)
+	if wants && !udp.Reply {
+		f.Mistake("reply", "is false, but other fields expect an answer")
+	}
+	if udp.KeepsResponse && !f.Bool("reply", true) {
+		f.Mistake("reply", "is false, but the function needs a response")
+	}
+	return accepted(f, udp, udp.Mistakes())
+}
 
 // readHex reads bytes in hexadecimal digits. A dot matches any digit.
 func readHex(f *args.Fields, name string) check.Hex {

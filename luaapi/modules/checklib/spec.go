@@ -3,16 +3,20 @@ package checklib
 import (
 	"net/netip"
 	"sync"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/connect"
 	"luavs/engine/model"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/settings"
 )
+
+// Every kind of check is read into a Spec, which has its probe, its timing, its route and its optional function.
 
 // A Spec is a check as a policy declares it, before it is given to a server.
 type Spec struct {
@@ -169,3 +173,56 @@ var portCheck = sync.OnceValue(func() model.Check {
 	spec := tcp.Read(args.Table(nil, nil, "check.tcp"), "check.tcp")
 	return spec.Check()
 })
+
+// A Route is where a check connects, and how.
+type Route struct {
+	connect.Route
+
+	// ViaService is set if the check connects to the virtual server's address, and
+	// reaches its server through IPVS as clients do.
+	ViaService bool
+}
+
+func readRoute(f *args.Fields) Route     { return Route{Route: settings.ReadRoute(f)} }
+func readHostRoute(f *args.Fields) Route { return Route{Route: settings.ReadHostRoute(f)} }
+
+// ReadTCPRoute reads the route of a check over TCP. Only these can have via =
+// "service": IPVS remembers for minutes which server a UDP source port belongs
+// to, so a datagram could reach another server than the one to be checked.
+func ReadTCPRoute(f *args.Fields) Route {
+	r := readRoute(f)
+	r.ViaService = f.Enum("via", "server", "server", "service") == "service"
+	if !r.ViaService {
+		return r
+	}
+	if r.Mark != 0 {
+		f.Mistake("mark", `cannot be combined with via = "service", for which LuaVS chooses the mark`)
+	}
+	if r.Interface != "" {
+		f.Mistake("interface", `cannot be combined with via = "service", which uses the route of the service`)
+	}
+	return r
+}
+
+// ReadConnectTimeout reads connect_timeout, for a check over TCP whose timing and route have been read.
+func (s *Spec) ReadConnectTimeout(f *args.Fields) {
+	const name = "connect_timeout"
+	s.ConnectTimeout = f.Duration(name, 0, time.Millisecond)
+	if s.ConnectTimeout > 0 && s.ConnectTimeout >= s.timeout {
+		f.Mistake(name, "%v is not shorter than timeout = %v, which limits the whole run; write timeout", s.ConnectTimeout, s.timeout)
+	}
+}
+
+// readFunction reads the function that evaluates the response, or returns nil if the table has none.
+func readFunction(f *args.Fields) *lua.LFunction {
+	if !hasFunction(f) {
+		return nil
+	}
+	if len(f.List()) > 1 {
+		f.Mistake("2", "want only one function, and otherwise named fields")
+	}
+	return f.FirstFunction()
+}
+
+// hasFunction reports whether the table of a check has a function that evaluates the response.
+func hasFunction(f *args.Fields) bool { return f.FirstFunction() != nil }

@@ -2,8 +2,12 @@ package stdlib
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,8 +17,12 @@ import (
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
+	"luavs/luaapi/bind/settings"
 	"luavs/luaapi/lua/vm"
 )
+
+// The module data reads files while the policy loads. A document for data.follow is downloaded with the options of
+// http.get.
 
 // newData returns the module data. It is for lists that are too long for a policy's text,
 // because the time to compile a Lua table grows with the square of its length.
@@ -139,3 +147,38 @@ func textLines(L *lua.LState, text string) *lua.LTable {
 
 // DataFormats are the extensions of the files that data.load reads.
 var DataFormats = []string{".json", ".yaml", ".yml", ".csv", ".txt"}
+
+// nextPage matches a Link header that points to a further page (RFC 8288).
+var nextPage = regexp.MustCompile(`(?i);\s*rel\s*=\s*("[^"]*)?\bnext\b`)
+
+// DecodeJSON returns what json.decode returns for a text.
+func DecodeJSON(L *lua.LState, text json.RawMessage) (lua.LValue, error) {
+	return codecOf(L).decode(L, string(text))
+}
+
+// ReadDownload reads the options of http.get, raises all errors of their table, and returns a function that gets the
+// complete document at a URL. The function must not be called concurrently.
+//
+// A download is a declaration, like a source: it follows its TLS files, and a director can start without them.
+func ReadDownload(h *host.Host, f *args.Fields, url string) func(context.Context) ([]byte, error) {
+	t := readTransport(h, f, settings.ReadTrust(f))
+	secure, err := h.TLS.Client(t.tls)
+	settings.NoteSettings(f, err)
+	r := requestWithoutClient(f, http.MethodGet, url)
+	f.Raise()
+
+	clients := newHTTPClients(h.Mocks)
+	return func(ctx context.Context) ([]byte, error) {
+		r.client = clients.current(t, secure)
+		answer, err := r.do(ctx)
+		switch {
+		case err != nil:
+			return nil, err
+		case answer.status != http.StatusOK:
+			return nil, fmt.Errorf("the response has status %d", answer.status)
+		case slices.ContainsFunc(answer.header["Link"], nextPage.MatchString):
+			return nil, errors.New("the response is one of several pages; read them all in a watch function")
+		}
+		return textfile.Decode(answer.body), nil
+	}
+}

@@ -3,13 +3,16 @@ package stdlib
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
+	"layeh.com/gopher-luar"
 
 	"luavs/checks/check"
+	"luavs/checks/httpcheck"
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/misuse"
@@ -17,6 +20,8 @@ import (
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
+
+// The module http returns a response as an object, which builds its table of headers and decodes its body only on demand.
 
 // An HTTPResult is a response as Lua code sees it. It builds the table of headers and decodes JSON only on demand,
 // because most checks need neither.
@@ -135,3 +140,158 @@ func pushResponse(h *host.Host, L *lua.LState, r *httpRequest) int {
 }
 
 func isSuccess(status int) bool { return status >= 200 && status < 300 }
+
+// CheckedResponse returns the response to a built-in HTTP check as the object that http.get returns.
+func CheckedResponse(L *lua.LState, response *check.Response, took time.Duration) lua.LValue {
+	return viewOfResult(L, HTTPResult{
+		Status: response.Status,
+		Body:   response.Body,
+		OK:     isSuccess(response.Status),
+		URL:    response.URL,
+		Took:   took.Seconds(),
+
+		maxBody: largestMaxBody,
+		checked: response,
+	})
+}
+
+// HeaderOf returns the header of a response. As a method, it would be visible in Lua.
+func HeaderOf(r HTTPResult) http.Header {
+	if r.checked != nil {
+		return r.checked.Header()
+	}
+	return r.header
+}
+
+// viewOfResult returns the Lua object for a response.
+func viewOfResult(L *lua.LState, r HTTPResult) lua.LValue {
+	view := object.View(L, httpResultName, r).(*lua.LUserData)
+	view.Metatable = lateHeadersMetatable(L, view.Metatable.(*lua.LTable))
+	return view
+}
+
+// lateHeadersMetatable returns a copy of the metatable of an [HTTPResult] that fills in the headers on demand. All
+// responses of a VM share it.
+func lateHeadersMetatable(L *lua.LState, ordinary *lua.LTable) lua.LValue {
+	const registryKey = "luavs.http result"
+	if meta := L.GetTypeMetatable(registryKey); meta != lua.LNil {
+		return meta
+	}
+	meta := L.NewTypeMetatable(registryKey)
+	ordinary.ForEach(meta.RawSet)
+	index := ordinary.RawGetString("__index").(*lua.LFunction)
+	meta.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
+		if L.Get(2) == lua.LString("headers") {
+			fillHeaders(L, L.CheckUserData(1))
+		}
+		return index.GFunction(L)
+	}))
+	return meta
+}
+
+func fillHeaders(L *lua.LState, view *lua.LUserData) {
+	result := view.Value.(HTTPResult)
+	if result.Headers == nil {
+		result.Headers = headerTable(L, HeaderOf(result))
+		view.Value = result
+	}
+}
+
+// headerTable returns a table of header fields by name in lower case. It joins the values
+// of a repeated field with commas (RFC 9110, 5.3).
+func headerTable(L *lua.LState, header map[string][]string) *lua.LTable {
+	t := L.CreateTable(0, len(header))
+	for name, values := range header {
+		t.RawSetString(strings.ToLower(name), lua.LString(strings.Join(values, ", ")))
+	}
+	t.Metatable = headerMetatable(L)
+	return t
+}
+
+// headerMetatable returns the metatable that makes a lookup ignore case. All headers of a VM share it.
+func headerMetatable(L *lua.LState) lua.LValue {
+	const registryKey = "luavs.headers"
+	if meta := L.GetTypeMetatable(registryKey); meta != lua.LNil {
+		return meta
+	}
+	meta := L.NewTypeMetatable(registryKey)
+	meta.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
+		L.Push(L.CheckTable(1).RawGetString(strings.ToLower(lua.LVAsString(L.Get(2)))))
+		return 1
+	}))
+	return meta
+}
+
+// longBody is the size from which decoding a body could use up the time budget of a task. It must not be lowered,
+// because policies rely on no other task running while a shorter body is decoded.
+const longBody = 64 << 10
+
+// JSON returns the body decoded, or nil and a reason. With a path, as in the field json of check.http, it returns only
+// the value there, and its failures have the cause "body".
+func (r HTTPResult) JSON(L *luar.LState) int {
+	path, hasPath := misuse.OnlyString(L.LState, "json")
+	if hasPath {
+		return r.returnValueAt(L.LState, path)
+	}
+	return r.returnDocument(L.LState)
+}
+
+func (r HTTPResult) returnDocument(L *lua.LState) int {
+	codec := codecOf(L)
+	v, err := r.decodeBody(L, func(maxItems int) (lua.LValue, error) { return codec.parse(L, r.Body, maxItems) })
+	if err != nil {
+		return host.ReturnError(L, r.unreadable(err))
+	}
+	L.Push(v)
+	return 1
+}
+
+func (r HTTPResult) returnValueAt(L *lua.LState, pathText string) int {
+	path, err := httpcheck.ParseJSONPath(pathText)
+	if err != nil {
+		// The parser's error would quote the argument, which may be the whole body.
+		L.RaiseError(`json: want a path such as "db.status" or 'checks["db.main"].ok', or no argument for the whole page`)
+	}
+	codec := codecOf(L)
+	v, err := r.decodeBody(L, func(maxItems int) (lua.LValue, error) { return codec.parseAt(L, r.Body, path, maxItems) })
+	switch {
+	case errors.Is(err, errNoValue):
+		return returnBodyFailure(L, fmt.Errorf("%s has no %s", r.describe(), pathText))
+	case err != nil:
+		return returnBodyFailure(L, r.unreadable(err))
+	}
+	L.Push(v)
+	return 1
+}
+
+// decodeBody calls parse with the limit of values, which grows with max_body. Other tasks run meanwhile if the body is
+// long, or if the request has allowed it. Otherwise the VM lock is held, because a statement such as
+// total = total + #res:json().items would lose updates.
+func (r HTTPResult) decodeBody(L *lua.LState, parse func(maxItems int) (lua.LValue, error)) (v lua.LValue, err error) {
+	if len(r.Body) < longBody && !r.parallelJSON {
+		vm.Work(L, len(r.Body))
+		return parse(maxJSONItems)
+	}
+	const bytesPerItem = maxJSON / maxJSONItems
+	vm.Compute(L, func() { v, err = parse(max(maxJSONItems, r.maxBody/bytesPerItem)) })
+	vm.Work(L, len(r.Body))
+	return v, err
+}
+
+// returnBodyFailure returns nil, a reason and the cause "body" to Lua. [host.ReturnError] would also count a failed
+// call, and so take a function that looks for many optional values for one that retries without end.
+func returnBodyFailure(L *lua.LState, err error) int {
+	L.Push(lua.LNil)
+	L.Push(lua.LString(err.Error()))
+	L.Push(lua.LString(check.Body))
+	return 3
+}
+
+func (r HTTPResult) unreadable(err error) error {
+	return fmt.Errorf("cannot read %s as JSON: %w%s", r.describe(), err, r.compressionNote())
+}
+
+// describe names the response in a reason. It has only the host, because the path and the query may hold a token.
+func (r HTTPResult) describe() string {
+	return fmt.Sprintf("the response of %s (status %d)", hostOfURL(r.URL), r.Status)
+}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/http/httptrace"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -17,6 +19,9 @@ import (
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/bind/settings"
 )
+
+// A connection counts against the policy's limit of sockets, and ends with its task. The kernel probes it while it is
+// idle, and a timeout says if it was still waiting for DNS.
 
 // socketDialer opens connections for the modules tcp, tls and udp, and counts them.
 type socketDialer struct {
@@ -148,4 +153,54 @@ func (d *socketDialer) dialStream(ctx context.Context, to dialOptions) (*stream,
 	}
 	host.SetContact(ctx, check.Accepted)
 	return &stream{socket: s, conn: s.raw}, nil
+}
+
+// keepAliveConfig gives a silent server up after 150 seconds. With less patience, a short partition would break a slow
+// request. A server that has rebooted resets the connection at the first probe.
+var keepAliveConfig = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 15 * time.Second, Count: 9}
+
+// keepAlive makes the kernel probe an idle TCP connection, because nothing else tells a task that only reads that its
+// server is gone. It does nothing for a health check, which has a deadline, and runs too often to pay for the system calls.
+func keepAlive(ctx context.Context, conn net.Conn) {
+	_, isOfCheck := host.CheckDeadline(ctx)
+	if isOfCheck {
+		return
+	}
+	switch conn := conn.(type) {
+	case *net.TCPConn:
+		// This fails only if the connection is closed, which its next use reports.
+		_ = conn.SetKeepAliveConfig(keepAliveConfig)
+	case interface{ NetConn() net.Conn }:
+		keepAlive(ctx, conn.NetConn())
+	}
+}
+
+// A lookupWatch knows whether a connection still waits for DNS, so that a timeout is not blamed on a server that was
+// never contacted. It is safe for concurrent use.
+type lookupWatch struct {
+	name atomic.Pointer[string] // nil unless a lookup is pending
+}
+
+// attach returns a context whose lookups are watched. The hooks also work for a dialer outside HTTP.
+func (w *lookupWatch) attach(ctx context.Context) context.Context {
+	return httptrace.WithClientTrace(ctx, w.hooks())
+}
+
+func (w *lookupWatch) hooks() *httptrace.ClientTrace {
+	return &httptrace.ClientTrace{
+		DNSStart: func(info httptrace.DNSStartInfo) { w.name.Store(&info.Host) },
+		// DNSDone would not do, because it is also called when the lookup times out.
+		ConnectStart: func(_, _ string) { w.end() },
+	}
+}
+
+func (w *lookupWatch) end() { w.name.Store(nil) }
+
+// note returns what to append to the reason for a timeout. It is empty unless a lookup is pending.
+func (w *lookupWatch) note() string {
+	name := w.name.Load()
+	if name == nil {
+		return ""
+	}
+	return "; DNS has not resolved " + *name
 }

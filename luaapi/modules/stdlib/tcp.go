@@ -2,8 +2,11 @@ package stdlib
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
+	"net"
 	"path/filepath"
+	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -12,9 +15,12 @@ import (
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/bind/object"
+	"luavs/luaapi/bind/settings"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
+
+// The module tcp gives Lua code a connection with a buffer of received data, which can start TLS later.
 
 // streamNoun is what messages call a TCP connection.
 const streamNoun = "connection"
@@ -141,4 +147,159 @@ func (s *stream) receive(L *lua.LState, what string, find Finder, most int, time
 	}
 	L.Push(lua.LString(data))
 	return 1
+}
+
+// A stream is a connection with a buffer of received data.
+type stream struct {
+	*socket
+
+	// conn is the raw connection of the socket, or the TLS connection on top of it.
+	conn net.Conn
+
+	secure bool // uses TLS
+	input  ReceiveBuffer
+}
+
+// take reads until find succeeds. It fails after most bytes without a result.
+func (s *stream) take(ctx context.Context, find Finder, most int, timeout time.Duration) (string, error) {
+	host.SetProgress(ctx, s.received)
+	done := s.limit(ctx, timeout)
+	defer done()
+	for {
+		data, isDecided, err := s.input.Cut(find, most)
+		if isDecided {
+			return data, err
+		}
+		if err := s.fill(ctx, timeout); err != nil {
+			if len(s.input.Data) > 0 {
+				host.SetContact(ctx, check.Mismatched)
+			}
+			return "", err
+		}
+	}
+}
+
+// received describes the data in the buffer, for messages.
+func (s *stream) received() string { return s.input.Progress(s.addr) }
+
+// fill waits for more bytes.
+func (s *stream) fill(ctx context.Context, timeout time.Duration) error {
+	if s.input.End != nil {
+		return s.endError()
+	}
+	if len(s.input.Data) == cap(s.input.Data) {
+		s.input.Data = slices.Grow(s.input.Data, max(512, len(s.input.Data)))
+	}
+	n, err := s.conn.Read(s.input.Data[len(s.input.Data):min(cap(s.input.Data), MaxReceived+1)])
+	check.TranscriptOf(ctx).Received(s.input.Data[len(s.input.Data) : len(s.input.Data)+n])
+	s.input.Data = s.input.Data[:len(s.input.Data)+n]
+	switch {
+	case n > 0:
+		s.input.HasResponded = true
+	case err == nil:
+	case host.IsTimeout(err) && !host.IsConnectionLost(err):
+		return &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no answer within %v; %d bytes received%s", timeout, len(s.input.Data), s.input.Quote())}
+	default:
+		s.input.End = err
+	}
+	return nil
+}
+
+// endError returns why no more data will arrive.
+func (s *stream) endError() error {
+	if s.wasNeglected(s.input.End) {
+		return errNeglected
+	}
+	return s.input.EndFailure()
+}
+
+func (s *stream) send(ctx context.Context, data []byte, timeout time.Duration) error {
+	host.SetProgress(ctx, s.received)
+	done := s.limit(ctx, timeout)
+	defer done()
+	check.TranscriptOf(ctx).Sent(data)
+	_, err := s.conn.Write(data)
+	if s.wasNeglected(err) {
+		return errNeglected
+	}
+	return host.NetworkFailure(err, timeout)
+}
+
+// luaStartTLS is connection:starttls [{ server_name =, verify =, roots =, ... }].
+func luaStartTLS(L *lua.LState, s *stream) int {
+	const what = "connection:starttls"
+	f := args.Optional(L, 2, what)
+	config := readTLSConfig(f, s.addr)
+	timeout := readTimeout(f)
+	f.Raise()
+	if s.secure {
+		L.RaiseError("%s: the connection already uses TLS", what)
+	}
+	var err error
+	s.use(L, what, streamNoun, func(ctx context.Context) { err = s.startTLS(ctx, config, timeout) })
+	if err != nil {
+		return host.ReturnError(L, err)
+	}
+	L.Push(lua.LTrue)
+	return 1
+}
+
+// A tlsConfig adds what a simulated handshake needs. InsecureSkipVerify is also set if only the name is not verified.
+type tlsConfig struct {
+	*tls.Config
+	acceptsAny bool
+}
+
+// readTLSConfig reads TLS settings. An empty text counts as a missing one, so that a check can
+// pass its own settings on.
+func readTLSConfig(f *args.Fields, addr string) tlsConfig {
+	set := settings.ReadTrustFields(f)
+	set.ALPN = f.Strings("alpn")
+	client, err := host.Of(f.State()).TLS.Client(set)
+	if settings.NoteSettings(f, err) {
+		return tlsConfig{}
+	}
+	config := client.Config()
+	if config.ServerName == "" {
+		config.ServerName, _, _ = net.SplitHostPort(addr)
+	}
+	if config.ServerName == "" && !config.InsecureSkipVerify {
+		f.Mistake("server_name", "is missing: a Unix socket has no host name to verify the certificate for")
+	}
+	return tlsConfig{Config: config, acceptsAny: set.InsecureSkipVerify}
+}
+
+// startTLS starts TLS on a plain connection. It fails if there is received data: that
+// would look as if TLS had protected it (CVE-2011-0411).
+func (s *stream) startTLS(ctx context.Context, config tlsConfig, timeout time.Duration) error {
+	if len(s.input.Data) > 0 {
+		return &host.Failure{Cause: check.Protocol, Reason: fmt.Sprintf("%d bytes received before the TLS handshake", len(s.input.Data))}
+	}
+	if c, ok := s.conn.(host.SimulatedConn); ok {
+		s.secure = true
+		if config.acceptsAny {
+			return nil
+		}
+		return host.NetworkFailure(c.Handshake(), timeout)
+	}
+	host.SetProgress(ctx, func() string { return "connected to " + s.addr + ", no TLS handshake" })
+	done := s.limit(ctx, timeout)
+	defer done()
+	secure := tls.Client(s.conn, config.Config)
+	if err := secure.Handshake(); err != nil {
+		// The state of the handshake is unknown, and whatever the script sends next would be in plain text.
+		s.close()
+		s.input.End = net.ErrClosed
+		if s.wasNeglected(err) {
+			return errNeglected
+		}
+		if host.IsTimeout(err) {
+			return &host.Failure{Cause: check.Timeout, Reason: fmt.Sprintf("no TLS handshake within %v", timeout)}
+		}
+		cause, reason := check.BlameTLS(err)
+		return &host.Failure{Cause: cause, Reason: reason}
+	}
+	check.TranscriptOf(ctx).Secured(secure)
+	s.conn, s.secure = secure, true
+	return nil
 }
