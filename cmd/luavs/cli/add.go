@@ -6,6 +6,8 @@ import (
 	"luavs/engine/control/request"
 )
 
+// luavs add gives a virtual server another real server at run time, and luavs remove takes only such a server away.
+
 func addCommand() command {
 	o := newCommandOptions(request.DoAdd)
 	o.command.Weight = new(1)
@@ -28,6 +30,23 @@ func addCommand() command {
 		),
 		run: func(args []string, env Env) error {
 			_, err := o.send(args[0], env, describeState)
+			return err
+		},
+	}
+}
+
+func removeCommand() command {
+	o := newCommandOptions(request.DoRemove)
+	return command{
+		name:     "remove",
+		operands: oneServer,
+		summary:  "Remove a server that was added at run time",
+		example:  "luavs remove web4",
+		flags:    o.flags(o.allFlag()),
+		run: func(args []string, env Env) error {
+			_, err := o.send(args[0], env, func(s request.Result) string {
+				return resultLabel(s) + ": removed" + cutOffText(s)
+			})
 			return err
 		},
 	}

@@ -10,15 +10,8 @@ import (
 
 	"luavs/checks/connect"
 	"luavs/cmd/luavs/daemon"
-	"luavs/cmd/luavs/terminal"
 	"luavs/engine/config"
-	"luavs/engine/control"
-	"luavs/engine/ha/vrrp"
-	"luavs/engine/health/monitor"
-	"luavs/engine/model"
 	"luavs/internal/textfmt"
-	"luavs/ipvs"
-	"luavs/ipvs/hostcheck"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/modules/halib"
@@ -129,70 +122,23 @@ func (o *checkOptions) load(paths []string, options policy.Options, env Env) ([]
 	return policies, reviewLoad(policies, err, env)
 }
 
-// A checkedDirector is what hints assume of the director: that it is this machine, and runs all policies.
-type checkedDirector struct {
-	sysctls hostcheck.Sysctls
-	machine monitor.Machine
-	syncs   bool
-}
-
-func declaresSync(p *reload.Policy) bool {
-	return slices.ContainsFunc(p.Config().VIPs, func(s vrrp.Spec) bool { return s.Sync != "" })
-}
-
-// hintMark follows the name of the policy in a line with a hint.
-const hintMark = ": HINT "
-
-// printPolicyHints prints the hints about the code of a policy.
-func printPolicyHints(w io.Writer, p *reload.Policy) {
-	for _, text := range p.Hints() {
-		fmt.Fprintln(w, terminal.Line(p.Config().Name+hintMark+text))
-	}
-}
-
-// hintsOf returns the hints for a virtual server.
-func hintsOf(s model.Service, sysctls hostcheck.Sysctls) []string {
-	if sysctls.Proxy {
-		// The hints about servers concern the kernel's NAT.
-		return sysctls.Of(s.Spec)
-	}
-	var servers []ipvs.Destination
-	for _, srv := range s.Servers {
-		servers = append(servers, srv.Destination)
-	}
-	return append(sysctls.Of(s.Spec), hostcheck.ServerHints(s.Spec, append(servers, s.SorryServers...))...)
-}
-
-// maxHints is how many hints are printed for a policy.
-const maxHints = 20
-
-// printHints says once per policy which clients get no service or lose it when a server leaves, which settings have no
-// effect, and what to do.
-func printHints(w io.Writer, c config.Config, director checkedDirector) {
-	var texts []string
-	services := map[string][]string{}
-	gaps := cronGaps{}
-	for _, s := range c.Services {
-		ineffective := control.IneffectiveSettings(&s, director.sysctls, director.machine, director.syncs)
-		all := slices.Concat(hintsOf(s, director.sysctls), ineffective, schedulerHints(s), gaps.hints(s), windowHints(s, c.Windows))
-		for _, text := range all {
-			if services[text] == nil {
-				texts = append(texts, text)
-			}
-			services[text] = append(services[text], s.Name)
-		}
-	}
-	for _, text := range texts[:min(len(texts), maxHints)] {
-		fmt.Fprintf(w, "%s%s: %s\n", c.Name+hintMark, textfmt.ShortList(services[text], 1, ", "), text)
-	}
-	if len(texts) > maxHints {
-		fmt.Fprintf(w, "%s: %s\n", c.Name, textfmt.Count(len(texts)-maxHints, "more hint"))
-	}
-}
-
 func countServers(c config.Config) (n int) {
 	for _, s := range c.Services {
 		n += len(s.Servers)
 	}
 	return n
+}
+
+// printTracks lists the checks that each vrrp and announce of a policy tracks.
+func printTracks(w io.Writer, c config.Config) {
+	for _, t := range c.Tracks {
+		weight := ""
+		switch {
+		case t.WeightAdvised:
+			weight = ", with the weight from the file"
+		case t.Weight != 0:
+			weight = fmt.Sprintf(", with weight %+d", t.Weight)
+		}
+		fmt.Fprintf(w, "%s: %s tracks %s%s\n", c.Name, t.Of, t.Server.Name, weight)
+	}
 }

@@ -129,3 +129,38 @@ func (c command) checkOperands(args []string) error {
 	expected := textfmt.Count(c.operands.min, "argument")
 	return usagef("%s: expected %s, got %d; usage: %s", c.name, expected, len(args), usage)
 }
+
+// synonyms maps what other load balancers and service managers call a command to the name of ours. They are only
+// suggested, never run, because the commands do not behave quite alike.
+var synonyms = map[string]string{
+	"configtest": "check",
+	"lint":       "check",
+	"validate":   "check",
+	"verify":     "check",
+	"diff":       "plan",
+	"dry-run":    "plan",
+	"daemon":     "run",
+	"serve":      "run",
+	"start":      "run",
+	"apply":      "reload",
+	"disable":    "drain",
+	"down":       "drain",
+	"maint":      "maintenance",
+	"enable":     "resume",
+	"ready":      "resume",
+	"undrain":    "resume",
+	"up":         "resume",
+	"delete":     "remove",
+	"failover":   "yield",
+	"switchover": "yield",
+	"info":       "status",
+	"list":       "status",
+	"ls":         "status",
+	"show":       "status",
+	"stats":      "status",
+	"explain":    "why",
+	"history":    "events",
+	"log":        "events",
+	"logs":       "events",
+	"watch":      "top",
+}

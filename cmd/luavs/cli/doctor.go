@@ -16,9 +16,12 @@ import (
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/doctor"
 	"luavs/cmd/luavs/terminal"
+	"luavs/engine/model/problem"
 	"luavs/internal/textfmt"
 	"luavs/luaapi/bind/host"
 )
+
+// luavs doctor prints why a director does not serve its clients, or what a real server needs.
 
 type doctorOptions struct {
 	dataplane daemon.Dataplane
@@ -187,4 +190,16 @@ func headingOf(f doctor.Finding) string {
 		heading += ": " + textfmt.ShortList(f.Services, maxNamed, ", ")
 	}
 	return heading
+}
+
+func silenceFlag(silenced *[]doctor.Name) cli.Flag {
+	return funcFlag("silence", "hide the hint with this `NAME`; for a problem, use the field silence of its virtual server (repeatable)", func(text string) error {
+		name := doctor.Name(text)
+		known := append(doctor.Names(), doctor.Name(problem.PeerDiffers))
+		if !slices.Contains(known, name) {
+			return errors.New("want the name of a finding: " + textfmt.ShortList(known, len(known), ", "))
+		}
+		*silenced = append(*silenced, name)
+		return nil
+	})
 }

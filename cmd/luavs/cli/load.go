@@ -6,16 +6,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"luavs/cmd/luavs/terminal"
 	"luavs/engine/config"
 	"luavs/internal/files/regularfile"
 	"luavs/luaapi/lua/compile"
 	"luavs/luaapi/policy"
 	"luavs/luaapi/reload"
 )
+
+// Commands that only examine policies load them without activating them, and print their mistakes as a compiler would.
 
 // loadInactive loads policies that will not be activated, and prints their mistakes.
 func loadInactive(paths []string, o policy.Options, env Env) ([]*reload.Policy, error) {
@@ -90,4 +94,32 @@ func split(err error) []error {
 		all = append(all, split(one)...)
 	}
 	return all
+}
+
+// A loadHandler is the log of a command that loads policies without running them. It prints a warning about a line of a
+// policy as a compiler would. Other records, such as those that the policy logs itself, stay log lines.
+type loadHandler struct {
+	slog.Handler
+	out io.Writer
+}
+
+func newLoadLog(out io.Writer) *slog.Logger {
+	return slog.New(loadHandler{slog.NewTextHandler(out, nil), out})
+}
+
+func (h loadHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return loadHandler{h.Handler.WithAttrs(attrs), h.out}
+}
+
+func (h loadHandler) Handle(ctx context.Context, r slog.Record) error {
+	fields := map[string]string{}
+	for a := range r.Attrs {
+		fields[a.Key] = a.Value.String()
+	}
+	isAboutALine := r.Level == slog.LevelWarn && len(fields) == 2 && fields["at"] != "" && fields["err"] != ""
+	if !isAboutALine {
+		return h.Handler.Handle(ctx, r)
+	}
+	_, err := fmt.Fprintln(h.out, terminal.Line(fmt.Sprintf("warning: %s: %s: %s", fields["at"], r.Message, fields["err"])))
+	return err
 }

@@ -9,12 +9,15 @@ import (
 	"os/signal"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"luavs/checks/program"
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/terminal"
 )
+
+// A command returns an error, from which Main makes the message and the exit code. Output that is lost is an error too.
 
 // The exit codes of luavs.
 const (
@@ -129,4 +132,28 @@ func tuneCollector() (stop func()) {
 	ctx, stop := context.WithCancel(context.Background())
 	go new(daemon.GCTuner).Run(ctx)
 	return stop
+}
+
+// A checkedOutput remembers the first write that has failed, so that no command has to check its own. It is safe for
+// concurrent use if its target is.
+type checkedOutput struct {
+	target  io.Writer
+	failure atomic.Pointer[error]
+}
+
+func (o *checkedOutput) Write(data []byte) (int, error) {
+	written, err := o.target.Write(data)
+	if written < len(data) {
+		o.failure.CompareAndSwap(nil, &err)
+	}
+	return written, err
+}
+
+// loss returns an error if some output is lost.
+func (o *checkedOutput) loss() error {
+	failure := o.failure.Load()
+	if failure == nil {
+		return nil
+	}
+	return fmt.Errorf("the command has run, but its output is incomplete: %w", *failure)
 }

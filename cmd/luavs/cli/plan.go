@@ -1,17 +1,21 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks/check"
 	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/simulate"
 	"luavs/cmd/luavs/terminal"
@@ -20,6 +24,7 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/datapath"
 	"luavs/engine/model"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/ipvs/hostcheck"
 	"luavs/ipvs/plan"
@@ -27,6 +32,9 @@ import (
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/reload"
 )
+
+// luavs plan prints what policies would change in the IPVS table and in the VIPs, or what they would do in an outage. It
+// applies nothing.
 
 // statusTimeout is how long luavs plan waits for the status of the daemon.
 const statusTimeout = 10 * time.Second
@@ -197,4 +205,137 @@ func samePath(a, b string) bool {
 	absolute, err := filepath.Abs(a)
 	isSameAbsolute := err == nil && absolute == filepath.Clean(b)
 	return filepath.Clean(a) == filepath.Clean(b) || isSameAbsolute
+}
+
+// printProbes prints what each source and check of a virtual server returned. It reports whether the plan
+// can be trusted: each source has a list, and each check could run.
+func printProbes(w io.Writer, v *model.ServiceView) (complete bool) {
+	complete = true
+	for _, s := range v.Sources {
+		servers := textfmt.Count(s.Servers, "server")
+		switch {
+		case s.Problem == "":
+			fmt.Fprintf(w, "%s: %s: %s\n", v.Name, s.Name, servers)
+		case s.Complete:
+			fmt.Fprintf(w, "%s: %s: %s, with a warning: %s\n", v.Name, s.Name, servers, s.Problem)
+		default:
+			fmt.Fprintf(w, "%s: %s: failed: %s\n", v.Name, s.Name, s.Problem)
+			complete = false
+		}
+	}
+	for _, s := range v.Servers {
+		for _, c := range s.Checks {
+			fmt.Fprintf(w, "%s: %s: %s: %s\n", v.Name, s.Name, c.Label, resultText(c.Last))
+			complete = complete && c.Last.Cause != check.Local && c.Last.Cause != check.Script
+		}
+	}
+	return complete
+}
+
+// resultText returns a result in words, such as "fail after 3ms: connection refused".
+func resultText(r check.Result) string {
+	text := fmt.Sprintf("%v after %v", r.Outcome, r.Took.Round(100*time.Microsecond))
+	if r.Reason != "" {
+		text += ": " + r.Reason
+	}
+	if advice := r.Advice.String(); advice != "" {
+		text += " (" + advice + ")"
+	}
+	return text
+}
+
+// A plannedVIP is one address, or an election without addresses.
+type plannedVIP struct {
+	address string // such as "10.0.0.1/32 on eth0"; may be empty
+	id      uint8  // zero for an announce
+	of      string // such as "vrrp web"; a new name changes nothing
+}
+
+func plannedVIPs(of string, id uint8, addresses []vrrp.Address) (all []plannedVIP) {
+	if len(addresses) == 0 {
+		return []plannedVIP{{id: id, of: of}}
+	}
+	for _, a := range addresses {
+		all = append(all, plannedVIP{address: a.String(), id: id, of: of})
+	}
+	return all
+}
+
+func (v plannedVIP) isSame(o plannedVIP) bool { return v.address == o.address && v.id == o.id }
+
+func (v plannedVIP) String() string {
+	switch {
+	case v.id == 0:
+		return fmt.Sprintf("%s: VIP %s", v.of, v.address)
+	case v.address == "":
+		return fmt.Sprintf("%s: id %d", v.of, v.id)
+	}
+	return fmt.Sprintf("%s: VIP %s, id %d", v.of, v.address, v.id)
+}
+
+// vipChanges returns a line for each VIP that configs would add to a daemon, and for each that would go with the policies
+// that they replace.
+func vipChanges(running []vrrp.Status, isReplaced func(policy string) bool, configs []config.Config) (lines []string) {
+	var have, replaced, want []plannedVIP
+	for _, s := range running {
+		vips := plannedVIPs(s.String(), s.ID, s.Addresses)
+		have = append(have, vips...)
+		if isReplaced(s.Policy) {
+			replaced = append(replaced, vips...)
+		}
+	}
+	for _, c := range configs {
+		for _, s := range c.VIPs {
+			want = append(want, plannedVIPs(s.String(), s.ID, s.Addresses)...)
+		}
+	}
+	for _, v := range want {
+		if !slices.ContainsFunc(have, v.isSame) {
+			lines = append(lines, "+ "+v.String())
+		}
+	}
+	for _, v := range replaced {
+		if !slices.ContainsFunc(want, v.isSame) {
+			lines = append(lines, "- "+v.String())
+		}
+	}
+	return lines
+}
+
+// defaultOutage is how much time luavs plan --down simulates.
+const defaultOutage = 5 * time.Minute
+
+func (o *planOptions) addDown(servers string) error {
+	o.outage.Down = append(o.outage.Down, strings.Split(servers, ",")...)
+	return nil
+}
+
+// setOutageTime accepts a date with a time, or a time of day, which means its next occurrence.
+func (o *planOptions) setOutageTime(text string) error {
+	now := time.Now()
+	at, err := simulate.ParseTime(now.Format(time.DateOnly+" ")+text, time.Local)
+	if err != nil {
+		at, err = simulate.ParseTime(text, time.Local)
+	} else if at.Before(now) {
+		at = at.AddDate(0, 0, 1)
+	}
+	o.outage.At = at
+	return err
+}
+
+// simulateOutage prints what policies would do in an outage.
+func (o *planOptions) simulateOutage(paths []string, env Env) error {
+	outage := o.outage
+	outage.Allow = permissions(o.allowed, o.socket)
+	outage.At = cmp.Or(outage.At, time.Now().Round(0))
+	outage.For = cmp.Or(outage.For, defaultOutage)
+	policies, err := loadInactive(paths, daemon.Memory.PolicyOptions(ipvs.NewMemory(), outage.Allow), env)
+	closePolicies(policies)
+	if err != nil {
+		return err
+	}
+	for _, p := range policies {
+		outage.Policies = append(outage.Policies, p.Config().Name)
+	}
+	return outage.Play(env.Out)
 }

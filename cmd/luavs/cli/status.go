@@ -192,6 +192,16 @@ func (o *statusOptions) printSelected(ctx context.Context, w *page, client *api.
 	return nil
 }
 
+// printVerdict prints the first line of the status.
+func printVerdict(w *page, o summary.Summary) {
+	if !w.isTerminal() {
+		terminal.Fprintln(w, o.String())
+		return
+	}
+	h := o.Headline
+	w.printTitled(h.Condition, h.Title+".", " "+h.Text)
+}
+
 // printReminder ends a status whose verdict has scrolled away.
 func printReminder(w *page, health summary.Summary, shown summary.View) {
 	if !shown.Small {

@@ -86,3 +86,27 @@ func trackedText(t vrrp.Tracked, priority uint8) string {
 	}
 	return text
 }
+
+// printPair prints a line for this director, and one for each peer.
+func printPair(w *page, pair []summary.DirectorLine, now time.Time) {
+	var names []string
+	nameWidth := 0
+	for i, d := range pair {
+		name := terminal.Line(d.Name)
+		if i == 0 {
+			name += " (here)"
+		}
+		names = append(names, name)
+		nameWidth = max(nameWidth, terminal.Width(name))
+	}
+	for i, d := range pair {
+		role := terminal.Plain.Of(d.Role)
+		if d.Role == vrrp.Master {
+			role = terminal.Bold.Of(strings.ToUpper(d.Role))
+		}
+		w.printCells(conditionStyles[d.Condition].Of(w.peers.In(d.Note)),
+			leftCell(terminal.Bold.Of(names[i]), nameWidth),
+			leftCell(role, len("unknown")),
+			rightCell(terminal.Plain.Of(ageOf(d.Since, now)), ageWidth))
+	}
+}

@@ -5,12 +5,18 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
+	"luavs/cmd/luavs/await"
 	"luavs/cmd/luavs/terminal"
+	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/internal/textfmt"
 )
+
+// The state of a server does not say whether it gets clients. So the status also lists who is in rotation, who keeps the
+// others out, and which drains have not finished.
 
 // A rotationStyle says what the status prints if more servers are in rotation than fit on one line.
 type rotationStyle int
@@ -98,4 +104,65 @@ func memberTexts(s status.ServiceStatus, members []status.MemberStatus) (texts [
 		texts = append(texts, text)
 	}
 	return texts
+}
+
+// printOwners lists who keeps servers of a service out of rotation, for luavs status.
+func printOwners(w io.Writer, s status.ServiceStatus) {
+	for _, srv := range s.AllServers() {
+		if len(srv.AdminStates()) > 0 {
+			terminal.Fprintf(w, "  kept out: %s by %s\n", label(srv), await.DescribeOwners(srv))
+		}
+	}
+}
+
+// maxDraining is how many draining servers of a virtual server get a line each.
+const maxDraining = 100
+
+// printDraining prints the servers that are being drained, and what clients lose when servers leave.
+func printDraining(p *page, s status.ServiceStatus, now time.Time) {
+	w := p.details()
+	if s.Leaving { // The table of a terminal has none of its servers.
+		w = p
+	}
+	hint := s.Hint
+	for i, d := range s.Draining {
+		hint = d.Hint
+		if i == maxDraining {
+			terminal.Fprintln(w, "  draining:", textfmt.AndMore(len(s.Draining)-i))
+			break
+		}
+		terminal.Fprintf(w, "  draining: %s for %s, %s", d.Addr, since(d.Since, now), clientsText(d.Active, d.Sessions))
+		switch {
+		case d.Active+d.Sessions == 0: // There is nothing to cut off.
+		case d.Until.IsZero():
+			fmt.Fprint(w, ", no deadline")
+		default:
+			fmt.Fprint(w, ", "+cutOff(d.Until, now))
+		}
+		terminal.Fprintf(w, ": %s\n", d.Why)
+	}
+	if hint != "" {
+		terminal.Fprintf(p, "  HINT %s\n", hint)
+	}
+}
+
+// printClusterDrains prints the drains that have not finished on all directors.
+func printClusterDrains(w io.Writer, s status.ServiceStatus) {
+	if s.ClusterDrain != nil {
+		printClusterDrain(w, "all servers", s.ClusterDrain)
+	}
+	for _, srv := range s.Servers {
+		if srv.ClusterDrain != nil {
+			printClusterDrain(w, srv.Addr, srv.ClusterDrain)
+		}
+	}
+}
+
+func printClusterDrain(w io.Writer, subject string, progress *cluster.DrainProgress) {
+	if len(progress.Pending) > 0 {
+		terminal.Fprintf(w, "  drain of %s is still in progress on %s\n", subject, strings.Join(progress.Pending, ", "))
+	}
+	if len(progress.Unknown) > 0 {
+		terminal.Fprintf(w, "  drain of %s is unconfirmed: %s\n", subject, strings.Join(progress.Unknown, "; "))
+	}
 }

@@ -55,6 +55,22 @@ func printStatus(w *page, current status.Status, now time.Time, style rotationSt
 	}
 }
 
+// notableLateness is from how many milliseconds on the status shows how late checks start.
+const notableLateness = 100
+
+// printPolicy prints the first line of a policy.
+func printPolicy(w io.Writer, p status.PolicyStatus, now time.Time) {
+	if p.Removed {
+		terminal.Fprintf(w, "policy %s, removed %s ago, draining its virtual servers\n", p.Name, since(p.Since, now))
+		return
+	}
+	terminal.Fprintf(w, "policy %s, active for %s", p.Name, since(p.Since, now))
+	if p.Stats.LateP99 >= notableLateness {
+		terminal.Fprintf(w, ", checks start up to %.0f ms late (99th percentile)", p.Stats.LateP99)
+	}
+	fmt.Fprintln(w)
+}
+
 // hasNews reports whether the status has more to say of a policy than that it is active.
 func hasNews(p status.PolicyStatus, problems []problem.Problem) bool {
 	isOwn := func(of problem.Problem) bool { return of.Policy == p.Name && !of.Silenced }

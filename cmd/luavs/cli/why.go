@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/urfave/cli/v3"
@@ -17,29 +15,10 @@ import (
 	"luavs/engine/model/history"
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
-	"luavs/engine/status/assess"
 	"luavs/engine/status/summary"
 )
 
-// A serverStory is how a server came to its state. Its JSON form is what luavs why --json prints.
-type serverStory struct {
-	Service  string              `json:"service"`
-	Name     string              `json:"name"`
-	Serving  bool                `json:"in_rotation"`
-	Server   status.ServerStatus `json:"server"`
-	Override string              `json:"override,omitempty"` // why it does not have the weight that the policy gave it
-	Reason   string              `json:"policy_reason,omitempty"`
-	Problems []problem.Problem   `json:"open_problems,omitempty"`
-	storyContext
-	history.Found
-
-	// alsoIn names the other virtual servers in which the server has the same answer.
-	alsoIn []string
-
-	// line has the words for a terminal, and ports the stories of the same machine that were merged into this one there.
-	line  summary.ServerLine
-	ports []serverStory
-}
+// luavs why takes a name for a server, else for a virtual server, else for a VIP, and tells the story of each that has it.
 
 // maxWhyEvents is how many of the latest events an explanation has.
 const maxWhyEvents = 20
@@ -122,41 +101,6 @@ func (o *whyOptions) explainServers(w *page, client *api.Client, stories []serve
 	return nil
 }
 
-func findServers(current status.Status, server, service string) (found []serverStory) {
-	directorProblems := assess.DirectorProblems(current)
-	for _, p := range current.Policies {
-		for _, s := range p.Services {
-			lines := sync.OnceValue(func() []summary.ServerLine { return summary.LinesOf(&s, current.Now) })
-			for i, srv := range s.AllServers() {
-				it := history.Subject{Service: s.Service, Name: s.Name, Server: srv.Name, Addr: srv.Addr}
-				isInService := service == "" || it.IsService(service)
-				if isInService && it.IsServer(server) {
-					story := storyOfServer(&s, srv, contextOf(directorProblems, p.Name, &s))
-					story.line = lines()[i]
-					found = append(found, story)
-				}
-			}
-		}
-	}
-	return found
-}
-
-func storyOfServer(s *status.ServiceStatus, srv status.ServerStatus, c storyContext) serverStory {
-	story := serverStory{
-		Service: s.Service, Name: s.Name, Serving: srv.Serving && !s.Monitor, Server: srv,
-		Override: overrideOf(s, srv.Addr), Reason: s.Reason, storyContext: c,
-	}
-	for _, p := range s.Open {
-		switch p.Addr {
-		case srv.Addr:
-			story.Problems = append(story.Problems, p)
-		case "":
-			story.Related = append(story.Related, p)
-		}
-	}
-	return story
-}
-
 // fullName adds the domain to a host name as the displays show it; see [history.FullName]. The whole name of a server
 // stays as it is, and has no candidates.
 func fullName(current status.Status, name string) (full string, candidates []string) {
@@ -181,135 +125,59 @@ func adviceOnUnknown(candidates []string) string {
 	return "run luavs status to list the servers, or luavs events --server for the history of a removed one; a sorry server is known only while it is in rotation"
 }
 
-func overrideOf(s *status.ServiceStatus, addr string) string {
-	if s.Decision == nil {
-		return ""
-	}
-	for _, choice := range s.Decision.Servers {
-		if choice.Addr == addr {
-			return choice.Override
+// A storyContext is what else may explain a server or a virtual server, beyond its own rules and problems.
+type storyContext struct {
+	// Related has the problems of the policy, of the VIP and of the diagnosis. For a server, it also has those of its
+	// virtual server as a whole.
+	Related []problem.Problem `json:"related_problems,omitempty"`
+
+	hint, backupOf string
+}
+
+// contextOf returns the context of a virtual server.
+func contextOf(directorProblems []problem.Problem, policy string, s *status.ServiceStatus) storyContext {
+	c := storyContext{hint: s.Hint, backupOf: s.BackupOf}
+	for _, p := range directorProblems {
+		isOfFile := p.Name == problem.PolicyRejected && p.Part == policy
+		isOfPolicy := isOfFile || p.Policy == policy
+		isOfBackup := p.VIP != "" && p.VIP == s.BackupOf
+		isOfVIP := p.Name == s.VIPProblem || isOfBackup
+		if isOfPolicy || isOfVIP || slices.Contains(p.Services, s.Name) {
+			c.Related = append(c.Related, p)
 		}
 	}
-	return ""
+	return c
 }
 
-// printAnswer prints the state of the server and its reasons.
-func (s serverStory) printAnswer(w *page, now time.Time) {
-	srv := s.Server
-	if w.isTerminal() {
-		s.printHeadline(w, now)
-		s.printBriefRules(w)
-	} else {
-		w.printParts("", stateWithAge(srv, now)+": "+srv.StateReason(), label(srv)+" in "+s.Name)
-		s.printRotation(w)
-		for _, r := range srv.Why {
-			printRule(w, r)
-		}
+// print prints the context of the virtual server with a name.
+func (c storyContext) print(w *page, service string, now time.Time) {
+	if c.backupOf != "" {
+		terminal.Fprintf(w, "  This director is not the master of %s, so clients of those addresses do not use it.\n", c.backupOf)
 	}
-	isOnlyExplanation := s.Override != "" && len(srv.Why) == 0 && srv.Suspect == nil
-	if isOnlyExplanation {
-		terminal.Fprintf(w, "  Override: %s\n", s.Override)
-	}
-	printPolicyReason(w, s.Reason)
-	explainOwners(w.details(), srv, now)
-	printProblemGroups(w, s.Problems, summary.ProblemGroup.Statement, now)
-	for _, port := range s.ports {
-		port.printOutage(w, port.Name)
-	}
-	s.storyContext.print(w, s.Name, now)
-}
-
-func (s serverStory) printRotation(w *page) {
-	if s.Serving {
-		terminal.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(s.Server))
-	} else {
-		fmt.Fprintln(w, "  It is not in rotation.")
+	c.printOutage(w, service)
+	printProblemGroups(w, c.Related, summary.ProblemGroup.Line, now)
+	if c.hint != "" {
+		terminal.Fprintf(w, "  HINT %s\n", c.hint)
 	}
 }
 
-func printRule(w *page, r status.Reason) {
-	terminal.Fprintf(w, "  Rule %s applies until %s.\n", r.Rule, r.Until)
-}
-
-func (s serverStory) print(w *page, now time.Time) {
-	s.printAnswer(w, now)
-	s.printDowntime(w, now)
-	if len(s.alsoIn) > 0 {
-		terminal.Fprintf(w, "  The same applies in %s.\n", strings.Join(s.alsoIn, ", "))
-		terminal.Fprintf(w, "  The times, checks and events are those of %s; use --service for another.\n", s.servicesText())
-	}
-	for _, port := range s.allPorts() {
-		port.printChecks(w, now)
-	}
-	fmt.Fprintln(w)
-	for _, e := range summary.MergeEchoes(s.Entries) {
-		if w.isTerminal() {
-			e.Did, e.Last, e.Changes = nil, "", 0 // The first lines have the outcome, and luavs events has the steps.
-		}
-		printEntry(w, "  ", e)
-	}
-	fmt.Fprintln(w)
-}
-
-// printDowntime prints the outages of the last week, for each port if they have had different numbers of them.
-func (s serverStory) printDowntime(w *page, now time.Time) {
-	differs := func(port serverStory) bool { return len(port.Outages) != len(s.Outages) }
-	if !slices.ContainsFunc(s.ports, differs) {
-		terminal.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
-		return
-	}
-	for _, port := range s.allPorts() {
-		terminal.Fprintf(w, "  In the last 7 days it %s in %s.\n", outageText(port.Outages, now), port.Name)
-	}
-}
-
-func (s serverStory) printChecks(w *page, now time.Time) {
-	for _, c := range s.Server.Checks {
-		title := c.Label()
-		if w.isTerminal() {
-			title = s.Server.Addr + ": " + title
-			c = summary.WithoutRoleFailure(c, s.Server)
-		}
-		terminal.Fprintf(w, "\n  %s\n", title)
-		terminal.Fprintf(w, "    %s %s after %.1fms, %s ago: %s\n", c.Last, c.Outcome, c.TookMS, since(c.At, now), c.Reason)
-		switch {
-		case c.Next.IsZero():
-		case c.Retrying:
-			terminal.Fprintf(w, "    next run: %s, retrying until it passes\n", upcoming(c.Next, now))
-		default:
-			terminal.Fprintf(w, "    next run: %s\n", upcoming(c.Next, now))
-		}
-		for _, v := range c.Votes {
-			vote := fmt.Sprintf("%s votes %v", v.Director, v.State)
-			if v.Reason != "" {
-				vote += ": " + v.Reason
-			}
-			terminal.Fprintln(w, "   ", vote)
+func (c storyContext) printOutage(w *page, service string) {
+	for _, p := range c.Related {
+		if isOutage(p) {
+			terminal.Fprintf(w, "  %s %s\n", service, p.Effect)
 		}
 	}
 }
 
-// stateWithAge returns a text such as "down for 4m2s".
-func stateWithAge(srv status.ServerStatus, now time.Time) string {
-	age := since(srv.StateSince(), now)
-	if srv.IsWeightless() {
-		return "at weight 0 for " + age
+// printProblemGroups prints the problems that are not silenced, and that the states of servers do not show already.
+func printProblemGroups(w *page, all []problem.Problem, textOf func(summary.ProblemGroup) string, now time.Time) {
+	for _, g := range summary.GroupProblems(all) {
+		text := textOf(g)
+		if g.Name == problem.DecisionFailed {
+			text = "the last call of the policy function failed: " + text
+		}
+		if !g.IsShownByState() {
+			printProblem(w, "  ", g.Problem, text, now)
+		}
 	}
-	return srv.StateText() + " for " + age
-}
-
-func outageText(all []history.Outage, now time.Time) string {
-	if len(all) == 0 {
-		return "was never down"
-	}
-	total := history.Downtime(all, now)
-	duration := since(now.Add(-total), now)
-	if len(all) == 1 {
-		return "was down once, for " + duration
-	}
-	text := fmt.Sprintf("was down %d times, for %s in total", len(all), duration)
-	if len(all) == history.MaxOutages {
-		text += ", or more"
-	}
-	return text
 }

@@ -1,7 +1,10 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"luavs/cmd/luavs/doctor/firewall"
@@ -174,6 +177,106 @@ func (f *Facts) markQuestions(site Site) (all []markQuestion) {
 	for _, s := range site.Services {
 		if s.FWMark != 0 {
 			all = append(all, markQuestion{key: s.ServiceKey, isExpected: f.expectsMark(site, s)})
+		}
+	}
+	return all
+}
+
+const (
+	// inquiryInterval is how long the result of an inquiry is used.
+	inquiryInterval = 30 * time.Second
+
+	// calmInterval applies instead while clients show that all is well.
+	calmInterval = 5 * time.Minute
+
+	// inquiryPatience is how long a fault must last to count. It outlasts a failover of keepalived, during which no
+	// host has the VIP, and a reload of the firewall, during which a rule may be absent.
+	inquiryPatience = 5 * time.Second
+)
+
+// An inquiry repeats a test that is too costly for every examination, and remembers which subjects keep failing it.
+type inquiry[Subject comparable] struct {
+	testedAt     time.Time
+	subjects     map[Subject]bool
+	failingSince map[Subject]time.Time
+}
+
+// update runs the test after an interval or for a new subject, and forgets all other subjects. The test returns those
+// that fail it.
+func (q *inquiry[Subject]) update(subjects []Subject, now time.Time, interval time.Duration, test func([]Subject) []Subject) {
+	current := make(map[Subject]bool, len(subjects))
+	for _, s := range subjects {
+		current[s] = true
+	}
+	maps.DeleteFunc(q.failingSince, func(s Subject, _ time.Time) bool { return !current[s] })
+	hasNew := slices.ContainsFunc(subjects, func(s Subject) bool { return !q.subjects[s] })
+	q.subjects = current
+	isDue := hasNew || q.isUndecided() || now.Sub(q.testedAt) >= interval
+	if len(subjects) == 0 || !isDue {
+		return
+	}
+	failing := map[Subject]time.Time{}
+	for _, s := range test(subjects) {
+		failing[s] = cmp.Or(q.failingSince[s], now)
+	}
+	q.testedAt, q.failingSince = now, failing
+}
+
+// hasConfirmed reports whether a subject has failed for long enough.
+func (q *inquiry[Subject]) hasConfirmed(s Subject) bool {
+	since, fails := q.failingSince[s]
+	return fails && q.testedAt.Sub(since) >= inquiryPatience
+}
+
+// isUndecided reports whether a subject has only just begun to fail.
+func (q *inquiry[Subject]) isUndecided() bool {
+	for s := range q.failingSince {
+		if !q.hasConfirmed(s) {
+			return true
+		}
+	}
+	return false
+}
+
+// sampleReuseFactor limits the repeated samples of localClients to a tenth of a percent of one core.
+const sampleReuseFactor = 1000
+
+// localClients finds out whether a virtual server is busy without its VIP only because its clients are programs on the
+// director. That takes a sample of the connection table. Such a set-up can last for ever, so a sample that has
+// shown it is used again for a while. Any other conclusion rests on a fresh sample.
+type localClients struct {
+	sample    Sample
+	explained map[ipvs.ServiceKey]bool // the sample has shown no other clients
+	expires   time.Time
+}
+
+// identify gives the facts a sample if they need one. The function read gives them a fresh one.
+func (l *localClients) identify(site Site, f *Facts, now time.Time, read func() error) {
+	services := f.busyWithoutVIP(site)
+	if len(services) == 0 {
+		*l = localClients{}
+		return
+	}
+	isUnexplained := func(s Service) bool { return !l.explained[s.ServiceKey] }
+	if now.Before(l.expires) && !slices.ContainsFunc(services, isUnexplained) {
+		f.connections = l.sample
+		return
+	}
+
+	f.missed("the connection table", read())
+	l.sample = f.connections
+	l.expires = now.Add(sampleReuseFactor * l.sample.Cost)
+	l.explained = map[ipvs.ServiceKey]bool{}
+	for _, s := range services {
+		l.explained[s.ServiceKey] = !f.clientsArrive(s)
+	}
+}
+
+func (f *Facts) busyWithoutVIP(site Site) (all []Service) {
+	for _, s := range site.Services {
+		vip := s.Addr.Addr()
+		if s.Load.Busy && f.presenceOfVIP(site, s, vip) == missing && !site.Past[needOfVIP(vip)].Needless {
+			all = append(all, s)
 		}
 	}
 	return all

@@ -5,8 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"luavs/engine/model/problem"
 	"luavs/engine/status"
 )
+
+// The rules report each virtual server by itself. People get each cause once, worst first, without the guesses that a more
+// direct problem explains, and without the hints that they have silenced.
 
 // Severity says how sure it is that clients suffer.
 type Severity = status.Severity
@@ -105,4 +109,78 @@ func suspectedFirst(a, b Finding) int {
 		return -1
 	}
 	return 1
+}
+
+// A directness says how directly a finding names a cause.
+type directness int
+
+const (
+	symptom directness = iota + 1 // clients fail
+	guess                         // a server treats a probe otherwise than expected; it may treat clients differently
+	cause
+)
+
+func directnessOf(f Finding) directness { return kinds[f.Name].directness }
+
+// FromTraffic returns those of the daemon's findings that need more than one reading of the kernel's counters.
+func FromTraffic(findings []Finding) []Finding {
+	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return directnessOf(f) != symptom && f.Name != NoServer })
+}
+
+// WithoutGuesses removes the findings of each virtual server that a more direct problem explains, so that nobody
+// changes a server that is set up correctly.
+func WithoutGuesses(findings []Finding) (kept []Finding) {
+	var ofHost directness
+	ofService := map[string]directness{}
+	for _, f := range findings {
+		if !f.IsProblem() {
+			continue
+		}
+		if len(f.Services) == 0 {
+			ofHost = max(ofHost, directnessOf(f))
+		}
+		for _, name := range f.Services {
+			ofService[name] = max(ofService[name], directnessOf(f))
+		}
+	}
+	for _, f := range findings {
+		isExplained := func(service string) bool { return max(ofHost, ofService[service]) > directnessOf(f) }
+		isOfHost := len(f.Services) == 0
+		f.Services = slices.DeleteFunc(slices.Clone(f.Services), isExplained)
+		if isOfHost || len(f.Services) > 0 {
+			kept = append(kept, f)
+		}
+	}
+	return kept
+}
+
+// firstSuspects are the findings that keep all clients from reaching IPVS, in the order in which a packet meets them.
+var firstSuspects = []Name{
+	ModuleMissing, InterfaceDown, IPv6Disabled, VIPMissing, VIPTentative, VIPUnanswered, MarkNotSet, MarkNotLocal, ServiceMissing,
+}
+
+// SortByLikelihood puts the likeliest cause of failing clients first within each severity.
+func SortByLikelihood(findings []Finding) {
+	rank := func(f Finding) int {
+		if i := slices.Index(firstSuspects, f.Name); i >= 0 {
+			return i
+		}
+		if f.Name == NotPersistent { // It stops nobody before the next boot.
+			return len(firstSuspects) + 1
+		}
+		return len(firstSuspects)
+	}
+	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Or(compareSeverities(a, b), rank(a)-rank(b)) })
+}
+
+func isSilenced(f Finding, s problem.Silence) bool {
+	return slices.Contains(s, problem.Name(f.Name))
+}
+
+// Silence removes the hints with some names from findings. It keeps problems, which only a virtual server can silence.
+func Silence(findings []Finding, silenced []Name) []Finding {
+	return slices.DeleteFunc(findings, func(f Finding) bool {
+		isHintOfDaemon := f.Severity == Hint || f.Confidence == Unanswered
+		return isHintOfDaemon && slices.Contains(silenced, f.Name)
+	})
 }

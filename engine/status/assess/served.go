@@ -1,7 +1,9 @@
 package assess
 
 import (
+	"fmt"
 	"maps"
+	"math"
 	"net/netip"
 	"slices"
 
@@ -11,9 +13,13 @@ import (
 	"luavs/engine/model/problem"
 	"luavs/engine/rotation"
 	"luavs/engine/status"
+	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 )
+
+// Clients are served if a virtual server has healthy servers, most new clients reach those, and the network carries their
+// packets. The first of these links that is missing is its gap.
 
 // A Link is one of the things that the clients of a virtual server need.
 type Link int
@@ -267,4 +273,121 @@ func diagnosedSummary(problems []status.FindingName) string {
 		names = append(names, string(name))
 	}
 	return "does not serve all clients: " + history.List(names, len(names))
+}
+
+// enoughConnections is how many connections in a row do not miss half of the servers by chance.
+const enoughConnections = 10
+
+// fewestFailures is how many connections must go to failed servers before their share means anything.
+const fewestFailures = 5
+
+// A trafficSplit says where the recent new connections of a virtual server have gone.
+type trafficSplit struct {
+	toFailed, toOthers float64
+
+	// expectedShare is the part of the connections that the weights give to failed servers.
+	expectedShare float64
+
+	// mayHideClients is true if failed servers can have clients that these counts do not show.
+	mayHideClients bool
+}
+
+func trafficSplitOf(s *status.ServiceStatus, hasFailed map[string]bool) trafficSplit {
+	if len(hasFailed) == 0 {
+		return trafficSplit{}
+	}
+	failed, healthy := weightsOf(s, hasFailed)
+	split := trafficSplit{
+		expectedShare:  float64(failed) / float64(max(1, failed+healthy)),
+		mayHideClients: !isTCP(s), // The kernel does not count UDP flows as active.
+	}
+	for _, m := range s.Members {
+		if hasFailed[m.Addr] {
+			split.toFailed += float64(m.RecentConnections)
+			split.mayHideClients = split.mayHideClients || m.Active > 0
+		}
+	}
+	split.toOthers = max(0, float64(s.RecentConnections)-split.toFailed)
+	return split
+}
+
+// favoursFailed reports whether failed servers got more than half, and more than their weights and chance explain.
+func (t trafficSplit) favoursFailed() bool {
+	if t.toFailed <= t.toOthers || t.toFailed < fewestFailures {
+		return false
+	}
+	expected := t.expectedShare * (t.toFailed + t.toOthers)
+	standardDeviation := math.Sqrt(expected * (1 - t.expectedShare))
+	return t.toFailed > expected+2*standardDeviation
+}
+
+// avoidsFailed reports whether there is traffic, and failed servers have none of it. A small share is not enough,
+// because clients that wait for a silent server make far fewer connections than those that are served.
+func (t trafficSplit) avoidsFailed() bool {
+	return t.toFailed == 0 && t.toOthers >= enoughConnections && !t.mayHideClients
+}
+
+func (t trafficSplit) String() string {
+	return fmt.Sprintf("failed servers get %.0f%% of the new connections", 100*t.toFailed/(t.toFailed+t.toOthers))
+}
+
+// FailsOpen is part of the effect of a virtual server that fails open. Tests of policies match these words.
+const FailsOpen = "is failing open"
+
+// maxLeadingCause limits the cause in a headline, in bytes. The evidence has all of it.
+const maxLeadingCause = 80
+
+func isFailingOpen(s *status.ServiceStatus) bool { return s.FailingOpen && !isRefusedByKernel(s) }
+
+// hasHealthyMajority reports whether healthy servers have the quorum and most of the clients. A few busy servers that
+// stay in rotation with them are no outage.
+func (a *Service) hasHealthyMajority(s *status.ServiceStatus) bool {
+	outage, _ := a.outage(s)
+	return slices.ContainsFunc(s.Servers, IsKnownToServe) && outage == "" && !failsHalfOfClients(s)
+}
+
+// failingOpenEffect begins with what is wrong with the servers, because that is what the operator has to repair.
+func failingOpenEffect(s *status.ServiceStatus) string {
+	down := 0
+	downFor := map[string]int{}
+	for i := range s.Servers {
+		if srv := &s.Servers[i]; IsDown(s, srv) {
+			down++
+			downFor[reasonOfState(srv)]++
+		}
+	}
+	reason := commonestReasonInRotation(s)
+	if reason == "" {
+		return FailsOpen
+	}
+	cause := textfmt.Printable(reason, maxLeadingCause)
+	if downFor[reason] < down {
+		cause += fmt.Sprintf(", on %d of them", downFor[reason])
+	}
+	return fmt.Sprintf("has %s down: %s; LuaVS %s", partOfServers(down, len(s.Servers)), cause, FailsOpen)
+}
+
+// commonestReasonInRotation returns why most of the failed servers that get clients are down, or "" if there are none.
+// The servers that stay out may have failed long ago, so their reasons do not explain the present incident.
+func commonestReasonInRotation(s *status.ServiceStatus) (commonest string) {
+	counts := map[string]int{}
+	for i := range s.Servers {
+		srv := &s.Servers[i]
+		if !srv.Serving || !IsDown(s, srv) {
+			continue
+		}
+		reason := reasonOfState(srv)
+		counts[reason]++
+		if counts[reason] > counts[commonest] {
+			commonest = reason
+		}
+	}
+	return commonest
+}
+
+func partOfServers(part, all int) string {
+	if part == all && all > 1 {
+		return "all " + textfmt.Count(all, "server")
+	}
+	return fmt.Sprintf("%d of %s", part, textfmt.Count(all, "server"))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
@@ -11,6 +12,7 @@ import (
 	"luavs/engine/status"
 	"luavs/engine/status/assess"
 	"luavs/engine/status/phrase"
+	"luavs/internal/textfmt"
 )
 
 // A Headline is the verdict as the terminal and the dashboard show it. It names all that is wrong, and leaves the causes
@@ -240,4 +242,114 @@ func hasUnloadedFile(s status.Status) bool {
 		isItsPolicy := func(policy status.PolicyStatus) bool { return policy.Name == p.Part }
 		return p.Name == problem.PolicyRejected && !slices.ContainsFunc(s.Policies, isItsPolicy)
 	})
+}
+
+// closureTitles returns texts such as "web is closed by maria for another 59m".
+func closureTitles(rows []ServiceSummary, now time.Time) []string {
+	var closures clauses
+	for _, r := range rows {
+		switch c := r.closure.current; {
+		case c != nil:
+			author := authorOf(model.AdminState{By: c.By, Owner: c.Owner})
+			closures.add(r.Name, closedSummary+" "+authorText(author, c.Expires, now))
+		case r.closure.isReopening:
+			closures.add(r.Name, reopeningSummary)
+		}
+	}
+	return closures.texts("virtual server")
+}
+
+// closedClientsText says what the clients of closed virtual servers get. There must be at least one.
+func closedClientsText(rows []ServiceSummary) string {
+	var outcomes clauses
+	for _, r := range rows {
+		if isClosed(r) {
+			outcomes.add(r.Name, string(r.closure.outcome))
+		}
+	}
+	return outcomesText(outcomes)
+}
+
+func outcomesText(outcomes clauses) string {
+	return "Clients of " + strings.Join(outcomes.texts("virtual server"), "; those of ")
+}
+
+func isClosed(r ServiceSummary) bool { return r.closure.current != nil }
+
+// maxSubjectWidth limits the names of one clause of a headline, in bytes. More are only counted.
+const maxSubjectWidth = 40
+
+// A clause is some subjects, and what is true of each, such as "is down".
+type clause struct {
+	subjects []string
+	summary  string
+}
+
+// clauses are in the order in which their summaries were first added.
+type clauses []clause
+
+func (all *clauses) add(subject, summary string) {
+	at := slices.IndexFunc(*all, func(c clause) bool { return c.summary == summary })
+	if at < 0 {
+		at = len(*all)
+		*all = append(*all, clause{summary: summary})
+	}
+	(*all)[at].subjects = append((*all)[at].subjects, subject)
+}
+
+// texts returns a text such as "web1 and web2 are down" for each clause. The noun is for counting subjects.
+func (all clauses) texts(noun string) (texts []string) {
+	for _, c := range all {
+		names := phrase.Distinct(c.subjects)
+		subject := phrase.JoinWithAnd(names)
+		if len(names) > 1 && len(subject) > maxSubjectWidth {
+			subject = textfmt.Count(len(names), noun)
+		}
+		texts = append(texts, subject+" "+phrase.Agree(c.summary, len(names)))
+	}
+	return texts
+}
+
+// troubleTitles names the servers that do not simply work, the worst first, and then the virtual servers that have a
+// problem which no line shows.
+func troubleTitles(rows []ServiceSummary, d phrase.Domain) []string {
+	var servers, services clauses
+	open := slices.DeleteFunc(slices.Clone(rows), isClosed) // All servers of the others are out.
+	for _, c := range assess.Conditions {
+		for _, r := range open {
+			for _, l := range r.Lines {
+				if l.Condition == c && l.summary != "" {
+					servers.add(d.Trim(l.Name)+whereText(l, open), l.summary)
+				}
+			}
+		}
+	}
+	for _, r := range rows {
+		hasOwnProblem := slices.ContainsFunc(r.Problems, func(g ProblemGroup) bool { return !g.InLines })
+		if hasOwnProblem {
+			services.add(r.Name, r.closure.otherSummary)
+		}
+	}
+	return append(servers.texts("server"), services.texts("virtual server")...)
+}
+
+// whereText names the virtual servers in which a server has its state, if it has another state elsewhere.
+func whereText(line ServerLine, rows []ServiceSummary) string {
+	var services []string
+	isMixed := false
+	for _, r := range rows {
+		for _, other := range r.Lines {
+			switch {
+			case other.Name != line.Name:
+			case other.summary == line.summary:
+				services = append(services, r.Name)
+			default:
+				isMixed = true
+			}
+		}
+	}
+	if !isMixed {
+		return ""
+	}
+	return " (" + strings.Join(phrase.Distinct(services), ", ") + ")"
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
-	"strings"
 	"time"
 
 	"luavs/engine/ha/vrrp"
@@ -16,77 +15,6 @@ import (
 	"luavs/engine/status/assess"
 	"luavs/engine/status/phrase"
 )
-
-// A Query says what somebody looks at.
-type Query struct {
-	Find    string // only virtual servers with this in a name, an address or a reason
-	Trouble bool   // only those that are not well
-	Brief   bool   // a status leaves out checks without votes unless the server has a remarkable one, which halves it
-	Sort    string // by "name", "policy", "connections" or "rate"; otherwise the worst first
-	Limit   int    // rows
-	Service string // the key of a virtual server to show whole; empty: none
-	Events  int    // entries of the journal
-	Explain bool   // a status has the last decision of each virtual server
-
-	// NoServices is for a status of only the director and its policies, which costs the same on any site.
-	NoServices bool
-
-	// SkipsReasons lets a status omit the virtual servers that have Find only in a reason, which saves reading them.
-	SkipsReasons bool
-
-	// NamesPeers is for people: the texts of a view name VRRP peers, where scripts expect their addresses.
-	NamesPeers bool
-
-	// Within has the names or addresses of the only virtual servers that the viewer may see. Nil: all. The
-	// daemon sets it from a key, and leaves everything else out of what it passes to [Look].
-	Within *[]string
-}
-
-// Selects reports whether Find and Trouble let a virtual server pass.
-func (q Query) Selects(s *status.ServiceStatus) bool {
-	if q.Trouble && OfService("", s).Condition == assess.Well {
-		return false
-	}
-	typed := q.typed()
-	if typed == "" || mentions(s, typed) {
-		return true
-	}
-	address := history.Canonical(typed)
-	return address != typed && mentions(s, address)
-}
-
-// Rejects is the [status.OutlineTest] of a status. It reports whether Selects rejects a plain virtual server anyway.
-func (q Query) Rejects(r *status.Reading) bool {
-	if !q.SkipsReasons {
-		return false
-	}
-	texts := []string{r.View.Name, r.View.Spec.ServiceKey.String()}
-	for _, srv := range r.Outline {
-		texts = append(texts, srv.Name, srv.Addr.String())
-	}
-	typed := q.typed()
-	return !anyContains(texts, typed) && !anyContains(texts, history.Canonical(typed))
-}
-
-// outlineTest returns the test of a view. That needs whole servers only to search them, or to show them.
-func (q Query) outlineTest() status.OutlineTest {
-	size := 0
-	return func(r *status.Reading) bool {
-		size += 1 + len(r.Outline)
-		isOpened := q.Service != "" && q.Service == r.View.Spec.ServiceKey.String()
-		return size > maxSmallSite && !isOpened && q.typed() == ""
-	}
-}
-
-func (q Query) typed() string { return strings.ToLower(strings.TrimSpace(q.Find)) }
-
-// selectsRow is like Selects, but also finds the words that a view shows of a virtual server.
-func (q Query) selectsRow(r *ServiceSummary, s *status.ServiceStatus) bool {
-	if q.Trouble && r.Condition == assess.Well {
-		return false
-	}
-	return q.Selects(s) || r.shows(s, q.typed())
-}
 
 // A View is one picture of luavs top or of the dashboard.
 type View struct {
@@ -128,25 +56,6 @@ const (
 
 // Refresh returns how long a display waits before it asks for the next view.
 func (v View) Refresh() time.Duration { return time.Duration(max(1, v.RefreshSeconds)) * time.Second }
-
-// An Event is an entry of the history in words.
-type Event struct {
-	ID   uint64       `json:"id"`
-	At   time.Time    `json:"at"`
-	Kind history.Kind `json:"kind"`
-	Text string       `json:"text"`
-	Did  string       `json:"did,omitempty"`
-
-	// Brief is Text with the name of only the first subject, for narrow displays. It is empty if Text has only one.
-	Brief string `json:"brief,omitempty"`
-
-	// What and Who are Text in the order of displays; see [history.Entry.Parts].
-	What string `json:"what,omitempty"`
-	Who  string `json:"who,omitempty"`
-
-	// Named takes the place of What and Who unless it is empty; see [history.Entry.Named].
-	Named string `json:"named,omitempty"`
-}
 
 // Look returns the view for a query.
 func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
@@ -214,66 +123,6 @@ func (v *View) trim(q Query) {
 	}
 }
 
-func mentions(s *status.ServiceStatus, lower string) bool {
-	has := func(text string) bool { return strings.Contains(strings.ToLower(text), lower) }
-	return has(s.Name) || has(s.Service) || has(s.Problem) ||
-		slices.ContainsFunc(s.Open, func(p problem.Problem) bool { return string(p.Name) == lower }) ||
-		slices.ContainsFunc(s.Members, func(m status.MemberStatus) bool { return m.Guest && has(m.Addr) }) ||
-		slices.ContainsFunc(s.AllServers(), func(srv status.ServerStatus) bool { return has(srv.Name) || has(srv.Addr) || has(srv.StateReason()) })
-}
-
-// shows reports whether a text is in the words of a row, or in the state or the operator of one of its servers.
-func (r *ServiceSummary) shows(s *status.ServiceStatus, lower string) bool {
-	words := []string{r.Summary, r.Reason, r.Closure}
-	for _, g := range r.Problems {
-		words = append(words, g.Text)
-	}
-	for _, t := range r.Troubles {
-		words = append(words, t.StateText()+t.ByText(), t.Reason, t.Did)
-	}
-	for i := range s.Servers {
-		words = append(words, stateWords(&s.Servers[i])...)
-	}
-	return anyContains(words, lower)
-}
-
-// stateWords returns the state of a server and its operator. Either word for a drain finds it at any stage.
-func stateWords(srv *status.ServerStatus) []string {
-	words := []string{lineOfServer(srv).State}
-	if srv.State == model.StateDraining {
-		words = append(words, "draining", "drained")
-	}
-	if srv.AdminState != nil {
-		words = append(words, srv.AdminState.By)
-	}
-	return words
-}
-
-func anyContains(texts []string, lower string) bool {
-	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), lower) })
-}
-
-const maxMatches = 5
-
-// addMatches adds the servers that have a text, unless that is empty or finds the virtual server by its own name.
-func (r *ServiceSummary) addMatches(s *status.ServiceStatus, lower string, now time.Time) {
-	if anyContains([]string{s.Name}, lower) {
-		return
-	}
-	notes, address := newNoteWriter(s, now), history.Canonical(lower)
-	for i := range s.Servers {
-		srv := &s.Servers[i]
-		isMatch := anyContains(append(stateWords(srv), srv.Name, srv.StateReason()), lower) || strings.Contains(srv.Addr, address)
-		if isMatch && len(r.Matches) == maxMatches {
-			r.MoreMatches++
-		} else if isMatch {
-			line := lineOfServer(srv)
-			line.Note = notes.noteOn(srv)
-			r.Matches = append(r.Matches, line)
-		}
-	}
-}
-
 // Fingerprint returns a text that changes with the state of any server of a virtual server, and with its
 // members.
 func Fingerprint(s *status.ServiceStatus) string {
@@ -285,4 +134,96 @@ func Fingerprint(s *status.ServiceStatus) string {
 		fmt.Fprintln(h, m.Addr, m.Weight > 0)
 	}
 	return fmt.Sprintf("%x", h.Sum64())
+}
+
+// maxSmallSite is up to how many virtual and real servers together a view shows every server.
+const maxSmallSite = 30
+
+// A smallSite gives rows their lines until there are too many, so that a large site does not pay for them.
+type smallSite struct {
+	size         int
+	rows         []ServiceSummary // all of them, or none if the site is large
+	fingerprints string
+}
+
+func (site *smallSite) isSmall() bool { return site.size <= maxSmallSite }
+
+// add counts a virtual server, and completes its row if the site is still small.
+func (site *smallSite) add(r *ServiceSummary, s *status.ServiceStatus, now time.Time) {
+	site.size += 1 + len(s.Servers) + len(s.Removed) + len(s.Outline)
+	if !site.isSmall() {
+		site.rows = nil
+		return
+	}
+	r.Lines = LinesOf(s, now)
+	for i, g := range r.Problems {
+		isUnshown := func(p problem.Problem) bool { return p.Name == g.Name && !isInLines(p, r.Lines) }
+		r.Problems[i].InLines = !slices.ContainsFunc(r.Open, isUnshown)
+	}
+	site.rows = append(site.rows, *r)
+	site.fingerprints += Fingerprint(s)
+}
+
+// showIn completes the view of a small site, and takes the lines back from the first rows of a large one.
+func (site *smallSite) showIn(v *View, q Query) {
+	v.Small = site.isSmall()
+	if v.Small && q.Service == "" {
+		v.Seen = site.fingerprints
+	}
+	if v.Small {
+		return
+	}
+	for i := range v.Rows {
+		r := &v.Rows[i]
+		r.Lines = nil
+		for j := range r.Problems {
+			r.Problems[j].InLines = false
+		}
+	}
+}
+
+// maxJobs is how many jobs a view has. It has as much work, and as many windows.
+const maxJobs = 20
+
+// jobsToShow returns the jobs for a view, those whose last run went wrong first, and how many are left out.
+func jobsToShow(s status.Status) (shown []status.JobStatus, more int) {
+	var failing, others []status.JobStatus
+	for _, j := range s.Jobs() {
+		if j.Last.Error != "" {
+			failing = append(failing, j)
+		} else {
+			others = append(others, j)
+		}
+	}
+	all := slices.Concat(failing, others)
+	shown = all[:min(len(all), maxJobs)]
+	return shown, len(all) - len(shown)
+}
+
+// workToShow returns the work and the windows for a view, and how many of both are left out.
+func workToShow(s status.Status) (work []model.Work, windows []status.WindowStatus, more int) {
+	work, more = s.Work()
+	windows = s.Windows()
+	more += max(0, len(work)-maxJobs) + max(0, len(windows)-maxJobs)
+	return work[:min(len(work), maxJobs)], windows[:min(len(windows), maxJobs)], more
+}
+
+// namePeers uses PeerNames in the lines and problems of VIPs, and in some entries of the event history.
+func (o *Summary) namePeers(entries []history.Entry) {
+	for i, e := range entries {
+		entries[i] = o.PeerNames.InEntry(e)
+	}
+	for i, text := range o.VIPs {
+		o.VIPs[i] = o.PeerNames.In(text)
+	}
+	lines := o.DirectorLines()
+	for i, l := range lines {
+		lines[i].Note = o.PeerNames.In(l.Note)
+	}
+	for i, g := range o.Open {
+		if g.VIP != "" {
+			o.Open[i].Text = o.PeerNames.In(g.Text)
+			o.Open[i].Evidence = o.PeerNames.In(g.Evidence)
+		}
+	}
 }
