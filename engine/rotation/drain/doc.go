@@ -9,7 +9,7 @@
 //
 // A destination that drains has weight 0 in the kernel: it keeps its connections and gets no new
 // ones. When its last connection ends, [List.Observe] makes it Ending: the loop deletes it from
-// the kernel, and [List.Finish] returns it as drained (finish.go). A destination without anything
+// the kernel, and [List.Finish] returns it as drained. A destination without anything
 // to wait for is in no [List], unless it is taken out: then an operator waits for the end.
 //
 // A List belongs to the loop of its policy, which alone calls it. It must not know servers,
