@@ -4,14 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	"luavs/cmd/luavs/api"
 	"luavs/cmd/luavs/dashboard"
 	"luavs/engine/model/problem"
 )
+
+// This file opens the daemon's ports and keeps them open, and has the keys that admit clients to the dashboard and the API.
 
 // ports are all ports of the daemon. One that is not configured is nil.
 type ports struct {
@@ -103,4 +108,115 @@ func (p *process) portTasks(server *api.Server, collector metricsSource) (all []
 	add(p.ports.api, server.ServeAPI)
 	add(p.ports.dashboard, pages.Serve)
 	return all
+}
+
+// retryInterval is how often the daemon tries a port that it could not open, and examines its prerequisites.
+const retryInterval = 5 * time.Second
+
+// A port is a TCP port or Unix socket through which people and programs reach the daemon. Clients are served without
+// it, so its failure is a problem and not an error, and it is retried until it works.
+type port struct {
+	// name completes "cannot serve", as in "the dashboard".
+	name    string
+	problem problem.Name
+	log     *slog.Logger
+
+	listen func() (net.Listener, error)
+
+	// listener is nil while the port is not open. Once the task runs, only it uses the listener.
+	listener net.Listener
+
+	// failure says why the port is not served. It is nil otherwise.
+	failure atomic.Pointer[string]
+}
+
+// open tries to listen.
+func (p *port) open() error {
+	l, err := p.listen()
+	if err != nil {
+		return err
+	}
+	p.listener = l
+	if p.failure.Swap(nil) != nil {
+		p.log.Info("listening again", "for", p.name)
+	}
+	return nil
+}
+
+// openOrReport tries to listen, and makes a failure a problem.
+func (p *port) openOrReport() {
+	if err := p.open(); err != nil {
+		p.report(err)
+	}
+}
+
+// report records a failure. Only the first of a series is logged.
+func (p *port) report(err error) {
+	text := "cannot serve " + p.name + ": " + err.Error()
+	previous := p.failure.Swap(&text)
+	switch {
+	case previous != nil:
+	case p.problem == problem.DashboardFailed:
+		p.log.Warn("cannot serve the dashboard; running without it", "err", err)
+	default:
+		p.log.Warn("cannot listen; will retry", "for", p.name, "err", err)
+	}
+}
+
+// task returns a task that serves the port, and opens it again after any failure.
+func (p *port) task(serve func(context.Context, net.Listener) error) task {
+	return func(ctx context.Context) error {
+		for {
+			if p.listener != nil {
+				err := serve(ctx, p.listener)
+				p.close()
+				if ctx.Err() != nil {
+					return ctx.Err()
+				}
+				p.report(err)
+			}
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(retryInterval):
+			}
+			p.openOrReport()
+		}
+	}
+}
+
+func (p *port) close() {
+	if p.listener != nil {
+		p.listener.Close()
+		p.listener = nil
+	}
+}
+
+func (p *port) problems() []problem.Problem {
+	text := p.failure.Load()
+	if text == nil {
+		return nil
+	}
+	return []problem.Problem{problem.New(p.problem, *text).About(p.name)}
+}
+
+// openKeys returns the access keys of the dashboard and the API, or nil if the daemon serves neither. The API keys are
+// saved under the name "dashboard" too, because existing state files have them there.
+func (p *process) openKeys() *api.Keys {
+	saved := p.store.Records("dashboard")
+	switch {
+	case p.ports.dashboard != nil:
+		return api.NewKeys("http://"+p.dashboardAddr()+"/", saved)
+	case p.ports.api != nil:
+		return api.NewKeysWithoutDashboard(saved)
+	}
+	return nil
+}
+
+// dashboardAddr returns the address of the dashboard. The listener knows it better than the flag, whose port may be 0.
+func (p *process) dashboardAddr() string {
+	if l := p.ports.dashboard.listener; l != nil {
+		return l.Addr().String()
+	}
+	return p.config.Dashboard.Addr.String()
 }

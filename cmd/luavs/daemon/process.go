@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"os"
 	"sync"
@@ -13,12 +12,9 @@ import (
 	"luavs/engine/control"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
-	"luavs/engine/status"
 	"luavs/engine/status/phrase"
 	"luavs/engine/store"
 	"luavs/internal/metrics"
-	"luavs/internal/textfmt"
-	"luavs/ipvs/hostcheck"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/reload"
 )
@@ -121,78 +117,4 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 			p.notifyStatus(ctx, "READY=1")
 		}
 	}
-}
-
-// describeDirector adds to a status what the engine does not know.
-func (p *process) describeDirector(s *status.Status) {
-	s.Version = p.config.Version
-	s.Director = p.config.Director
-	s.Dataplane = string(p.config.Dataplane)
-	s.VIPs = p.vips.Status()
-	s.Share = p.group.Status()
-	s.Host = p.hostName()
-
-	latest := p.diagnoser.Diagnosis()
-	s.Findings = latest.Findings
-	s.Precedents = p.diagnoser.Precedents()
-	s.Silenced = p.config.Silenced
-	s.Diagnosing = p.config.Dataplane == Kernel && !latest.Complete
-	s.Reported = append(p.ownProblems(s.Now), s.Reported...)
-	if p.surroundings.editStatus != nil {
-		p.surroundings.editStatus(s)
-	}
-}
-
-// hostName is only displayed, so an error may leave it empty. A policy test must not depend on the machine that runs it.
-func (p *process) hostName() string {
-	if p.surroundings.Test != nil {
-		return p.config.Director
-	}
-	name, _ := os.Hostname()
-	return name
-}
-
-// status returns the status of the engine, with what the data plane knows of each virtual server. Like
-// [control.Engine.Stream], it returns a usable status even with an error; that status may lack some policies.
-func (p *process) status(ctx context.Context) (status.Stream, error) {
-	all, err := p.engine.Stream(ctx)
-	findings := status.Diagnosis{Findings: all.Findings}
-	clients := p.diagnoser.Diagnosis().Clients
-	omitted := p.omittedVIPs(all.Status)
-	vips := status.ServiceVIPsOf(all.VIPs, all.Open)
-	sockets := hostcheck.LocalSockets()
-	addDataplane := func(s *status.ServiceStatus) (keep bool) {
-		s.ShowVIP(vips)
-		if p.config.Dataplane == Kernel {
-			addListenerHints(s, sockets)
-			s.Findings = findings.ProblemsOf(s.Name, s.Service)
-			s.Clients = clients[s.Service]
-			s.Hint = phrase.JoinNonEmpty("; ", s.Hint, omitted.hint(s))
-		} else if p.proxy != nil {
-			addProxyTraffic(s, p.proxy)
-			s.Hint = phrase.JoinNonEmpty("; ", s.Hint, otherFamilyHint(s), loopHint(s), omitted.hint(s))
-		}
-		return true
-	}
-	return all.With(addDataplane), err
-}
-
-// summary returns the status in one line, as systemctl status shows it.
-func (p *process) summary(ctx context.Context) string {
-	all, err := p.status(ctx)
-	if err != nil {
-		return err.Error()
-	}
-	services := 0
-	err = all.Each(func(*status.PolicyStatus, status.ServiceStatus) { services++ })
-	if err != nil {
-		return err.Error()
-	}
-
-	text := textfmt.Count(len(all.Policies), "policy file") + ", " + textfmt.Count(services, "virtual server")
-	// Problems has the policy files that could not be applied, not the open problems of the director.
-	if rejected := len(all.Problems); rejected > 0 {
-		text += fmt.Sprintf("; %s not applied, see luavs status", textfmt.Count(rejected, "file"))
-	}
-	return text
 }

@@ -8,13 +8,12 @@
 //	observer*.go, recorder.go  what that search learns from a story, and from the policy's own tests
 //	tolerance.go, restored.go  what its stories allow and expect
 //	*_object.go, expect.go  what a test can say
-//	run_job.go, expect_status.go   jobs, problems and metrics
+//	expect_status.go        problems and metrics
 //	fixtures.go, stats.go   files, stored values and traffic that a test sets up
 //	site.go, director.go    one director or a pair, and what can happen to each
-//	process.go, policy_files.go, kernel*.go   a director's daemon, files and table
+//	process.go, policy_files.go, kernel.go   a director's daemon, files and table
 //	pair_network.go, holders.go   how the directors of a pair reach each other, and which gets the clients
 //	clients.go              their connections
-//	watchers.go             sources that push their lists
 //	probes.go               checks and sources that ask the world
 //	world.go, call.go, network.go   servers, and answers to calls
 //	timeline.go             what happened

@@ -22,6 +22,9 @@ import (
 	"luavs/luaapi/bind/object"
 )
 
+// With the object that t:server returns, a test says how a server behaves, and reads what the daemon makes of it. A step
+// that names something which no policy has used gets a remark.
+
 // simulated is what t:server returns: all servers with a name or an address.
 type simulated struct {
 	*test
@@ -277,4 +280,78 @@ func stateOf(_ *lua.LState, s simulated) lua.LValue {
 		}
 	}
 	return lua.LNil
+}
+
+// failClients implements s:fails_clients(). A rehearsal has no traffic, so the test raises the suspicion.
+func failClients(L *lua.LState, s simulated) int {
+	s.add("test: %s fails clients", s.name)
+	return s.command(L, "fails_clients", s.raiseSuspicion)
+}
+
+// raiseSuspicion does so in each virtual server that has the server in the table.
+func (s simulated) raiseSuspicion(p *process) error {
+	pass(time.Millisecond) // a check that passed in the same instant would clear the server
+	found := false
+	for _, service := range p.services() {
+		if service.Monitor || service.Leaving {
+			continue
+		}
+		key := service.View.Spec.ServiceKey
+		for _, d := range p.kernel.destinations(key) {
+			if !s.is(d.Addr) {
+				continue
+			}
+			found = true
+			if err := p.Engine.Suspect(p.ctx, key, d.Addr); err != nil {
+				return err
+			}
+		}
+	}
+	if !found {
+		return fmt.Errorf("%s is not in the IPVS table, so it has no clients; after t:load, its checks need a t:wait", s.name)
+	}
+	return nil
+}
+
+// isSuspect implements s.suspect.
+func isSuspect(_ *lua.LState, s simulated) lua.LValue {
+	for _, srv := range s.lb().servers() {
+		if addr, _ := netip.ParseAddrPort(srv.Addr); s.is(addr) && srv.Suspect != nil {
+			return lua.LTrue
+		}
+	}
+	return lua.LFalse
+}
+
+// A serverStep is a call such as s:fails(). A later reload or source can still add what it names, so it is evaluated at
+// the end of the test.
+type serverStep struct {
+	server        simulated
+	failingChecks string
+}
+
+// remarkOnServerSteps notes the steps that have had no effect, because their port or their check does not exist.
+func (t *test) remarkOnServerSteps() {
+	for _, step := range t.serverSteps {
+		var isUsed bool
+		var checks []string
+		t.locked(func() { isUsed, checks = step.server.usesLocked() })
+		isNamed := func(id string) bool { return strings.Contains(id, step.failingChecks) }
+		if !isUsed {
+			t.remark("t:server: no server, check or call has used %s; correct the address or the port", step.server.name)
+		} else if step.failingChecks != "" && !slices.ContainsFunc(checks, isNamed) {
+			t.remark("fails: no check of %s has %q in its name; it has %q", step.server.name, step.failingChecks, checks)
+		}
+	}
+}
+
+// usesLocked reports whether the policies have used one of the selected addresses, and with which checks.
+func (s simulated) usesLocked() (isUsed bool, checks []string) {
+	for addr, use := range s.uses {
+		if s.is(addr) {
+			isUsed, checks = true, append(checks, use.checks...)
+		}
+	}
+	slices.Sort(checks)
+	return isUsed, slices.Compact(checks)
 }

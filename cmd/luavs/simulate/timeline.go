@@ -1,14 +1,19 @@
 package simulate
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"luavs/internal/textfmt"
+	"luavs/luaapi/bind/misuse"
 )
+
+// The timeline has what happened in a story: the steps of the test, the calls of the policy, and the log of each daemon.
 
 // maxRecorded bounds the lines and the calls that a story keeps: the newest ones.
 const maxRecorded = 100_000
@@ -134,4 +139,31 @@ func (t *timeline) restart() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.began, t.lines = time.Now(), nil
+}
+
+// A logHandler writes the log of a daemon into the timeline.
+type logHandler struct {
+	director *director
+
+	// process is nil for what the test itself logs.
+	process *process
+}
+
+func (h logHandler) Enabled(_ context.Context, l slog.Level) bool {
+	return l >= slog.LevelInfo && !h.process.isKilled()
+}
+
+func (h logHandler) WithAttrs([]slog.Attr) slog.Handler { return h } // only the name of the policy
+func (h logHandler) WithGroup(string) slog.Handler      { return h }
+
+func (h logHandler) Handle(_ context.Context, r slog.Record) error {
+	text := r.Message
+	for a := range r.Attrs {
+		text += fmt.Sprintf(" %s=%q", a.Key, a.Value)
+	}
+	h.director.addLine(timelineLine{text: h.process.label(text), loggedBy: h.director})
+	if r.Message == misuse.Ignored || r.Message == misuse.Refused {
+		h.director.gap("%s", text)
+	}
+	return nil
 }

@@ -17,10 +17,9 @@
 //	resume.go      policies that take a resumed server for a failed one
 //	drains.go      work that a resume or a failure during its drain does not prevent
 //	long_faults.go     long failures and reboots
-//	reload_grace.go   runs that a reload can cut off
-//	lost_variables.go   reloads that take healthy servers out
-//	pair.go        what a disturbance of a pair changes, compared with a quiet story
-//	pair_stories.go, pair_actions.go, pair_cures.go   its stories, the calls that count, and its advice
+//	reloads.go     reloads that cut off runs, or take healthy servers out
+//	pair.go        what a disturbance of a pair changes, compared with a quiet story, and the cure
+//	pair_stories.go, pair_actions.go   its stories, and the calls that count
 //	evaluate.go    whether a fault is the policy's, or only the simulation's
 //	finding.go     the shortest test for a fault
 //	scenario.go    a scenario and its Lua text
