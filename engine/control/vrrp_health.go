@@ -3,14 +3,21 @@ package control
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"slices"
+	"sync"
+	"time"
 
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model"
 	"luavs/engine/rotation"
+	"luavs/engine/status/assess"
+	"luavs/ipvs"
 	"luavs/ipvs/plan"
 )
+
+// A director's health is what it can serve behind the VIPs of a policy, added up over the services that count for them.
 
 // Health tells VRRP what this director can serve behind the VIPs of a policy. All that the policy declares counts, and so
 // does any other virtual server that uses those VIPs. If that is nothing, all virtual servers count.
@@ -154,4 +161,89 @@ func (t *healthTally) result() vrrp.Health {
 		h.FaultAt = &a.faultAt
 	}
 	return h
+}
+
+// A serviceTest selects services by their keys.
+type serviceTest func(ipvs.ServiceKey) bool
+
+// foreignScope selects the services of other policies that count for the VIPs of one: those that use its VIPs. If there
+// are none, and it declares no service itself, all virtual servers count.
+func foreignScope(own policyLoop, all map[string]policyLoop) serviceTest {
+	usesVIPs := userTest(own.vips)
+	if len(own.declares) > 0 {
+		return usesVIPs
+	}
+	for _, l := range all {
+		if slices.ContainsFunc(l.declares, usesVIPs) {
+			return usesVIPs
+		}
+	}
+	return isVirtualServer
+}
+
+func isVirtualServer(key ipvs.ServiceKey) bool { return !key.IsMonitor() }
+
+func (l policyLoop) declaresVirtualServer() bool {
+	return slices.ContainsFunc(l.declares, isVirtualServer)
+}
+
+// userTest selects the services that may get their clients through one of some VIPs.
+func userTest(specs []vrrp.Spec) serviceTest {
+	var vips []vrrp.Status
+	for _, spec := range specs {
+		vips = append(vips, vrrp.Status{ID: spec.ID, Addresses: spec.Addresses})
+	}
+	holders := assess.VIPHoldersOf(vips)
+	return func(key ipvs.ServiceKey) bool {
+		if key.IsMonitor() {
+			return false
+		}
+		addr := key.Addr.Addr()
+		takesAnyAddress := !addr.IsValid() || addr.IsUnspecified()
+		isCarried := holders.VIPOf(addr) != "" || holders.Announces(addr)
+		return takesAnyAddress || isCarried
+	}
+}
+
+// addressesOf returns the set of all VIPs in some specs.
+func addressesOf(specs []vrrp.Spec) map[netip.Addr]bool {
+	all := map[netip.Addr]bool{}
+	for _, spec := range specs {
+		for _, a := range spec.Addresses {
+			all[a.Prefix.Addr()] = true
+		}
+	}
+	return all
+}
+
+// maxHealthAge limits the delay of what changes the health without waking a loop, such as a finding of the diagnosis.
+const maxHealthAge = time.Second
+
+// recentHealth spares idle loops the polls of [Engine.Health]. It has one result, because the poll for another policy wakes
+// a loop too. Any goroutine may use it.
+type recentHealth struct {
+	mu        sync.Mutex
+	policy    string
+	situation healthSituation
+	result    vrrp.Health
+	expires   time.Time
+}
+
+// A healthSituation differs from an earlier one if the health may have changed.
+type healthSituation struct {
+	activity uint64
+	isCutOff bool
+}
+
+func (r *recentHealth) remember(policy string, situation healthSituation, result vrrp.Health) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.policy, r.situation, r.result = policy, situation, result
+	r.expires = time.Now().Add(maxHealthAge)
+}
+
+func (r *recentHealth) recall(policy string, situation healthSituation) (_ vrrp.Health, isCurrent bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.result, r.policy == policy && r.situation == situation && time.Now().Before(r.expires)
 }
