@@ -1,11 +1,14 @@
 package ipvs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"syscall"
 )
+
+// A call is one datagram to the kernel and all of its answer, which is read to the end even after an error.
 
 // call sends one command, and calls handle with the attributes of each answer. Errors name the command as op.
 func (c *Client) call(op string, cmd uint8, flags uint16, attrs []byte, handle func([]byte) error) error {
@@ -128,3 +131,97 @@ func familyError(op string, err error) error {
 	}
 	return noAnswerError(op, err)
 }
+
+// exchange sends the client's request, and calls handle with each message that answers it. It returns the first
+// error, but reads the whole answer: the kernel rejects a new dump until the previous one has been read to its end.
+func (c *Client) exchange(handle func(message) error) error {
+	if err := c.transport.send(c.request.datagram); err != nil {
+		return err
+	}
+	c.dataDatagrams = 0
+	var failure error
+	hasOverflowed := false
+	for {
+		datagram, err := c.transport.receive(!hasOverflowed)
+		if err == syscall.ENOBUFS && !hasOverflowed {
+			// The kernel has dropped some messages, perhaps the final one too. Those before them can still be read,
+			// but it is pointless to wait for more.
+			hasOverflowed = true
+			failure = err
+			continue
+		}
+		if err != nil || datagram == nil {
+			return cmp.Or(failure, err)
+		}
+		isComplete, err := c.handleDatagram(datagram, handle)
+		failure = cmp.Or(failure, err)
+		if isComplete {
+			return failure
+		}
+	}
+}
+
+// handleDatagram calls handle with the messages of one datagram, except for late answers to earlier requests. It
+// reports whether the answer is now complete, and returns the first error.
+func (c *Client) handleDatagram(datagram []byte, handle func(message) error) (isComplete bool, failure error) {
+	hasData := false
+	for len(datagram) > 0 {
+		m, rest, err := nextMessage(datagram)
+		if err != nil {
+			return false, cmp.Or(failure, err)
+		}
+		datagram = rest
+		if !c.request.contains(m.seq) {
+			continue
+		}
+		if !hasData && !m.isFinal() {
+			hasData = true
+			c.dataDatagrams++
+		}
+		err = handle(m)
+		failure = cmp.Or(failure, err)
+		if m.seq == c.request.last && m.isFinal() {
+			return true, failure
+		}
+	}
+	return false, failure
+}
+
+// A request is the datagram that a client sends next. It numbers its messages, and never reuses the numbers of
+// recent datagrams, so that late answers to those can be recognised.
+type request struct {
+	datagram []byte
+
+	// first and last are the sequence numbers of the first and the last message.
+	first, last uint32
+}
+
+// reset begins the next datagram.
+func (r *request) reset() {
+	r.datagram = r.datagram[:0]
+	r.first = r.last + 1
+}
+
+func (r *request) addCommand(family, flags uint16, cmd uint8, attrs []byte) {
+	r.last++
+	start := len(r.datagram)
+	r.datagram = openMessage(r.datagram, family, flags, r.last, cmd)
+	r.datagram = append(r.datagram, attrs...)
+	closeMessage(r.datagram, start)
+}
+
+func (r *request) addChange(family uint16, c Change) {
+	r.last++
+	r.datagram = appendChange(r.datagram, family, r.last, c)
+}
+
+func (r *request) addSentinel() {
+	r.last++
+	r.datagram = appendSentinel(r.datagram, r.last)
+}
+
+// indexOf returns the position in the datagram of the message with that sequence number.
+func (r *request) indexOf(seq uint32) uint32 { return seq - r.first }
+
+// contains reports whether a message of the datagram has that sequence number, even if the numbers wrap around.
+func (r *request) contains(seq uint32) bool { return r.indexOf(seq) <= r.indexOf(r.last) }

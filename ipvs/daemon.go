@@ -2,11 +2,15 @@ package ipvs
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
+	"net"
 	"net/netip"
 	"syscall"
 )
+
+// A sync daemon is a thread of the kernel that sends its connections to other directors, or receives theirs.
 
 // A Role is the role of a sync daemon (IP_VS_STATE_ in linux/ip_vs.h). A director
 // may run one daemon of each role.
@@ -188,4 +192,119 @@ func daemonError(op string, d Daemon, errno syscall.Errno) *Error {
 			errno, d.Interface)
 	}
 	return e
+}
+
+// SyncDaemons manages the kernel threads that copy connections between directors: a [Client] or a [Memory].
+type SyncDaemons interface {
+	Daemons() ([]Daemon, error)
+	StartDaemon(Daemon) error
+	StopDaemon(Role) error
+}
+
+// EnsureDaemon leaves one daemon in the role of want, or none if want has no interface, and reports whether that
+// needed a change. If the new daemon does not start, the old one is started again.
+func EnsureDaemon(k SyncDaemons, want Daemon) (changed bool, err error) {
+	running, err := k.Daemons()
+	if err != nil {
+		return false, err
+	}
+	old, isRunning := findDaemon(running, want.Role)
+	isWanted := want.Interface != ""
+	switch {
+	case !isRunning && !isWanted:
+		return false, nil
+	case !isRunning:
+		return true, k.StartDaemon(want)
+	case old.Matches(want):
+		return false, nil
+	case !isWanted:
+		return true, k.StopDaemon(want.Role)
+	}
+	return true, replaceDaemon(k, old, want)
+}
+
+func replaceDaemon(k SyncDaemons, old, want Daemon) error {
+	if err := k.StopDaemon(old.Role); err != nil {
+		return err
+	}
+	if err := k.StartDaemon(want); err != nil {
+		restoreErr := k.StartDaemon(old)
+		return errors.Join(err, restoreErr)
+	}
+	return nil
+}
+
+// appendDaemon appends all fields that are set; the kernel has defaults for the
+// others.
+func appendDaemon(b []byte, d Daemon) []byte {
+	start := len(b)
+	b = openNest(b, attrDaemon)
+	b = appendUint32(b, daemonState, uint32(d.Role))
+	b = appendName(b, daemonInterface, d.Interface)
+	b = appendUint32(b, daemonSyncID, uint32(d.SyncID))
+	if d.MaxLen > 0 {
+		b = appendUint16(b, daemonMaxLen, uint16(d.MaxLen))
+	}
+	switch {
+	case d.Group.Is4():
+		b = appendAddr(b, daemonGroup, d.Group)
+	case d.Group.Is6():
+		b = appendAddr(b, daemonGroup6, d.Group)
+	}
+	if d.Port > 0 {
+		b = appendUint16(b, daemonPort, d.Port)
+	}
+	if d.TTL > 0 {
+		b = appendAttr(b, daemonTTL, d.TTL)
+	}
+	closeNest(b, start)
+	return b
+}
+
+func appendRole(b []byte, r Role) []byte {
+	start := len(b)
+	b = appendUint32(openNest(b, attrDaemon), daemonState, uint32(r))
+	closeNest(b, start)
+	return b
+}
+
+// decodeDaemon decodes an answer to GET_DAEMON.
+func decodeDaemon(b []byte) (Daemon, error) {
+	nest, err := findNest(b, attrDaemon)
+	if err != nil {
+		return Daemon{}, fmt.Errorf("decode sync daemon: %w", err)
+	}
+	var d Daemon
+	if err := readAttributes(nest, d.read); err != nil {
+		return Daemon{}, fmt.Errorf("decode sync daemon: %w", err)
+	}
+	if d.Role.fault() != nil {
+		return Daemon{}, fmt.Errorf("decode sync daemon: unknown %v", d.Role)
+	}
+	return d, nil
+}
+
+func (d *Daemon) read(a attribute, r *payloadReader) {
+	switch a.typ {
+	case daemonState:
+		d.Role = Role(r.uint32(a))
+	case daemonInterface:
+		d.Interface = r.name(a)
+	case daemonSyncID:
+		d.SyncID = int(r.uint32(a))
+	case daemonMaxLen:
+		d.MaxLen = int(r.uint16(a))
+	case daemonGroup:
+		if r.hasSize(a, net.IPv4len) {
+			d.Group = netip.AddrFrom4([4]byte(a.payload))
+		}
+	case daemonGroup6:
+		if r.hasSize(a, net.IPv6len) {
+			d.Group = netip.AddrFrom16([16]byte(a.payload))
+		}
+	case daemonPort:
+		d.Port = r.uint16(a)
+	case daemonTTL:
+		d.TTL = r.uint8(a)
+	}
 }

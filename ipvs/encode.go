@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The functions in this file encode values that passed Validate; the decode files have
+// The functions in this file encode values that passed Validate; decode.go has
 // their counterparts.
 
 // appendKey appends the attributes that identify a service.

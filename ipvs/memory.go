@@ -173,3 +173,153 @@ func (m *Memory) SetConnections(key ServiceKey, addr netip.AddrPort, active, ina
 	s.destinations[at].inactive = inactive
 	return nil
 }
+
+// Apply makes the changes in order. A change that fails does not stop the later
+// ones. Apply returns nil if all were made; otherwise a list as long as changes,
+// with nil for each change that was made.
+func (m *Memory) Apply(changes []Change) []error { return ApplyEach(changes, m.applyOne) }
+
+// ApplyEach makes the changes in order with apply, and returns what Apply of a
+// [Client] or a [Memory] would.
+func ApplyEach(changes []Change, apply func(Change) error) []error {
+	var errs []error
+	for i, c := range changes {
+		err := apply(c)
+		if err == nil {
+			continue
+		}
+		if errs == nil {
+			errs = make([]error, len(changes))
+		}
+		errs[i] = err
+	}
+	return errs
+}
+
+func (m *Memory) applyOne(c Change) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if f := c.fault(m.forwarder); f != nil {
+		return f.error(c.String())
+	}
+	errno := m.change(c)
+	if errno != 0 {
+		return changeError(c, errno)
+	}
+	return nil
+}
+
+// change makes a change and returns 0 or an errno. It checks in the kernel's order:
+// the service, its scheduler, the destination.
+func (m *Memory) change(c Change) syscall.Errno {
+	s := m.services[c.Service.ServiceKey]
+	switch {
+	case c.Op == AddService && s != nil:
+		return syscall.EEXIST
+	case c.Op == AddService:
+		return m.addService(c.Service)
+	case s == nil:
+		return syscall.ESRCH
+	case c.Op == SetService:
+		return s.set(c.Service)
+	case c.Op == DelService:
+		delete(m.services, c.Service.ServiceKey)
+		return 0
+	}
+	mixesFamilies := c.Op.writesDestination() && FamilyOf(c.Destination.Addr.Addr()) != s.service.Family
+	if mixesFamilies && len(m.daemons) > 0 {
+		// The sync protocol does not support mixed families.
+		return syscall.EINVAL
+	}
+	return s.changeDestination(c.Op, c.Destination)
+}
+
+func (m *Memory) addService(s Service) syscall.Errno {
+	added := &memoryService{}
+	errno := added.set(s)
+	if errno != 0 {
+		return errno
+	}
+	m.services[s.ServiceKey] = added
+	return 0
+}
+
+// A memoryService is a service in a [Memory], whose lock guards it.
+type memoryService struct {
+	service      Service
+	destinations []memoryDestination // sorted by address
+}
+
+// memoryDestination is smaller than a DestinationEntry, because a Memory has no
+// statistics.
+type memoryDestination struct {
+	Destination
+	active, inactive uint32
+}
+
+func (s *memoryService) list() []DestinationEntry {
+	if len(s.destinations) == 0 {
+		return nil
+	}
+	list := make([]DestinationEntry, len(s.destinations))
+	for i, d := range s.destinations {
+		list[i] = DestinationEntry{Destination: d.Destination, Active: d.active, Inactive: d.inactive}
+	}
+	return list
+}
+
+// search returns the index of the destination with the address, or where to insert
+// it.
+func (s *memoryService) search(addr netip.AddrPort) (at int, found bool) {
+	// Destinations are usually added in order, and then need no search.
+	count := len(s.destinations)
+	if count == 0 || s.destinations[count-1].Addr.Compare(addr) < 0 {
+		return count, false
+	}
+	return slices.BinarySearchFunc(s.destinations, addr, func(d memoryDestination, addr netip.AddrPort) int {
+		return d.Addr.Compare(addr)
+	})
+}
+
+// set replaces all fields, like the kernel.
+func (s *memoryService) set(to Service) syscall.Errno {
+	isKnownScheduler := to.Scheduler == "none" || slices.Contains(schedulers, to.Scheduler)
+	isKnownEngine := to.PE == "" || to.PE == "sip"
+	if !isKnownScheduler || !isKnownEngine {
+		return syscall.ENOENT
+	}
+	to.Netmask = normalizeMask(to.Netmask)
+	s.service = to
+	return 0
+}
+
+// changeDestination adds, sets or deletes a destination, and returns 0 or the kernel's errno.
+func (s *memoryService) changeDestination(op Op, d Destination) syscall.Errno {
+	at, found := s.search(d.Addr)
+	switch {
+	case op == AddDestination && found:
+		return syscall.EEXIST
+	case op == AddDestination && d.Addr.Addr().IsLinkLocalUnicast() && d.Addr.Addr().Is6():
+		return syscall.EINVAL
+	case op == AddDestination:
+		s.destinations = slices.Insert(s.destinations, at, memoryDestination{Destination: d})
+	case !found:
+		return syscall.ENOENT
+	case op == SetDestination:
+		s.destinations[at].Destination = d
+	default:
+		s.destinations = slices.Delete(s.destinations, at, at+1)
+	}
+	return 0
+}
+
+// mixesFamilies reports whether a destination has another family than the service.
+// The sync protocol does not support such connections.
+func (s *memoryService) mixesFamilies() bool {
+	for _, d := range s.destinations {
+		if FamilyOf(d.Addr.Addr()) != s.service.Family {
+			return true
+		}
+	}
+	return false
+}

@@ -3,11 +3,17 @@ package ipvs
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"syscall"
 	"time"
+	"unsafe"
 
+	"github.com/mdlayher/genetlink"
 	"github.com/mdlayher/netlink"
+	"golang.org/x/sys/unix"
 )
+
+// A client has one socket of generic netlink, and waits no longer than answerTime for the kernel to send something.
 
 // A transport carries datagrams to the kernel and back.
 type transport interface {
@@ -156,4 +162,128 @@ func (call systemCall) run(fd uintptr) error {
 			return err
 		}
 	}
+}
+
+// family starts the time limit for the answer only after the request is sent. The
+// kernel loads the module during the send, which can take long on a host that boots.
+func (s *socket) family() (uint16, error) {
+	if err := s.drain(); err != nil {
+		return 0, err
+	}
+	conn := genetlink.NewConn(s.conn)
+	if err := requestFamily(conn); err != nil {
+		return 0, err
+	}
+	return receiveFamily(conn)
+}
+
+func requestFamily(conn *genetlink.Conn) error {
+	attrs := netlink.NewAttributeEncoder()
+	attrs.String(unix.CTRL_ATTR_FAMILY_NAME, familyName)
+	data, err := attrs.Encode()
+	if err != nil {
+		return err
+	}
+	if err := conn.SetWriteDeadline(time.Now().Add(answerTime)); err != nil {
+		return err
+	}
+	request := genetlink.Message{Header: genetlink.Header{Command: unix.CTRL_CMD_GETFAMILY, Version: 1}, Data: data}
+	_, err = conn.Send(request, unix.GENL_ID_CTRL, netlink.Request)
+	return err
+}
+
+func receiveFamily(conn *genetlink.Conn) (uint16, error) {
+	if err := conn.SetReadDeadline(time.Now().Add(answerTime)); err != nil {
+		return 0, err
+	}
+	answers, _, err := conn.Receive()
+	if err != nil {
+		return 0, err
+	}
+	for _, answer := range answers {
+		attrs, err := netlink.NewAttributeDecoder(answer.Data)
+		if err != nil {
+			return 0, err
+		}
+		for attrs.Next() {
+			if attrs.Type() == unix.CTRL_ATTR_FAMILY_ID {
+				return attrs.Uint16(), attrs.Err()
+			}
+		}
+	}
+	return 0, errors.New("the kernel's response has no family number")
+}
+
+// queueSize is how many datagrams one system call reads at most. A short list
+// arrives as two: the data and the end. Its service may come before it.
+const queueSize = 3
+
+// A receiveQueue holds the datagrams that one recvmmsg(2) has read.
+type receiveQueue struct {
+	buffers [queueSize][]byte
+	senders [queueSize]syscall.RawSockaddrNetlink
+	vectors [queueSize]syscall.Iovec
+	headers [queueSize]multiHeader
+
+	// count is the number of datagrams that were read, and next the first that take has not returned.
+	count, next int
+}
+
+// A multiHeader is struct mmsghdr of recvmmsg(2).
+type multiHeader struct {
+	header syscall.Msghdr
+	length uint32
+}
+
+// newReceiveQueue returns a queue for datagrams of up to size bytes.
+func newReceiveQueue(size int) *receiveQueue {
+	q := &receiveQueue{}
+	for i := range queueSize {
+		q.buffers[i] = make([]byte, size)
+		q.vectors[i].Base = &q.buffers[i][0]
+		q.vectors[i].SetLen(size)
+		h := &q.headers[i].header
+		h.Iov = &q.vectors[i]
+		h.Iovlen = 1
+		h.Name = (*byte)(unsafe.Pointer(&q.senders[i]))
+	}
+	return q
+}
+
+// fill reads the datagrams that have arrived, without waiting for more.
+func (q *receiveQueue) fill(fd uintptr) error {
+	q.clear()
+	for i := range q.headers {
+		q.headers[i].header.Namelen = syscall.SizeofSockaddrNetlink
+	}
+	n, _, errno := syscall.Syscall6(syscall.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&q.headers[0])), queueSize,
+		syscall.MSG_DONTWAIT, 0, 0)
+	if errno != 0 {
+		return errno
+	}
+	q.count = int(n)
+	return nil
+}
+
+// take returns the next datagram from the kernel, or nil. It discards those of
+// other processes, which may send to any netlink socket; the kernel's port is 0.
+func (q *receiveQueue) take() ([]byte, error) {
+	for q.next < q.count {
+		i := q.next
+		q.next++
+		if q.senders[i].Pid != 0 {
+			continue
+		}
+		if q.headers[i].header.Flags&syscall.MSG_TRUNC != 0 {
+			return nil, fmt.Errorf("datagram of more than %d bytes", len(q.buffers[i]))
+		}
+		return q.buffers[i][:q.headers[i].length], nil
+	}
+	return nil, nil
+}
+
+// clear discards the datagrams that have not been taken.
+func (q *receiveQueue) clear() {
+	q.count = 0
+	q.next = 0
 }

@@ -1,6 +1,7 @@
 package ipvs
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -8,6 +9,9 @@ import (
 	"net/netip"
 	"time"
 )
+
+// The functions in this file decode the services, destinations and counters in the kernel's answers; encode.go has their
+// counterparts.
 
 // rawService collects the attributes of a service. Some can only be decoded when
 // the family is known, which may come after them.
@@ -134,4 +138,124 @@ func decodeAddr(b []byte, f Family) (netip.Addr, error) {
 		return netip.AddrFrom16([16]byte(b)), nil
 	}
 	return netip.Addr{}, fmt.Errorf("%v address of %d bytes", f, len(b))
+}
+
+// rawDestination collects the attributes of a destination. The address can only be
+// decoded when the family is known, which may come after it.
+type rawDestination struct {
+	entry  DestinationEntry
+	family Family
+	addr   []byte
+	port   uint16
+
+	// hasStats64 is true once the 64-bit counters are read, which take precedence over those of 32 bits.
+	hasStats64 bool
+}
+
+// decodeDestination decodes an answer to GET_DEST. Kernels before 3.18 send no
+// family: then it is that of the service.
+func decodeDestination(b []byte, service Family) (DestinationEntry, error) {
+	b, err := findNest(b, attrDest)
+	if err != nil {
+		return DestinationEntry{}, fmt.Errorf("decode destination: %w", err)
+	}
+	raw := rawDestination{family: service}
+	var r payloadReader
+	for a, err := range attributes(b) {
+		if err != nil {
+			return DestinationEntry{}, fmt.Errorf("decode destination: %w", err)
+		}
+		raw.read(a, &r)
+	}
+	addr, err := decodeAddr(raw.addr, raw.family)
+	err = errors.Join(r.err, err)
+	if err != nil {
+		return DestinationEntry{}, fmt.Errorf("decode destination: %w", err)
+	}
+	e := raw.entry
+	e.Addr = netip.AddrPortFrom(addr, raw.port)
+	if e.Forward != Tunnel {
+		// The kernel stores an encapsulation for any destination, but uses it only for tunnels.
+		e.Encapsulation = Encapsulation{}
+	}
+	return e, nil
+}
+
+func (raw *rawDestination) read(a attribute, r *payloadReader) {
+	e := &raw.entry
+	switch a.typ {
+	case destAddr:
+		raw.addr = a.payload
+	case destPort:
+		raw.port = r.port(a)
+	case destForward:
+		e.Forward = ForwardMethod(r.uint32(a) & forwardMask)
+	case destWeight:
+		e.Weight = int(int32(r.uint32(a)))
+	case destUThresh:
+		e.UpperThreshold = r.uint32(a)
+	case destLThresh:
+		e.LowerThreshold = r.uint32(a)
+	case destActive:
+		e.Active = r.uint32(a)
+	case destInactive:
+		e.Inactive = r.uint32(a)
+	case destPersistent:
+		e.Persistent = r.uint32(a)
+	case destAddrFamily:
+		raw.family = cmp.Or(Family(r.uint16(a)), raw.family)
+	case destTunType:
+		e.Encapsulation.Type = TunnelType(r.uint8(a))
+	case destTunPort:
+		e.Encapsulation.Port = r.port(a)
+	case destTunFlags:
+		e.Encapsulation.Flags = TunnelFlags(r.uint16(a))
+	case destStats:
+		if !raw.hasStats64 {
+			e.Stats.read(a, r)
+		}
+	case destStats64:
+		e.Stats.read(a, r)
+		raw.hasStats64 = true
+	}
+}
+
+// read decodes a nest of counters, of 32 or of 64 bits.
+func (s *Stats) read(nest attribute, r *payloadReader) {
+	for a, err := range attributes(nest.payload) {
+		if err != nil {
+			r.err = err
+			return
+		}
+		if counter := s.counter(a.typ); counter != nil {
+			*counter = r.counter(a)
+		}
+	}
+}
+
+// counter returns the field for a type of attribute, or nil if there is none.
+func (s *Stats) counter(typ uint16) *uint64 {
+	switch typ {
+	case statsConns:
+		return &s.Connections
+	case statsInPkts:
+		return &s.InPackets
+	case statsOutPkts:
+		return &s.OutPackets
+	case statsInBytes:
+		return &s.InBytes
+	case statsOutBytes:
+		return &s.OutBytes
+	case statsCPS:
+		return &s.ConnectionRate
+	case statsInPPS:
+		return &s.InPacketRate
+	case statsOutPPS:
+		return &s.OutPacketRate
+	case statsInBPS:
+		return &s.InByteRate
+	case statsOutBPS:
+		return &s.OutByteRate
+	}
+	return nil
 }
