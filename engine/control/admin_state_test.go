@@ -34,10 +34,10 @@ func TestMarksTakeEffectInTheNextCycleWhileADecisionIsPending(t *testing.T) {
 	l.adminState(s, poolAddr(1), operatorDrain)
 	l.runCycle()
 
-	if plan.HasWeight(s.actual, poolAddr(1)) {
+	if plan.HasWeight(s.entry.Actual, poolAddr(1)) {
 		t.Error("the drained server has a weight in the kernel, want none")
 	}
-	if !plan.HasWeight(s.actual, poolAddr(2)) {
+	if !plan.HasWeight(s.entry.Actual, poolAddr(2)) {
 		t.Error("another server has no weight in the kernel, want it to stay in rotation")
 	}
 }

@@ -63,7 +63,7 @@ const interruptedByReload = "a reload or restart interrupted it"
 func (l *loop) settleRoll(s *service, drain *override.Record, end *model.RunEnd) {
 	if end == nil {
 		end = &model.RunEnd{IsInterrupted: true}
-		isStillDraining := s.adminStateOf(drain.Server).Out.IsZero() && s.mayHave(drain.Server)
+		isStillDraining := s.adminStateOf(drain.Server).Out.IsZero() && s.entry.MayHave(drain.Server)
 		if isStillDraining {
 			end.Untouched = drain.Server.Addr()
 		}

@@ -162,7 +162,7 @@ func (t commandTarget) current() request.Result {
 		if s := t.loop.services.declared[t.key.service]; s != nil {
 			view = s.currentView()
 			hint = s.hintForAdminState(s.adminStateOf(t.key.addr), view)
-			isInTable = plan.DestinationAt(s.actual, t.key.addr) != nil
+			isInTable = plan.DestinationAt(s.entry.Actual, t.key.addr) != nil
 		}
 	})
 	if view == nil {

@@ -60,7 +60,7 @@ func (l *policyLoop) currentEntries(keys []ipvs.ServiceKey) map[ipvs.ServiceKey]
 	entries := map[ipvs.ServiceKey]*ipvs.Entry{}
 	for _, key := range keys {
 		if s := l.services.declared[key]; s != nil && !key.IsMonitor() {
-			entries[key] = s.actual
+			entries[key] = s.entry.Actual
 		}
 	}
 	if len(entries) == 0 {

@@ -207,7 +207,7 @@ func (s *service) noteConnections(result *request.Result, before *ipvs.Entry) {
 		d := plan.DestinationAt(before, srv.Addr())
 		switch {
 		case d == nil:
-		case plan.DestinationAt(s.actual, d.Addr) == nil:
+		case plan.DestinationAt(s.entry.Actual, d.Addr) == nil:
 			result.CutOff += d.Active
 		default:
 			result.Active += d.Active

@@ -92,7 +92,7 @@ func canServe(srv *server.Server) bool {
 func (p *supposition) expectedWeight() (sum int) {
 	for _, srv := range p.facts.Servers {
 		isTarget := p.servers[srv.Addr()] != nil
-		isWanted := isTarget || p.service.promotesStandbys() || plan.HasWeight(p.service.actual, srv.Addr())
+		isWanted := isTarget || p.service.promotesStandbys() || plan.HasWeight(p.service.entry.Actual, srv.Addr())
 		if isWanted && canServe(srv) {
 			sum += srv.Weight()
 		}
@@ -149,7 +149,7 @@ func (p *supposition) unknown(format string) effect {
 	isInUse := func(addr netip.AddrPort) bool {
 		listed := p.service.server(addr) // It is nil for a removed server.
 		isReady := listed != nil && rotation.CanTakeClients(listed)
-		return isReady || plan.HasWeight(p.service.actual, addr)
+		return isReady || plan.HasWeight(p.service.entry.Actual, addr)
 	}
 	if !p.hasTarget(isInUse) {
 		return e
@@ -197,7 +197,7 @@ func (p *supposition) newClients(r rotation.Rotation) effect {
 	// Who gets the clients counts only if a target passes its own on. Otherwise flapping servers would block a reopening.
 	e.gist = fmt.Sprint(p.facts.Decl.Name, p.losers(r))
 	leaves := func(addr netip.AddrPort) bool {
-		return plan.HasWeight(p.service.actual, addr) && !plan.HasWeight(r.Entry, addr)
+		return plan.HasWeight(p.service.entry.Actual, addr) && !plan.HasWeight(r.Entry, addr)
 	}
 	if p.hasTarget(leaves) {
 		e.gist += strings.Join(names, ",")
@@ -212,7 +212,7 @@ func (p *supposition) hasTarget(is func(netip.AddrPort) bool) bool {
 // losers returns the destinations that get new clients now but not afterwards, apart from those that the operator takes
 // out on purpose. It must run in the loop.
 func (p *supposition) losers(r rotation.Rotation) (all []netip.AddrPort) {
-	for _, d := range cmp.Or(p.service.actual, &ipvs.Entry{}).Destinations {
+	for _, d := range cmp.Or(p.service.entry.Actual, &ipvs.Entry{}).Destinations {
 		if d.Weight > 0 && !plan.HasWeight(r.Entry, d.Addr) && !p.takenOut[d.Addr] {
 			all = append(all, d.Addr)
 		}

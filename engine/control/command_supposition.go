@@ -84,7 +84,7 @@ func newSupposition(c command, targets []commandTarget, left capacity) *supposit
 	for _, listed := range s.roster.Listed() {
 		srv := p.find(listed.Addr())
 		p.facts.Servers = append(p.facts.Servers, srv)
-		p.view.Servers = append(p.view.Servers, srv.View(s.actual))
+		p.view.Servers = append(p.view.Servers, srv.View(s.entry.Actual))
 		// A doubted server counts as up only while it is needed, which takes several decisions to find out.
 		p.awaitsChecks = p.awaitsChecks || srv.Doubt() != ""
 	}

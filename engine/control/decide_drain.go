@@ -91,7 +91,7 @@ func (s *service) followJointFailures(now time.Time) {
 // shortenSorryDrains limits the drains of the sorry servers that real servers replace. Clients with keep-alive would
 // otherwise see the outage continue for the whole drain time.
 func (s *service) shortenSorryDrains(r rotation.Rotation) {
-	if !s.sysctls.ExpireFlows {
+	if !s.entry.Sysctls.ExpireFlows {
 		// The kernel would drop their packets silently, so they would hang instead of reconnecting.
 		return
 	}
@@ -118,7 +118,7 @@ func (s *service) hasOrdinaryDrain(addr netip.AddrPort) bool {
 func (s *service) startGraces(all []rotation.Departure, now time.Time) {
 	// The counters of the last reading are seconds old, so they are only used if the kernel cannot be read or no longer
 	// has the service. Neither is logged here, because the periodic reading reports both.
-	entry := s.actual
+	entry := s.entry.Actual
 	table, err := s.env.readTable(s.key())
 	if err == nil && len(table) == 1 {
 		entry = &table[0]
@@ -128,7 +128,7 @@ func (s *service) startGraces(all []rotation.Departure, now time.Time) {
 		// The kernel counts a connection as inactive during its handshake.
 		if d != nil && d.Active+d.Inactive > 0 {
 			s.ensureDrains().StartGrace(d, departure.GraceCause, now)
-			s.env.drainPoll.start(now)
+			s.env.pollDrains(now)
 		}
 	}
 }
@@ -170,7 +170,7 @@ func (s *service) drainTakenOut(srv *server.Server, now time.Time) {
 	}
 	d := srv.Configured()
 	// After a restart, only the kernel knows how a removed server is reached.
-	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil && srv.Removed() {
+	if inKernel := plan.DestinationAt(s.entry.Actual, d.Addr); inKernel != nil && srv.Removed() {
 		d = inKernel.Destination
 	}
 	s.startDrain(d, srv, now)
@@ -202,10 +202,10 @@ const sorryPageDrain = 10 * time.Second
 // newRemoval returns the facts that determine how long a destination may drain. The server is nil if the address does
 // not belong to one.
 func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Removal {
-	r := drain.Removal{Spec: s.decl.Spec, InKernel: s.mayHave(addr), Drain: s.decl.Drain}
+	r := drain.Removal{Spec: s.decl.Spec, InKernel: s.entry.MayHave(addr), Drain: s.decl.Drain}
 	// The sorry page is not a server, so srv is nil for it and this minimum stays. It gets no minimum if the kernel
 	// keeps clients tied to a destination with weight 0, because they would not reach the recovered servers meanwhile.
-	if s.decl.IsSorryPage(addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
+	if s.decl.IsSorryPage(addr) && !s.entry.Sysctls.KeepsClients(s.decl.Spec) {
 		r.Drain = max(r.Drain, sorryPageDrain)
 	}
 	if srv == nil {
@@ -254,10 +254,10 @@ func (s *service) startDrain(d ipvs.Destination, srv *server.Server, now time.Ti
 	if !endBy.IsZero() {
 		s.drains.EndBy(d.Addr, endBy)
 	}
-	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil {
+	if inKernel := plan.DestinationAt(s.entry.Actual, d.Addr); inKernel != nil {
 		started.Count(inKernel, s.isSticky())
 	}
-	s.env.drainPoll.start(now)
+	s.env.pollDrains(now)
 
 	// The drain of a server with an admin state is logged by recordTransition.
 	if started.State() == drain.Draining && !started.IsTakenOut() {
@@ -320,7 +320,7 @@ func (s *service) mustLoseClients(addr netip.AddrPort) bool {
 	}
 	srv := s.roster.Find(addr)
 	// The roster's phase cannot tell, because it is not Sticky yet at the first reading after a restart.
-	mayShutDown := srv.Removed() && !srv.IsTakenOut() && !plan.HasWeight(s.actual, addr)
+	mayShutDown := srv.Removed() && !srv.IsTakenOut() && !plan.HasWeight(s.entry.Actual, addr)
 	return !mayShutDown || srv.IsDead()
 }
 
@@ -335,7 +335,7 @@ func (s *service) failsRegistryAndOwnChecks(addr netip.AddrPort) bool {
 // resumeDrain continues a drain that began before the process started.
 func (s *service) resumeDrain(d model.Drain, now time.Time) {
 	s.ensureDrains().Resume(d, s.adminStateOf(d.Destination.Addr))
-	s.env.drainPoll.start(now)
+	s.env.pollDrains(now)
 	s.env.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr,
 		"reason", d.Why, "deadline", timeText(d.Until))
 }
@@ -356,7 +356,7 @@ func (s *service) finishDrains(ctx context.Context, work *joblog.Supervisor) {
 	if s.hasDoubtfulDrain() {
 		return
 	}
-	for _, dr := range s.drains.Finish(s.actual) {
+	for _, dr := range s.drains.Finish(s.entry.Actual) {
 		addr := dr.Destination.Addr
 		srv := s.roster.Find(addr)
 		s.env.log.Log(ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
@@ -395,12 +395,7 @@ func (s *service) raiseDrained(d ipvs.Destination, reason string) {
 // hasDoubtfulDrain reports whether a destination that is being removed may be in the kernel, although the known entry
 // lacks it. It may still get clients then. The next poll of the drains will tell.
 func (s *service) hasDoubtfulDrain() bool {
-	for addr := range s.maybeAdded {
-		if s.hasDrain(addr) {
-			return true
-		}
-	}
-	return false
+	return s.entry.MayHaveAdded(s.hasDrain)
 }
 
 // serverName returns the name of a server for the log, or the address if srv is nil.

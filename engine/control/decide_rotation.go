@@ -25,15 +25,15 @@ func (s *service) facts() rotation.Service {
 		Servers:   s.roster.Listed(),
 		Find:      s.server,
 		Roster:    &s.roster,
-		Sysctls:   s.sysctls,
+		Sysctls:   s.entry.Sysctls,
 		Members:   s.members,
 		Quorum:    s.quorum,
 		Settled:   s.isSettled(),
 		Exclusive: s.exclusive,
 		Leaving:   s.removing,
-		Actual:    s.actual,
-		Applied:   s.applied,
-		Rejected:  s.kernelError != "",
+		Actual:    s.entry.Actual,
+		Applied:   s.entry.Applied,
+		Rejected:  s.entry.Error != "",
 	}
 	if s.changeStep != nil {
 		facts.Step = s.changeStep.ChangeStep
@@ -56,7 +56,7 @@ func (l *loop) notesOn(s *service) rotation.Notes {
 		NotSuspended:   l.observing.notSuspended[s],
 		LastResorts:    s.lastResorts(),
 		Lagging:        l.paces.laggingEntry(s),
-		ReturnsClients: s.sysctls.ReturnsClients(s.decl.Spec),
+		ReturnsClients: s.entry.Sysctls.ReturnsClients(s.decl.Spec),
 	}
 }
 
@@ -171,17 +171,6 @@ func (s *service) placementFacts(now time.Time) rotation.Service {
 	facts.Now = now
 	facts.Draining = s.drains.Draining()
 	return facts
-}
-
-// placeAndRecordStep is like placement, but also records the step of max_change, and lets new weights wait.
-// Use it when the result will be applied.
-func (l *loop) placeAndRecordStep(s *service, now time.Time) rotation.Rotation {
-	facts := s.placementFacts(now)
-	facts.WrittenAt = l.paces.writtenAt(s)
-	r := rotation.Apply(rotation.Place, facts, rotation.Rotation{Members: s.members})
-	s.recordChangeStep(r.Step)
-	l.paces.await(s, r.WeightsDue)
-	return r
 }
 
 // arrangement runs the Arrange stage of the rules. In the result, MaySort says whether the destinations of the

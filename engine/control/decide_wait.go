@@ -270,7 +270,7 @@ func (s *service) mayDecideEarly() bool {
 // timeouts of its sources, its checks and its policy function, even if no decision comes of it.
 func (l *loop) awaitsFirstDecisions() bool {
 	for _, s := range l.services.declared {
-		awaitsKernel := s.phase == phaseUnread && l.reader.problem == ""
+		awaitsKernel := s.phase == phaseUnread && l.reader.Problem == ""
 		awaitsResults := s.phase == phaseStarting && !s.waits.firstResults.hasExpired()
 		awaitsFunction := s.phase == phaseChecked && s.decisionError == ""
 		if awaitsKernel || awaitsResults || awaitsFunction {

@@ -10,7 +10,7 @@ import (
 
 func TestAFirstDecisionIsAwaitedUntilAStepTowardsItFails(t *testing.T) {
 	failures := map[phase]func(*loop, *service){
-		phaseUnread:   func(l *loop, _ *service) { l.reader.problem = "no permission" },
+		phaseUnread:   func(l *loop, _ *service) { l.reader.Problem = "no permission" },
 		phaseStarting: func(_ *loop, s *service) { s.waits.firstResults.since = time.Now() },
 		phaseChecked:  func(_ *loop, s *service) { s.decisionError = "nil value" },
 	}

@@ -23,6 +23,7 @@
 // A feature that can be separated is a package that owns its state, and sees the loop only through a small Env
 // or interface. These are the main ones, by their paths below engine:
 //
+//	control/mirror      what the kernel holds of each service, and when it is read
 //	model               types that policies and the engine share, and the assessment of a server
 //	pool/membership     which servers belong to a service
 //	pool/roster         the servers of a service, and the phases in which they leave
@@ -43,7 +44,7 @@
 // Within this package, the receiver of a method says what it may touch:
 //
 //   - A service changes its own rotation, drains and waits. Of its loop it sees only the serviceEnv.
-//   - A part of the loop, such as kernelReader, savedState, fileWatches or observing, does one job for all services.
+//   - A part of the loop, such as kernelWriter, savedState, fileWatches or observing, does one job for all services.
 //     Its fields name what it uses.
 //   - The loop has the cycle, and the work that involves several parts or services.
 //
@@ -56,7 +57,7 @@
 //	command*      what operators and the policy's code request
 //	admin_state*  drains and maintenance
 //	decide*       calls the policy function, runs the rules of rotation, and acts on their results
-//	kernel*       reads and changes the IPVS table
+//	kernel*       acts on the readings of the IPVS table, and changes it
 //	vrrp*         whether this director can serve a VIP, and the table of a backup director
 //	status*       what others can read: views, events, problems and hints
 //	preview*      "luavs plan"

@@ -219,7 +219,8 @@ func (e *Engine) stopAll(loops loopSet) {
 	for _, l := range loops {
 		<-l.stopped
 		if e.flush {
-			l.flush()
+			e.paths.Declare(l.name, datapath.PathRequests{})
+			l.writer.flush()
 		}
 	}
 	for _, l := range loops {

@@ -15,7 +15,7 @@ import (
 
 // sortDestinations restores the order of a service's destinations, or records why that has to wait.
 func (l *loop) sortDestinations(s *service) {
-	kernel, hasOrder := l.kernel.(plan.HashOrderKernel)
+	kernel, hasOrder := l.table.Raw.(plan.HashOrderKernel)
 	maySort := hasOrder && s.isManaged() && l.arrangement(s, localnode.Active).MaySort
 	if !maySort {
 		return
@@ -23,24 +23,23 @@ func (l *loop) sortDestinations(s *service) {
 	if plan.NeedsHashOrder(s.decl.Spec) {
 		// Sorting moves clients to other servers, so a single director keeps the order that it found in the kernel. In
 		// a cluster the destinations are sorted anyway, because other directors may have found a different order.
-		s.hashOrder.Managed = s.hashOrder.Managed || l.group != nil
+		s.entry.HashOrder.Managed = s.entry.HashOrder.Managed || l.group != nil
 		l.changes.add(s, progressChanged)
 	}
 
 	// A VRRP backup that is pinned to its local server hashes nothing, and moving a destination would break the pin.
-	entry := s.actual
+	entry := s.entry.Actual
 	if l.table.PinnedTo(s.key()).IsValid() {
 		entry = nil
 	}
-	hintBefore := s.hashOrder.Hint()
-	moved, err := s.hashOrder.Sort(kernel, entry, s.hasDrain)
+	hintBefore := s.entry.HashOrder.Hint()
+	moved, err := s.entry.HashOrder.Sort(kernel, entry, s.hasDrain)
 	if err != nil {
-		if s.hashOrder.Hint() != hintBefore {
+		if s.entry.HashOrder.Hint() != hintBefore {
 			l.log.Warn("cannot restore the hash order; will retry", "service", s.decl.Name, "err", err)
 		}
-		s.uncertain = true
-		s.kernelError = err.Error()
-		l.retryRejected([]ipvs.ServiceKey{s.key()})
+		s.entry.FailSort(err)
+		l.writer.retryRejected([]ipvs.ServiceKey{s.key()})
 		return
 	}
 	if moved > 0 {
@@ -53,8 +52,8 @@ func (l *loop) sortDestinations(s *service) {
 // that no sorting is needed: a server waits for all lower addresses that may yet enter.
 func (l *loop) earlyServers(s *service) []ipvs.Destination {
 	early := s.roster.Listed().Early()
-	_, hasOrder := l.kernel.(plan.HashOrderKernel)
-	clientsPreventSorting := s.sysctls.ExpireFlows || s.decl.Spec.Persistence > 0
+	_, hasOrder := l.table.Raw.(plan.HashOrderKernel)
+	clientsPreventSorting := s.entry.Sysctls.ExpireFlows || s.decl.Spec.Persistence > 0
 	mustEnterInOrder := hasOrder && plan.NeedsHashOrder(s.decl.Spec) && clientsPreventSorting
 	if !mustEnterInOrder {
 		return early

@@ -3,6 +3,7 @@ package control
 import (
 	"testing"
 
+	"luavs/engine/control/mirror"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -24,10 +25,10 @@ func TestADirectorInAClusterSortsTheDestinationsThatItFinds(t *testing.T) {
 		l.group = &cluster.Group{}
 
 		l.sortDestinations(&service{
-			env:         &l.serviceEnv,
-			decl:        &model.Service{Spec: both[0].Service},
-			kernelEntry: kernelEntry{actual: &both[0]},
-			phase:       phaseSettled,
+			env:   &l.serviceEnv,
+			decl:  &model.Service{Spec: both[0].Service},
+			entry: mirror.Entry{Actual: &both[0]},
+			phase: phaseSettled,
 		})
 
 		if err := kernel.wantOrder(ipvstest.VIP(1), "1", "2"); err != nil {

@@ -84,5 +84,5 @@ func (all *paces) laggingEntry(s *service) *ipvs.Entry {
 	if !all.waits(s) {
 		return nil
 	}
-	return s.actual
+	return s.entry.Actual
 }

@@ -1,22 +1,26 @@
 package control
 
 import (
-	"errors"
 	"log/slog"
 	"strings"
 	"testing"
+
+	"luavs/ipvs"
 )
 
 func TestAnUnreadableTableAndItsRecoveryAreEachLoggedOnce(t *testing.T) {
 	const attempts = 3
 	var log strings.Builder
+	kernel := &faultyKernel{Memory: ipvs.NewMemory(), faults: kernelFaults{isUnreadable: true}}
 	l := idleLoop(t.Context())
-	l.log = slog.New(slog.NewTextHandler(&log, nil))
+	l.useKernel(kernel)
+	l.reader.Log = slog.New(slog.NewTextHandler(&log, nil))
 	l.activate(farms(1))
 
 	for range attempts {
-		l.reader.readingFailed(errors.New("no memory"))
+		l.rereadKernel()
 	}
+	kernel.faults = kernelFaults{}
 	for range attempts {
 		l.rereadKernel()
 	}

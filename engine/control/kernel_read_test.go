@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine/config"
+	"luavs/engine/control/mirror"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
@@ -174,8 +175,8 @@ func TestAResyncReadsInBatchesAndLetsAReloadGoFirst(t *testing.T) {
 		if !slices.ContainsFunc(calls[reloadAt:], func(c kernelCall) bool { return c.Read > 0 }) {
 			t.Errorf("got the calls %+v, want more batches after the reload's changes", calls)
 		}
-		if slices.ContainsFunc(calls, func(c kernelCall) bool { return c.Read > readBatchSize }) {
-			t.Errorf("got the calls %+v, want none that reads more than %d services", calls, readBatchSize)
+		if slices.ContainsFunc(calls, func(c kernelCall) bool { return c.Read > mirror.BatchSize }) {
+			t.Errorf("got the calls %+v, want none that reads more than %d services", calls, mirror.BatchSize)
 		}
 		if got := destinationsOf(t, kernel.Memory, ipvstest.VIP(drifted)); got != "1=1 2=3" {
 			t.Errorf("the service that another program changed has the servers %q, want both", got)

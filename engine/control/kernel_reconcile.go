@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine/health/datapath"
+	"luavs/engine/control/mirror"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/rotation"
@@ -19,9 +19,9 @@ import (
 // reconcile makes the kernel match the desired state of the services that have changed, and then does what depends on
 // the result. While the kernel cannot be read, it applies nothing.
 func (l *loop) reconcile() {
-	if l.reader.problem == "" && l.changes.needs(stepReconcile) {
-		rejected := l.apply()
-		l.retryRejected(rejected)
+	if l.reader.Problem == "" && l.changes.needs(stepReconcile) {
+		rejected := l.writer.apply()
+		l.writer.retryRejected(rejected)
 	}
 	l.updatePins()
 	for s := range l.changes.needing(stepReconcile) {
@@ -35,32 +35,53 @@ func (l *loop) reconcile() {
 	l.changes.done(stepReconcile)
 }
 
+// A kernelWriter changes the entries of a loop's services, and records with each service what the kernel made of that.
+type kernelWriter struct {
+	env      *serviceEnv
+	services *serviceSet
+	table    *mirror.Table
+	reader   *mirror.Reader
+	paces    *paces
+	shared   *shared
+	saved    *savedState
+	counters *model.PolicyCounters
+	// resyncInterval is how soon a rejected step is tried again.
+	resyncInterval time.Duration
+
+	steps plan.StepLog
+}
+
+// newWriter returns the writer of the loop's services.
+func (l *loop) newWriter() kernelWriter {
+	return kernelWriter{
+		env: &l.serviceEnv, services: &l.services, table: &l.table, reader: &l.reader, paces: &l.paces,
+		shared: l.shared, saved: &l.saved, counters: &l.counters, resyncInterval: l.paths.ResyncInterval,
+		steps: plan.StepLog{Log: l.log},
+	}
+}
+
 // apply plans and applies the changes of all services together, and returns the services for which the kernel has
 // rejected a step.
-func (l *loop) apply() (rejected []ipvs.ServiceKey) {
+func (w *kernelWriter) apply() (rejected []ipvs.ServiceKey) {
 	var actual, desired ipvs.Table
 	now := time.Now()
 	placed := map[ipvs.ServiceKey]*rotation.Rotation{}
-	for s := range l.changes.needing(stepReconcile) {
+	for s := range w.env.changes.needing(stepReconcile) {
 		if !s.isManaged() {
 			continue
 		}
-		placement := l.placeAndRecordStep(s, now)
-		if placement.Entry == s.actual {
-			if s.kernelError == "" {
-				// A change that the kernel rejected earlier is no longer desired. The logged error is forgotten, so
-				// that the next rejection is logged even if it has the same text.
-				s.loggedError = ""
-			}
+		placement := w.placeAndRecordStep(s, now)
+		if placement.Entry == s.entry.Actual {
+			s.entry.Keep()
 			continue
 		}
 		// A service is only created once it is saved as ours; see [shared.isPersisted].
-		if !l.shared.isPersisted(s.key()) {
-			l.saved.awaitDisk(s.key())
+		if !w.shared.isPersisted(s.key()) {
+			w.saved.awaitDisk(s.key())
 			continue
 		}
 		placed[s.key()] = new(placement)
-		actual = append(actual, plan.TableOf(s.actual)...)
+		actual = append(actual, plan.TableOf(s.entry.Actual)...)
 		desired = append(desired, plan.TableOf(placement.Entry)...)
 	}
 
@@ -68,34 +89,57 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 	if len(steps) == 0 {
 		return nil
 	}
-	result := l.applySteps(steps, placed)
-	l.recordSteps(result)
+	result := w.table.ApplySteps(steps, placed)
+	w.recordSteps(result)
 
 	partial := result.Partial()
 	for key, placement := range placed {
-		s := l.services.find(key)
+		s := w.services.find(key)
 		if accepted, isPartial := partial[key]; isPartial {
-			s.acceptPart(accepted)
+			s.entry.AcceptPart(accepted)
 			rejected = append(rejected, key)
 		} else {
-			isWritten := !plan.SameSettings(s.actual, placement.Entry)
-			s.accept(placement.Entry)
+			isWritten := !plan.SameSettings(s.entry.Actual, placement.Entry)
+			s.entry.Accept(placement.Entry)
 			if isWritten {
-				l.paces.restart(s, placement, now)
+				w.paces.restart(s, placement, now)
 			}
 		}
-		if s.actual != nil {
-			l.takeOwnership(s)
+		if s.entry.Actual != nil {
+			w.shared.takeOwnership(s)
 		}
 	}
 	return rejected
 }
 
+// placeAndRecordStep is like [service.placement], but also records the step of max_change, and lets new weights wait.
+// Use it when the result will be applied.
+func (w *kernelWriter) placeAndRecordStep(s *service, now time.Time) rotation.Rotation {
+	facts := s.placementFacts(now)
+	facts.WrittenAt = w.paces.writtenAt(s)
+	r := rotation.Apply(rotation.Place, facts, rotation.Rotation{Members: s.members})
+	s.recordChangeStep(r.Step)
+	w.paces.await(s, r.WeightsDue)
+	return r
+}
+
+// retryRejected tries once more to change the services for which the kernel has rejected a change. It reads them first,
+// because the kernel may not hold what was expected. If this attempt fails too, each resync tries again.
+func (w *kernelWriter) retryRejected(keys []ipvs.ServiceKey) {
+	if len(keys) == 0 {
+		return
+	}
+	ok := w.reader.Read(keys)
+	if ok {
+		w.apply()
+	}
+}
+
 // recordSteps logs the accepted and rejected steps, and records them with their services.
-func (l *loop) recordSteps(r plan.ApplyResult) {
-	changes, refusals := l.steps.Add(r, l.paths.ResyncInterval, l.recordRejection)
-	l.counters.Changes += changes
-	l.counters.Refusals += refusals
+func (w *kernelWriter) recordSteps(r plan.ApplyResult) {
+	changes, refusals := w.steps.Add(r, w.resyncInterval, w.recordRejection)
+	w.counters.Changes += changes
+	w.counters.Refusals += refusals
 
 	// This holds indexes into r.Steps, because a step is large.
 	accepted := map[ipvs.ServiceKey][]int{}
@@ -105,96 +149,57 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 		case r.Errs[i] == nil:
 			accepted[key] = append(accepted[key], i)
 		case plan.IsInconclusive(r.Errs[i]):
-			l.services.find(key).doubt(step)
+			w.services.find(key).entry.Doubt(step)
 		}
 	}
 	for key := range r.Deferred {
-		l.services.find(key).kernelError += "; servers to be removed stay in rotation until the kernel accepts it"
+		w.services.find(key).entry.Error += "; servers to be removed stay in rotation until the kernel accepts it"
 	}
-	l.reportAccepted(r, accepted)
+	w.reportAccepted(r, accepted)
+}
+
+// recordRejection records a rejected step with its service, and reports whether to log it.
+func (w *kernelWriter) recordRejection(step plan.Step, err error) bool {
+	s := w.services.find(step.Service.ServiceKey)
+	isNew := s.entry.Reject(err.Error())
+	if isNew {
+		w.env.events.addToHistory(s, history.Rejected, err.Error())
+	}
+	return isNew
 }
 
 // reportAccepted passes the accepted steps of each service, given as indexes into r.Steps, to the event history and to
 // the policy's handlers. The handlers get them in the order in which the policy declares the services.
-func (l *loop) reportAccepted(r plan.ApplyResult, accepted map[ipvs.ServiceKey][]int) {
+func (w *kernelWriter) reportAccepted(r plan.ApplyResult, accepted map[ipvs.ServiceKey][]int) {
 	now := time.Now()
 	observed := map[ipvs.ServiceKey][]string{}
 	for _, key := range slices.SortedFunc(maps.Keys(accepted), ipvs.ServiceKey.Compare) {
-		s := l.services.find(key)
+		s := w.services.find(key)
 		steps := r.StepsAt(accepted[key])
-		s.hashOrder.Record(steps)
-		l.events.recordSteps(s, steps, now)
-		if l.events.hasHandler(model.EventChange, key) {
+		s.entry.HashOrder.Record(steps)
+		w.env.events.recordSteps(s, steps, now)
+		if w.env.events.hasHandler(model.EventChange, key) {
 			observed[key] = plan.StepLines(steps)
 		}
 	}
 	if len(observed) == 0 {
 		return
 	}
-	for s := range l.services.inOrder() {
+	for s := range w.services.inOrder() {
 		if lines, ok := observed[s.key()]; ok {
-			l.events.record(event{kind: model.EventChange, service: s, changes: lines})
+			w.env.events.record(event{kind: model.EventChange, service: s, changes: lines})
 		}
 	}
 }
 
 // flush deletes the services of a loop from the kernel. The loop must have stopped.
-func (l *loop) flush() {
+func (w *kernelWriter) flush() {
 	var actual ipvs.Table
-	for _, s := range l.services.all() {
-		actual = append(actual, plan.TableOf(s.actual)...)
+	for _, s := range w.services.all() {
+		actual = append(actual, plan.TableOf(s.entry.Actual)...)
 	}
-	l.paths.Declare(l.name, datapath.PathRequests{})
 	var r plan.ApplyResult
-	r.Apply(l.kernel, plan.Plan(actual, nil))
-	l.recordSteps(r)
-	l.steps.Flush()
-}
-
-// retryRejected tries once more to change the services for which the kernel has rejected a change. It reads them first,
-// because the kernel may not hold what was expected. If this attempt fails too, each resync tries again.
-func (l *loop) retryRejected(keys []ipvs.ServiceKey) {
-	if len(keys) == 0 {
-		return
-	}
-	ok := l.reader.readKeys(keys)
-	if ok {
-		l.apply()
-	}
-}
-
-// recordRejection records a rejected step with its service, and reports whether to log it.
-func (l *loop) recordRejection(step plan.Step, err error) bool {
-	s := l.services.find(step.Service.ServiceKey)
-	isNew := s.reject(err.Error())
-	if isNew {
-		l.events.addToHistory(s, history.Rejected, err.Error())
-	}
-	return isNew
-}
-
-// applySteps applies the steps of a plan: first those that add capacity, then those that remove it.
-// If the kernel rejects a new server or a higher weight, the removals of healthy servers from that
-// service are postponed until it accepts that.
-func (l *loop) applySteps(steps []plan.Step, placed map[ipvs.ServiceKey]*rotation.Rotation) plan.ApplyResult {
-	firstRemoval := slices.IndexFunc(steps, plan.Step.RemovesCapacity)
-	if firstRemoval < 0 {
-		firstRemoval = len(steps)
-	}
-	var result plan.ApplyResult
-	result.Apply(l.table, steps[:firstRemoval])
-
-	lacksCapacity := result.FailedAdditions()
-	result.Deferred = map[ipvs.ServiceKey]bool{}
-	removals := make([]plan.Step, 0, len(steps)-firstRemoval)
-	for _, step := range steps[firstRemoval:] {
-		key := step.Service.ServiceKey
-		if lacksCapacity[key] && placed[key].MustWait(step) {
-			result.Deferred[key] = true
-			continue
-		}
-		removals = append(removals, step)
-	}
-	result.Apply(l.table, removals)
-	return result
+	r.Apply(w.table.Raw, plan.Plan(actual, nil))
+	w.recordSteps(r)
+	w.steps.Flush()
 }

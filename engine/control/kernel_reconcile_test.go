@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/control/mirror"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/rotation"
@@ -37,10 +38,10 @@ func (setup rejectionSetup) newLoop(t *testing.T) (*loop, *ipvstest.RejectingKer
 
 	for _, entry := range ipvstest.Table(setup.table) {
 		s := &service{
-			env:         &l.serviceEnv,
-			decl:        &model.Service{Name: "web", Spec: entry.Service},
-			kernelEntry: kernelEntry{actual: &entry},
-			phase:       phaseStarting,
+			env:   &l.serviceEnv,
+			decl:  &model.Service{Name: "web", Spec: entry.Service},
+			entry: mirror.Entry{Actual: &entry},
+			phase: phaseStarting,
 		}
 		for _, d := range entry.Destinations {
 			s.roster.SetListed(append(s.roster.Listed(), setup.newServer(s.decl, d.Destination)))
@@ -62,7 +63,7 @@ func (setup rejectionSetup) newServer(decl *model.Service, d ipvs.Destination) *
 	return srv
 }
 
-// decideOn acts as if the policy had decided on a table, and returns the placement of each service for applySteps.
+// decideOn acts as if the policy had decided on a table, and returns the placement of each service for ApplySteps.
 func (l *loop) decideOn(desired ipvs.Table) map[ipvs.ServiceKey]*rotation.Rotation {
 	for _, entry := range desired {
 		if l.services.declared[entry.ServiceKey] == nil {
@@ -156,13 +157,13 @@ func TestAHealthyServerStaysWhileTheKernelRejectsItsReplacement(t *testing.T) {
 			desired := ipvstest.Table(tt.desired)
 			placed := l.decideOn(desired)
 
-			result := l.applySteps(plan.Plan(ipvstest.Table(tt.setup.table), desired), placed)
+			result := l.table.ApplySteps(plan.Plan(ipvstest.Table(tt.setup.table), desired), placed)
 
 			expectTable(t, kernel.Memory, tt.want)
 
 			// For a service that was only partly changed, the accepted steps must explain what the kernel has now.
 			for key, accepted := range result.Partial() {
-				entry := plan.EntryAfter(l.services.declared[key].actual, accepted)
+				entry := plan.EntryAfter(l.services.declared[key].entry.Actual, accepted)
 				got := ipvs.Table(plan.TableOf(entry)).String()
 				if want := mustTable(t, kernel, key).String(); got != want {
 					t.Errorf("the accepted steps lead to\n%s\nwant what the kernel has:\n%s", got, want)
@@ -180,7 +181,7 @@ func TestTheChangesOfManyServicesAreAppliedInTwoBatches(t *testing.T) {
 	}
 	l, kernel := rejectionSetup{table: actual}.newLoop(t)
 
-	l.applySteps(plan.Plan(ipvstest.Table(actual), ipvstest.Table(desired)), nil)
+	l.table.ApplySteps(plan.Plan(ipvstest.Table(actual), ipvstest.Table(desired)), nil)
 
 	if kernel.Asked != 2 {
 		t.Errorf("got %d batches, want one of additions and one of removals", kernel.Asked)

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/netip"
 
+	"luavs/engine/control/mirror"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/health/datapath"
 	"luavs/engine/health/monitor"
@@ -15,6 +16,7 @@ import (
 	"luavs/engine/jobs/window"
 	"luavs/engine/model"
 	"luavs/engine/pool/membership"
+	"luavs/engine/rotation/localnode"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/clock/stall"
 	"luavs/ipvs"
@@ -27,9 +29,6 @@ import (
 type loop struct {
 	inbox
 	serviceEnv
-	kernel plan.Kernel
-	// table wraps kernel, and hides the changes that a VRRP backup makes to it.
-	table pinnedTable
 	// stopped is closed when the loop has stopped. Goroutines that it started may still be running.
 	stopped chan struct{}
 
@@ -59,11 +58,15 @@ type loop struct {
 	windows   *window.Set
 	pauses    *jobs.PauseHistory
 	files     fileWatches
-	reader    kernelReader
+	table     mirror.Table
+	reader    mirror.Reader
+	writer    kernelWriter
 	saved     savedState
-	steps     plan.StepLog
 	counters  model.PolicyCounters
 
+	// pinnedFor holds the VRRP roles with which updatePins last went through all services. Setting it to nil makes
+	// updatePins do that again.
+	pinnedFor *localnode.Roles
 	// sharedChecks holds the work of updateSharers in this cycle.
 	sharedChecks sharedChecks
 	// commandsDue is the timer that ends the commands that have expired.
@@ -98,17 +101,15 @@ func newLoop(
 	l.services.removing = map[ipvs.ServiceKey]*service{}
 	l.config.ctx, l.config.cancel = context.WithCancel(ctx)
 	l.config.work = &joblog.Supervisor{Policy: name, Log: l.log, History: &reg.events, JobLog: reg.jobs, Stop: &reg.stop}
-	l.steps.Log = l.log
-	l.drainPoll.queue = &l.queue
-	l.reader = kernelReader{
-		env: &l.serviceEnv, services: &l.services, resyncInterval: paths.ResyncInterval, onEntry: l.applyEntry,
-	}
+	l.table = mirror.NewTable(kernel, l.services.declaredSpec, l.log)
+	l.reader = l.newReader()
+	l.writer = l.newWriter()
+	l.readTable, l.pollDrains = l.table.Table, l.reader.PollDrains
 	l.saved = newSavedState(reg, &l.services, &l.inbox)
 	l.files = fileWatches{inbox: &l.inbox, log: l.log}
 	l.paces = newPaces(kernel, &l.queue, &l.changes)
 	l.followers = followers{env: &l.serviceEnv, services: &l.services, all: map[ipvs.ServiceKey]*follower{}}
 	l.tracks.Background = l.inBackground
-	l.useKernel(kernel)
 	l.createComponents()
 	l.observing = l.newObserving(traffic)
 	return l
@@ -153,7 +154,7 @@ func (l *loop) createComponents() {
 		Paths:        l.paths,
 		Counters:     &l.counters,
 		Background:   l.inBackground,
-		UntilRead:    l.reader.readRetryDelay,
+		UntilRead:    l.readRetryDelay,
 		IsClosed:     l.services.isClosed,
 		WatchFiles:   func(m *monitor.Monitor, files []string) { l.files.watch(m, files) },
 		UnwatchFiles: func(m *monitor.Monitor) { l.files.unwatch(m) },

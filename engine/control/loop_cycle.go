@@ -72,7 +72,7 @@ func (l *loop) run() {
 // runCycle acts on all changes since it was last called. The package comment explains the order of its steps, which
 // others rely on.
 func (l *loop) runCycle() {
-	l.reader.readDue()
+	l.readKernel()
 	l.updateMembership()
 	l.updateSharers()
 	l.updateCommands()
@@ -107,7 +107,7 @@ const batchInterval = 5 * time.Millisecond
 // if the last cycle has left work. Otherwise it is at the next timer, though not within batchInterval of lastFired, or
 // at nextFlush if that is earlier.
 func (l *loop) nextWake(lastFired, nextFlush time.Time) time.Time {
-	if l.reader.hasMore() || l.changes.needs(stepMembers|stepReconcile) {
+	if l.reader.HasMore() || l.changes.needs(stepMembers|stepReconcile) {
 		return time.Now()
 	}
 	nextTimer := l.queue.Next()
@@ -120,9 +120,9 @@ func (l *loop) nextWake(lastFired, nextFlush time.Time) time.Time {
 
 // resync does the periodic work, which catches whatever changes without an event.
 func (l *loop) resync(now time.Time) {
-	l.reader.startResync()
+	l.reader.StartResync()
 	// The addresses of the host may have changed, so updatePins has to look at all services.
-	l.table.roles = nil
+	l.pinnedFor = nil
 	l.monitors.Refresh(now)
 	l.observing.refresh(now)
 	for _, s := range l.services.declared {

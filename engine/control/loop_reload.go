@@ -297,7 +297,7 @@ func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added
 		l.shared.sourceless.add(l, s, departedView(id))
 	}
 	for _, srv := range removed {
-		l.shared.sourceless.add(l, s, srv.View(s.actual))
+		l.shared.sourceless.add(l, s, srv.View(s.entry.Actual))
 	}
 	l.removeServers(s, removed, now)
 	for _, srv := range s.roster.Removed() {

@@ -101,7 +101,7 @@ func (l *loop) saveState() {
 	for s := range l.changes.needing(stepReconcile) {
 		if s.isManaged() && s.decl.MaxChange != (plan.MaxChange{}) {
 			// This starts the step of max_change, so that it is saved before the kernel applies it.
-			l.placeAndRecordStep(s, now)
+			l.writer.placeAndRecordStep(s, now)
 		}
 	}
 
@@ -171,7 +171,7 @@ func (s *service) stateToSave(spare []model.SavedServer) *model.SavedService {
 		Quorum:       s.quorum,
 		QuorumTold:   s.quorumReported,
 		Step:         s.savedChange(),
-		OrderManaged: s.hashOrder.Managed,
+		OrderManaged: s.entry.HashOrder.Managed,
 	}
 	s.beforeStart.SaveIn(k)
 	for i, srv := range servers {
@@ -200,5 +200,5 @@ func (l *loop) mayBeForeign(s *service, now time.Time) bool {
 	if !s.decl.RefuseExisting || s.owned {
 		return false
 	}
-	return l.reader.problem != "" || s.placement(now).Entry == nil
+	return l.reader.Problem != "" || s.placement(now).Entry == nil
 }

@@ -111,7 +111,7 @@ func (l *loop) reportDrained(s *service) {
 	var drained cluster.Revisions
 	if s.isManaged() && !s.removing {
 		hasFinished := func(addr netip.AddrPort) bool {
-			return !s.mayHave(addr) && !plan.HasAddr(s.drains.Held(), addr)
+			return !s.entry.MayHave(addr) && !plan.HasAddr(s.drains.Held(), addr)
 		}
 		drained = s.commands.Drained(s.roster.All(), hasFinished)
 		isInTable := func(srv *server.Server) bool { return !hasFinished(srv.Addr()) }

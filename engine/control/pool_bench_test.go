@@ -60,8 +60,8 @@ func newListedPool(b testing.TB, kind poolKind, size int) *listedPool {
 		p.members = append(p.members, model.DynamicServer{Addr: poolAddr(n), Name: fmt.Sprint("web-", n), Weight: 1})
 	}
 	p.list(p.members)
-	if len(p.service.actual.Destinations) != size {
-		b.Fatalf("the kernel has %d servers, want %d", len(p.service.actual.Destinations), size)
+	if len(p.service.entry.Actual.Destinations) != size {
+		b.Fatalf("the kernel has %d servers, want %d", len(p.service.entry.Actual.Destinations), size)
 	}
 	return p
 }

@@ -69,8 +69,8 @@ func (p Previewer) Preview(ctx context.Context, c config.Config, table ipvs.Tabl
 	var plain, withFunction []*service
 	for _, decl := range c.Services {
 		s := &service{env: &serviceEnv{name: c.Name}, decl: &decl}
-		s.sysctls = p.Sysctls
-		s.actual = Unpinned(kernel[s.key()], decl.Spec)
+		s.entry.Sysctls = p.Sysctls
+		s.entry.Actual = Unpinned(kernel[s.key()], decl.Spec)
 		view := p.prepare(ctx, s, maintenance)
 		views.store(view)
 		if decl.Decider == nil {
@@ -94,7 +94,7 @@ func (p Previewer) Preview(ctx context.Context, c config.Config, table ipvs.Tabl
 			failed = append(failed, fmt.Errorf("%s: virtual server %s: %w", c.Name, s.decl.Name, err))
 			continue
 		}
-		before = append(before, plan.TableOf(s.actual)...)
+		before = append(before, plan.TableOf(s.entry.Actual)...)
 		desired = append(desired, plan.TableOf(entry)...)
 	}
 	return plan.Plan(before, desired), errors.Join(failed...)
@@ -113,9 +113,9 @@ func (p *previewViews) of(key ipvs.ServiceKey) *model.ServiceView {
 
 // prepare gives a service the servers, health and admin states that it would have, and returns its view.
 func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.Maintenance) *model.ServiceView {
-	if s.actual != nil {
-		s.applied = s.actual
-		s.members = plan.Destinations(s.actual)
+	if s.entry.Actual != nil {
+		s.entry.Applied = s.entry.Actual
+		s.members = plan.Destinations(s.entry.Actual)
 	}
 
 	sources := p.listServers(ctx, s)
@@ -137,7 +137,7 @@ func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.M
 // listServers gives a service its declared, added and discovered servers, and returns the state of its sources.
 func (p Previewer) listServers(ctx context.Context, s *service) (sources []model.SourceView) {
 	running := p.Running.servers[s.key()]
-	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, running.listedIn(s.actual), p.Probe)
+	s.listed, sources = membership.PreviewList(ctx, s.decl, s.entry.Actual, running.listedIn(s.entry.Actual), p.Probe)
 	running.addServers(&s.listed)
 
 	// The errors name servers that do not fit the service. The daemon leaves those out too, so the steps are the same.
@@ -278,7 +278,7 @@ func (p Previewer) warnOfRemovals(s *service, departures []rotation.Departure) {
 			drains = s.decl.Drain > 0 || s.facts().FinishesRequests(presumedServer(s.decl, addr))
 		}
 		if isRemoved && !drains {
-			p.warnOfCut(s.decl.Spec, *plan.DestinationAt(s.actual, addr))
+			p.warnOfCut(s.decl.Spec, *plan.DestinationAt(s.entry.Actual, addr))
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine/config"
+	"luavs/engine/control/mirror"
 	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
 	"luavs/engine/health/passive"
@@ -156,9 +157,15 @@ func (l *loop) reportPasses(servers server.List) {
 	}
 }
 
+// useKernel gives another kernel to a loop that has not run yet.
+func (l *loop) useKernel(k plan.Kernel) {
+	l.table = mirror.NewTable(k, l.services.declaredSpec, l.log)
+	l.readTable = l.table.Table
+}
+
 // rereadKernel makes the loop read all its services from the kernel, as it does at each resync.
 func (l *loop) rereadKernel() {
-	l.reader.allRequested = true
+	l.reader.RequestAll()
 	l.runCycle()
 }
 

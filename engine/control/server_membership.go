@@ -42,7 +42,7 @@ func (s *service) retainInRotation() {
 	if !s.isManaged() || s.isSettled() {
 		return
 	}
-	changed := s.listed.RetainInRotation(s.actual)
+	changed := s.listed.RetainInRotation(s.entry.Actual)
 	if changed {
 		s.env.changes.add(s, listingChanged)
 	}
@@ -120,7 +120,7 @@ func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now t
 		// Its health is known.
 	case d.AtOnce:
 		srv.Assume(model.StateUp, "in rotation before its first check (at_once)")
-	case !s.isSettled() && plan.HasWeight(s.actual, srv.Addr()):
+	case !s.isSettled() && plan.HasWeight(s.entry.Actual, srv.Addr()):
 		srv.Assume(model.StateUp, server.WasInRotation)
 	case s.wasLeftOut(srv):
 		srv.AwaitPass()
@@ -143,7 +143,7 @@ func (l *loop) newServer(s *service, d server.Declaration, slowStart bool, now t
 		return srv
 	}
 	srv := server.New(s.decl, d)
-	if slowStart && !plan.HasWeight(s.actual, srv.Addr()) {
+	if slowStart && !plan.HasWeight(s.entry.Actual, srv.Addr()) {
 		srv.JoinSlowly()
 	}
 	// A server that appears while the daemon is running may still be starting, and is given time for that.
@@ -181,7 +181,7 @@ func originText(srv *server.Server) string {
 
 func (s *service) removalEvent(srv *server.Server) event {
 	reason := "no longer " + originText(srv)
-	return event{kind: model.EventRemoved, service: s, server: srv, view: srv.View(s.actual), reason: reason}
+	return event{kind: model.EventRemoved, service: s, server: srv, view: srv.View(s.entry.Actual), reason: reason}
 }
 
 // declarePaths requests the private services that the policy's data-path checks need; see package datapath.

@@ -23,9 +23,9 @@ import (
 func (s *service) rosterTable() roster.Table {
 	return roster.Table{
 		Members:        s.members,
-		Actual:         s.actual,
+		Actual:         s.entry.Actual,
 		Settled:        s.isSettled(),
-		ReturnsClients: s.sysctls.ReturnsClients(s.decl.Spec),
+		ReturnsClients: s.entry.Sysctls.ReturnsClients(s.decl.Spec),
 	}
 }
 

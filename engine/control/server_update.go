@@ -184,7 +184,7 @@ func (l *loop) logOmitted() {
 			"servers", l.assumedUp, "omitted", l.assumedUp-plan.MaxLogged)
 	}
 	l.assumedUp = 0
-	l.steps.Flush()
+	l.writer.steps.Flush()
 }
 
 // applyRegistryHealth updates the servers for which service discovery reports a new health. Their own checks run
@@ -210,7 +210,7 @@ func (l *loop) runCombiner(srv *server.Server, s *service) {
 	if !started {
 		return
 	}
-	view := srv.View(s.actual)
+	view := srv.View(s.entry.Actual)
 	combiner := srv.Declared().Combiner
 	generation := l.config.generation
 	l.inBackground(func(ctx context.Context) func() {

@@ -7,7 +7,7 @@ func TestAStartUpdatesEachSharedCheckOnce(t *testing.T) {
 	l := idleLoop(t.Context())
 	l.activate(sharingFarm(services, servers, tcpCheck(0)))
 
-	l.reader.readDue()
+	l.readKernel()
 
 	if got := len(l.sharedChecks.inOrder); got != servers {
 		t.Errorf("%d updates of all %d services are due, want %d", got, services, servers)

@@ -3,7 +3,9 @@ package control
 import (
 	"log/slog"
 	"net/netip"
+	"time"
 
+	"luavs/engine/control/mirror"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -29,7 +31,8 @@ type service struct {
 	roster roster.Roster
 	// listed merges the declared, added and discovered servers, from which the roster is built.
 	listed membership.List
-	kernelEntry
+	// entry is what the kernel holds.
+	entry mirror.Entry
 
 	// adminStates holds the drains and maintenance of each server; see admin_state.go. It is nil until the first one is set.
 	adminStates map[netip.AddrPort]model.AdminStateSet
@@ -91,6 +94,8 @@ type service struct {
 	// quorumReported is true if the last decision has said whether the service has its quorum. It is a field of its own
 	// because the saved state has it separately, as QuorumTold.
 	quorumReported bool
+	// stickyLogged is true once we have warned that persistence returns clients to draining servers.
+	stickyLogged bool
 	// standingID is zero until the service is first rated for VRRP.
 	standingID vrrp.ServiceID
 }
@@ -112,7 +117,8 @@ type serviceEnv struct {
 	boot string
 	// readTable reads services from the kernel.
 	readTable func(...ipvs.ServiceKey) (ipvs.Table, error)
-	drainPoll drainPoll
+	// pollDrains makes the loop read the connection counts of draining destinations, until none is left.
+	pollDrains func(now time.Time)
 }
 
 // A phase says how far the loop has come with taking charge of a service.
@@ -187,9 +193,9 @@ func (s *service) presence() presence {
 		return presenceNeedless
 	case s.phase == phaseForeign:
 		return presenceAccepted
-	case s.kernelError != "" && rotation.RefusesClients(s.actual, s.members):
+	case s.entry.Error != "" && rotation.RefusesClients(s.entry.Actual, s.members):
 		return presenceRejected
-	case s.actual == nil:
+	case s.entry.Actual == nil:
 		return presenceAwaited
 	}
 	return presenceAccepted

@@ -22,21 +22,21 @@ import (
 // the saved state has their health or shows that they are new.
 func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.enter(phaseStarting)
-	s.actual = actual
+	s.entry.Actual = actual
 	// If the policy refuses existing entries and there is none yet, another program may still create it before us.
 	mayLoseToOthers := actual == nil && s.decl.RefuseExisting && !l.shared.owns(s.key())
 	if !mayLoseToOthers {
-		l.takeOwnership(s)
+		l.shared.takeOwnership(s)
 	}
 	if s.removing {
 		s.adoptForRemoval(now)
 		return
 	}
-	s.applied = actual
+	s.entry.Applied = actual
 	l.changes.add(s, inputChanged)
 
 	saved := l.shared.take(s.key())
-	s.takenOver = actual != nil && saved == nil
+	s.entry.TakenOver = actual != nil && saved == nil
 	if saved != nil {
 		s.lastGood = saved.Decision
 	}
@@ -45,7 +45,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		s.quorum = saved.Quorum
 		s.quorumReported = saved.QuorumTold
 		s.changeStep = restoreChange(saved.Step, now)
-		s.hashOrder.Managed = saved.OrderManaged
+		s.entry.HashOrder.Managed = saved.OrderManaged
 		s.beforeStart = rotation.RecallQuorum(saved)
 	}
 	if saved != nil && actual == nil {
@@ -146,8 +146,8 @@ func clampToNow(since, until, now time.Time) (time.Time, time.Time) {
 // checks start without a state.
 func (l *loop) restoreServer(srv *server.Server, s *service, k *model.SavedServer, now time.Time) {
 	l.restoreSettings(s, srv, k, now)
-	if s.actual != nil {
-		srv.Restore(k, plan.HasWeight(s.actual, srv.Addr()), plan.Has(s.postponed(), srv.Addr()))
+	if s.entry.Actual != nil {
+		srv.Restore(k, plan.HasWeight(s.entry.Actual, srv.Addr()), plan.Has(s.postponed(), srv.Addr()))
 	} else {
 		srv.RestoreSuspended(k, now)
 	}
@@ -162,7 +162,7 @@ func (l *loop) restoreServer(srv *server.Server, s *service, k *model.SavedServe
 // wasLeftOut reports whether a server was out of rotation in a table that another program has left behind. It is only
 // true before the first decision.
 func (s *service) wasLeftOut(srv *server.Server) bool {
-	return s.takenOver && !s.isSettled() && !plan.HasWeight(s.actual, srv.Addr())
+	return s.entry.TakenOver && !s.isSettled() && !plan.HasWeight(s.entry.Actual, srv.Addr())
 }
 
 // restoreSettings restores the weight that was set for a server, and continues its hold-down or slow start.
@@ -182,7 +182,7 @@ func (s *service) restoreDrains(saved *model.SavedService, now time.Time) {
 	}
 	for _, savedDrain := range saved.Drains {
 		addr := savedDrain.Addr
-		inKernel := plan.DestinationAt(s.actual, addr)
+		inKernel := plan.DestinationAt(s.entry.Actual, addr)
 		// The drain of a server with an admin state starts again, and reports its own end.
 		isTakenOut := s.roster.Find(addr) != nil && s.adminStateOf(addr).Kind != ""
 		if inKernel == nil && !isTakenOut && drain.SavedCause(savedDrain.Why).IsAnnounced() {
@@ -228,10 +228,10 @@ func (l *loop) isForeign(s *service, actual *ipvs.Entry) bool {
 }
 
 // takeOwnership records that this daemon owns a service, and so may change and delete it.
-func (l *loop) takeOwnership(s *service) {
+func (r *shared) takeOwnership(s *service) {
 	if !s.owned {
 		s.owned = true
-		l.shared.own(s.key())
+		r.own(s.key())
 	}
 }
 
@@ -240,7 +240,7 @@ func (l *loop) ignoreForeign(s *service) {
 	key := s.key()
 	why := fmt.Sprintf(`not applied: %v already exists in the kernel and is declared with existing = "refuse"; `+
 		`delete it with ipvsadm, or set existing = "adopt"`, key)
-	isNew := s.reject(why)
+	isNew := s.entry.Reject(why)
 	if isNew {
 		l.log.Error("service already exists and is not ours; leaving it unchanged", "service", s.decl.Name, "err", why)
 	}

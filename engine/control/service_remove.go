@@ -108,21 +108,21 @@ func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 		l.shared.noteUnlisted(s, saved.Added)
 		l.services.removing[key] = s
 	}
-	l.reader.allRequested = true
+	l.reader.RequestAll()
 }
 
 // adoptForRemoval drains a service that this process never declared, once its entry in the kernel is
 // known. Saved state says how long its connections may stay.
 func (s *service) adoptForRemoval(now time.Time) {
-	if s.actual == nil {
+	if s.entry.Actual == nil {
 		s.restoreDrains(s.lastSaved, now)
 		return
 	}
 	decl := *s.decl
-	decl.Spec = s.actual.Service
+	decl.Spec = s.entry.Actual.Service
 	s.decl = &decl
 	s.restoreDrains(s.lastSaved, now)
-	for _, d := range plan.Destinations(s.actual) {
+	for _, d := range plan.Destinations(s.entry.Actual) {
 		if !s.hasDrain(d.Addr) {
 			s.startDrain(d, formerServer(s.lastSaved, s, d), now)
 		}
@@ -142,7 +142,7 @@ func (set *serviceSet) blockedRemovals() (keys []ipvs.ServiceKey) {
 
 // forgetIfRemoved forgets a service that is being removed, once the kernel has deleted it.
 func (l *loop) forgetIfRemoved(s *service) {
-	isGone := s.isManaged() && s.actual == nil && s.drains.Len() == 0
+	isGone := s.isManaged() && s.entry.Actual == nil && s.drains.Len() == 0
 	if l.services.removing[s.key()] == s && isGone {
 		l.shared.commands.Close(s.commands, s.lastSaved)
 		l.forget(s)
@@ -154,7 +154,6 @@ func (l *loop) forgetIfRemoved(s *service) {
 func (l *loop) forget(s *service) {
 	key := s.key()
 	l.table.Forget(key)
-	delete(l.table.problems, key)
 	delete(l.observing.withSuspects, s)
 	delete(l.observing.notSuspended, s)
 	s.stopChange()
@@ -172,7 +171,7 @@ func (l *loop) handOver(s *service) {
 	case !s.isManaged():
 		// For a declared service lastSaved is nil, and the registry still has its state.
 		l.shared.put(s.key(), s.lastSaved)
-	case !s.removing || s.actual != nil:
+	case !s.removing || s.entry.Actual != nil:
 		l.shared.put(s.key(), s.stateToSave(nil))
 	}
 	s.removing = true
@@ -228,10 +227,10 @@ func (l *loop) takeBack(key ipvs.ServiceKey) (s *service, restored []model.Added
 // isOnlyDraining reports whether the kernel holds destinations of a service, and all of them drain.
 // Others may be left if the kernel has rejected their removal.
 func (s *service) isOnlyDraining() bool {
-	if !s.isManaged() || s.actual == nil || len(s.actual.Destinations) == 0 {
+	if !s.isManaged() || s.entry.Actual == nil || len(s.entry.Actual.Destinations) == 0 {
 		return false
 	}
-	return !slices.ContainsFunc(s.actual.Destinations, func(d ipvs.DestinationEntry) bool {
+	return !slices.ContainsFunc(s.entry.Actual.Destinations, func(d ipvs.DestinationEntry) bool {
 		return s.drains.StateOf(d.Addr) != drain.Draining
 	})
 }

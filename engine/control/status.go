@@ -275,7 +275,7 @@ func (s *service) outline() status.Reading {
 	for i, srv := range s.roster.Listed() {
 		r.Outline[i] = status.ServerOutline{Name: srv.Name(), Addr: srv.Addr()}
 	}
-	status.CountActive(r.Outline, s.actual)
+	status.CountActive(r.Outline, s.entry.Actual)
 	return r
 }
 
@@ -295,16 +295,16 @@ func (l policyLoop) reading(s *service) status.Reading {
 
 	r := status.Reading{
 		View:     view,
-		Kernel:   s.actual,
+		Kernel:   s.entry.Actual,
 		PinnedTo: view.PinnedTo,
 		Silence:  s.decl.Silence,
 		Critical: s.decl.Critical,
 		Problems: append(problems, l.sharedRuns(s).Warnings()...),
 	}
 	s.history.AddTo(&r)
-	if s.kernelError != "" && s.isManaged() {
+	if s.entry.Error != "" && s.isManaged() {
 		desired := s.placement(time.Now()).Entry
-		r.Differs = plan.Plan(plan.TableOf(s.actual), plan.TableOf(desired))
+		r.Differs = plan.Plan(plan.TableOf(s.entry.Actual), plan.TableOf(desired))
 	}
 	return r
 }

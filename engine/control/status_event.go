@@ -178,7 +178,7 @@ func (e event) export() model.Event {
 	case e.view != nil:
 		out.Server = e.view
 	case e.server != nil:
-		out.Server = e.server.KeepView(e.service.actual)
+		out.Server = e.server.KeepView(e.service.entry.Actual)
 	}
 	return out
 }

@@ -54,7 +54,7 @@ func (s *service) forwarding() Forwarding {
 		Settled: s.isSettled(),
 		Silence: s.decl.Silence,
 		Servers: filter(s.members, hasWeight),
-		Kernel:  s.actual,
+		Kernel:  s.entry.Actual,
 		ReadAt:  s.history.ReadAt,
 	}
 	noneInRotation := f.Settled && len(f.Servers) == 0 && s.closure == nil

@@ -42,21 +42,21 @@ type problemsByService map[string][]problem.Problem
 // problems returns what keeps the kernel from holding what the policy wants, the most urgent first.
 func (s *service) problems() (all problemSet) {
 	if s.phase == phaseForeign {
-		all.add(problem.ServiceForeign, s.kernelError)
+		all.add(problem.ServiceForeign, s.entry.Error)
 	} else {
-		all.add(problem.KernelRejected, s.kernelError)
+		all.add(problem.KernelRejected, s.entry.Error)
 	}
 	all.add(problem.DecisionFailed, s.decisionError)
 	all.add(problem.DecisionProblem, s.lastRemarks().problem)
 	all.add(problem.RemovalsDelayed, s.changeProblem())
-	all.add(problem.ServiceContested, s.interference.problem())
+	all.add(problem.ServiceContested, s.entry.Contest())
 	return all
 }
 
 // serviceProblems returns the problems of a service as a whole, the most urgent first.
 func (l policyLoop) serviceProblems(s *service) problemSet {
 	all := s.problems()
-	all.add(problem.PinFailed, l.table.problems[s.key()])
+	all.add(problem.PinFailed, l.table.PinProblem(s.key()))
 	if s.decl.SorryPage != nil {
 		all.add(problem.SorryPageFailed, l.pages.Problem(sorrypage.Destination(s.key()).Addr))
 	}
@@ -89,7 +89,7 @@ func (l policyLoop) isTroubled(s *service, raised problemsByService) bool {
 	if hasRaised || !serves || s.closure != nil || len(l.serviceProblems(s)) > 0 {
 		return true
 	}
-	if proxy, ok := l.kernel.(listeningDataplane); ok {
+	if proxy, ok := l.table.Raw.(listeningDataplane); ok {
 		report := proxy.Report(s.key())
 		if report.Outage != "" || report.Undecided {
 			return true

@@ -108,7 +108,7 @@ func (s *service) currentView() *model.ServiceView {
 		return v
 	}
 	for _, srv := range s.roster.All() {
-		srv.KeepView(s.actual)
+		srv.KeepView(s.entry.Actual)
 	}
 	v := s.newView()
 	s.cache.view.Store(v)
@@ -153,20 +153,20 @@ func (s *service) newView() *model.ServiceView {
 		Silence:      s.decl.Silence,
 		DeclaredTags: s.decl.DeclaredTags,
 	}
-	if s.actual != nil {
-		v.Stats = s.actual.Stats
+	if s.entry.Actual != nil {
+		v.Stats = s.entry.Actual.Stats
 	}
-	v.Hint = s.hint(v.Draining)
+	v.Hint = s.entry.Hint(s.decl, s.members, len(v.Draining) > 0)
 	v.Override = rotation.Explainer(v)
-	if s.kernelError != "" && !s.decl.Spec.IsMonitor() {
-		v.Rejected = cmp.Or(s.actual, &ipvs.Entry{})
+	if s.entry.Error != "" && !s.decl.Spec.IsMonitor() {
+		v.Rejected = cmp.Or(s.entry.Actual, &ipvs.Entry{})
 	}
 	v.Servers = make([]*model.ServerView, len(s.roster.Listed()))
 	for i, srv := range s.roster.Listed() {
-		v.Servers[i] = srv.View(s.actual)
+		v.Servers[i] = srv.View(s.entry.Actual)
 	}
 	for _, srv := range s.roster.Removed() {
-		v.Removed = append(v.Removed, srv.View(s.actual))
+		v.Removed = append(v.Removed, srv.View(s.entry.Actual))
 		if d, isHeld := plan.Find(v.Held, srv.Addr()); isHeld && srv.Failed() {
 			v.HeldFailed = append(v.HeldFailed, d)
 		}

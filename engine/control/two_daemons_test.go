@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/engine/config"
+	"luavs/engine/control/mirror"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/internal/testkit/servertest"
@@ -92,7 +93,7 @@ func TestTwoDaemonsWithOneServiceReportTheConflictUntilOneStops(t *testing.T) {
 
 		// The remaining daemon gets the contested service, and leaves the other daemon's own service alone.
 		second.stop()
-		advance(deletionGap + 2*plan.ResyncEvery)
+		advance(mirror.DeletionGap + 2*plan.ResyncEvery)
 		expectTable(t, kernel.Memory, "1 rr: 2=1\n2 rr: 2=1\n3 rr: 3=1")
 		if got, _ := first.problems(t); got != "" {
 			t.Errorf("after the other daemon has stopped: got the problem %q, want none", got)

@@ -87,7 +87,7 @@ func (t *healthTally) add(s *service, monitors *monitor.Set) {
 	t.Starting = t.Starting || !s.isSettled() || presence == presenceAwaited
 	t.someRejected = t.someRejected || presence == presenceRejected
 	t.someAccepted = t.someAccepted || presence == presenceAccepted
-	t.someForwarded = t.someForwarded || rotation.ForwardsClients(s.actual)
+	t.someForwarded = t.someForwarded || rotation.ForwardsClients(s.entry.Actual)
 
 	a := abilityOf(s, monitors)
 	failsOpenByChoice := s.failingOpen && s.decl.FailOpen == model.FailOpenAll

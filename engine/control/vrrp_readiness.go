@@ -80,7 +80,7 @@ func (s *service) readinessOf(srv *server.Server) readiness {
 		return ready
 	case srv.UnforcedHealth() == model.StateDown:
 		return lacksHealthyServer
-	case plan.Has(s.members, srv.Addr()) && rotation.ForwardsClients(s.actual) && !srv.IsForced():
+	case plan.Has(s.members, srv.Addr()) && rotation.ForwardsClients(s.entry.Actual) && !srv.IsForced():
 		// A restart has found the server in the table, where it stays until a check fails.
 		return ready
 	case srv.Answered():

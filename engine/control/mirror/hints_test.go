@@ -1,4 +1,4 @@
-package control
+package mirror
 
 import (
 	"testing"
@@ -16,19 +16,19 @@ func TestRemovalsAffectClientsOfBusyServicesForAWhile(t *testing.T) {
 	oneServer := []ipvs.DestinationEntry{{Destination: ipvs.Destination{Addr: ipvstest.RIP(1)}}}
 
 	synctest.Test(t, func(t *testing.T) {
-		var entry kernelEntry
+		var entry Entry
 
-		entry.storeReading(&ipvs.Entry{Destinations: oneServer})
+		entry.StoreReading(&ipvs.Entry{Destinations: oneServer})
 		if entry.removals.affectClients(draining) {
 			t.Error("a drain without clients: got true, want false")
 		}
 
-		entry.accept(&ipvs.Entry{})
+		entry.Accept(&ipvs.Entry{})
 		if entry.removals.affectClients(notDraining) {
 			t.Error("a removal without clients: got true, want false")
 		}
 
-		entry.storeReading(&ipvs.Entry{Stats: ipvs.Stats{Connections: 1}})
+		entry.StoreReading(&ipvs.Entry{Stats: ipvs.Stats{Connections: 1}})
 		if !entry.removals.affectClients(notDraining) {
 			t.Error("clients that the counters show only after the removal: got false, want true")
 		}
@@ -38,7 +38,7 @@ func TestRemovalsAffectClientsOfBusyServicesForAWhile(t *testing.T) {
 			t.Error("long after the removal: got true, want false")
 		}
 
-		entry.accept(&ipvs.Entry{Destinations: oneServer})
+		entry.Accept(&ipvs.Entry{Destinations: oneServer})
 		if entry.removals.affectClients(notDraining) {
 			t.Error("after a server was added: got true, want false")
 		}
