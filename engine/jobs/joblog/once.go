@@ -99,11 +99,8 @@ func (r *Record) Miss(turn Turn, now time.Time) {
 	defer r.log.mu.Unlock()
 	missed := r.runsBetween(r.state.Due, turn.Until)
 	r.lose(status.JobMissed, missed, turn.Reason, now)
-	if !r.runsSoon(now) {
-		evidence := "job " + r.name + " missed " + missed.String() + ", because " + turn.Reason +
-			"; if necessary, run it on the director in charge, and then run luavs jobs --dismiss here"
-		r.log.warn(r.policy, r.origin, evidence, now)
-	}
+	const advice = "if necessary, run it on the director in charge, and then run luavs jobs --dismiss here"
+	r.warnOfLostRun("missed "+missed.String()+", because "+turn.Reason+"; "+advice, now)
 	r.giveUpUntil(turn.Until)
 }
 

@@ -109,8 +109,8 @@ func (r *Record) attach(policy string, job model.Job, now time.Time) {
 		r.noteCrash(now)
 	}
 	r.resume(now)
-	if hasCrashed && !r.runsSoon(now) {
-		r.log.warn(policy, r.origin, "job "+r.name+" was interrupted because "+r.state.Last.Error, now)
+	if hasCrashed {
+		r.warnOfLostRun("was interrupted because "+r.state.Last.Error, now)
 	}
 	r.isRestored = false
 	r.releasedAt = time.Time{}

@@ -94,7 +94,7 @@ func (r *Record) skipIfRunning(now time.Time) bool {
 func (r *Record) skip(due, now time.Time) {
 	const reason = "the previous run was still in progress"
 	r.lose(status.JobSkipped, singleRun(due), reason, now)
-	r.warnOfLostRun(reason, now)
+	r.warnOfLostRun("did not run because "+reason, now)
 	interval := r.state.Due.Sub(due)
 	if interval >= saveInterval {
 		r.save()

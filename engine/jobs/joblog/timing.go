@@ -195,7 +195,7 @@ func (r *Record) wasPausedWhenDue() bool {
 func (r *Record) miss(reason string, now time.Time) {
 	if r.isTooLateToCatchUp(now) {
 		r.lose(status.JobMissed, r.runsBetween(r.state.Due, now), reason, now)
-		r.warnOfLostRun(reason+"; catch_up sets how late it may still run", now)
+		r.warnOfLostRun("did not run because "+reason+"; catch_up sets how late it may still run", now)
 		r.planAfter(now)
 		return
 	}

@@ -11,6 +11,9 @@ import (
 	"luavs/engine/model/problem"
 )
 
+// A warning about unfinished work belongs to the origin of that work, whatever its code, and outlasts reloads and restarts.
+// It ends when later work of that origin is complete, when an operator dismisses it, or when it expires.
+
 const (
 	// soon is how near the next run of a job must be to make up for an interrupted or lost one.
 	soon = 10 * time.Minute
@@ -50,10 +53,11 @@ func (l *Log) WarnOfInterruption(policy string, origin model.WorkOrigin, evidenc
 	l.warn(policy, origin, evidence, now)
 }
 
-// warnOfLostRun raises a problem for a run that has not begun, unless the next one will soon make up for it.
-func (r *Record) warnOfLostRun(reason string, now time.Time) {
+// warnOfLostRun raises a problem for a run that has not begun or not finished, unless the next one will soon make up for
+// it. The text continues the name of the job.
+func (r *Record) warnOfLostRun(text string, now time.Time) {
 	if !r.runsSoon(now) {
-		r.log.warn(r.policy, r.origin, "job "+r.name+" did not run because "+reason, now)
+		r.log.warn(r.policy, r.origin, "job "+r.name+" "+text, now)
 	}
 }
 
