@@ -21,14 +21,28 @@ func NoteProgram(ctx context.Context, program string) {
 	note(ctx, func(w *model.Work) { w.Program = program })
 }
 
+// A CommandKey is equal for all runs of a program with the same arguments.
+type CommandKey struct {
+	program string
+	hash    [sha256.Size]byte
+}
+
+// CommandKeyOf returns the key of a program and its arguments.
+func CommandKeyOf(command []string) CommandKey {
+	return CommandKey{program: command[0], hash: sha256.Sum256([]byte(strings.Join(command, "\x00")))}
+}
+
+// String names the command in a warning, which is saved under that name.
+func (k CommandKey) String() string {
+	// The arguments tell commands apart, but may be secret. So much of the hash is too short to reveal them.
+	const shownSize = 2
+	return fmt.Sprintf("%s (%x)", k.program, k.hash[:shownSize])
+}
+
 // NoteProgramEnd reports the failure of a program for which a call, such as exec.start, no longer waits. It ends that
 // warning for nil. The program may have outlived this version.
-func (r *Registry) NoteProgramEnd(call string, command []string, err error) {
-	// The arguments tell commands apart, but may be secret. The hash is too short to reveal them.
-	const hashSize = 2
-	hash := sha256.Sum256([]byte(strings.Join(command, "\x00")))
-	origin := model.WorkOrigin{ID: fmt.Sprintf("%s of %s (%x)", call, command[0], hash[:hashSize])}
-
+func (r *Registry) NoteProgramEnd(call string, command CommandKey, err error) {
+	origin := model.WorkOrigin{ID: call + " of " + command.String()}
 	defer r.lock().unlock()
 	switch {
 	case r.supervisor == nil:

@@ -48,7 +48,7 @@ type execModule struct {
 	slots *host.ProcessQueue
 	log   *programLog
 
-	// runningOn has the [commandKey] of each program for which a handler has stopped waiting.
+	// runningOn has the [work.CommandKey] of each program for which a handler has stopped waiting.
 	runningOn sync.Map
 }
 
@@ -250,7 +250,7 @@ func (m *execModule) luaStart(L *lua.LState) int {
 	// those of set-up code, which may fail on purpose.
 	noteEnd := func(error) {}
 	if args.CallSiteOf(L).IsOfPolicy() && !work.IsSetUp(vm.Context(L)) {
-		noteEnd = func(err error) { m.host.Work.NoteProgramEnd("exec.start", command.Args, err) }
+		noteEnd = func(err error) { m.host.Work.NoteProgramEnd("exec.start", work.CommandKeyOf(command.Args), err) }
 	}
 
 	awaitOwnWrites(L)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"luavs/checks/program"
@@ -32,14 +31,12 @@ type programEnd struct {
 	err error
 }
 
-func commandKey(command []string) string { return strings.Join(command, "\x00") }
-
 // mayRunOn lets only one copy of a command run on, or a loop would fill all slots with programs that hang.
 func (m *execModule) mayRunOn(ctx context.Context, command timedCommand) bool {
 	if command.hasTimeout || !work.IsHandler(ctx) {
 		return false
 	}
-	_, hasCopy := m.runningOn.Load(commandKey(command.Args))
+	_, hasCopy := m.runningOn.Load(work.CommandKeyOf(command.Args))
 	return !hasCopy
 }
 
@@ -62,13 +59,14 @@ func (m *execModule) runForHandler(ctx context.Context, command timedCommand, re
 		ended <- programEnd{out, err}
 	}()
 
+	key := work.CommandKeyOf(command.Args)
 	var end programEnd
 	select {
 	case end = <-ended:
 	case <-time.After(command.wait):
 		isAlive := stopFollowing()
 		if isAlive {
-			m.runningOn.Store(commandKey(command.Args), nil)
+			m.runningOn.Store(key, nil)
 			noteEnd := work.LeaveProgram(ctx)
 			go func() {
 				defer context.AfterFunc(role, func() { kill(errRoleEnded) })()
@@ -79,7 +77,7 @@ func (m *execModule) runForHandler(ctx context.Context, command timedCommand, re
 		end = <-ended
 	}
 	if end.err == nil && end.out.ExitCode == 0 {
-		m.host.Work.NoteProgramEnd(handlerCall, command.Args, nil)
+		m.host.Work.NoteProgramEnd(handlerCall, key, nil)
 	}
 	return end.out, end.err
 }
@@ -87,12 +85,13 @@ func (m *execModule) runForHandler(ctx context.Context, command timedCommand, re
 // awaitLate reports the end of a program whose handler has stopped waiting. A failure is a problem until the same command
 // succeeds, unless the handler has taken the result, and so has already dealt with a timeout.
 func (m *execModule) awaitLate(command []string, results misuse.Results, ended <-chan programEnd, noteEnd func(error)) {
-	defer m.runningOn.Delete(commandKey(command))
+	key := work.CommandKeyOf(command)
+	defer m.runningOn.Delete(key)
 	var end programEnd
 	select {
 	case end = <-ended:
 	case <-time.After(hungAfter):
-		m.host.Work.NoteProgramEnd(handlerCall, command, fmt.Errorf("%s: %w; give it a timeout", command[0], errStillRunning))
+		m.host.Work.NoteProgramEnd(handlerCall, key, fmt.Errorf("%s: %w; give it a timeout", command[0], errStillRunning))
 		end = <-ended
 	}
 	failure := cmp.Or(end.err, failureOf(command[0], end.out))
@@ -103,6 +102,6 @@ func (m *execModule) awaitLate(command []string, results misuse.Results, ended <
 	if results == misuse.ResultsRead {
 		failure = nil
 	}
-	m.host.Work.NoteProgramEnd(handlerCall, command, failure)
+	m.host.Work.NoteProgramEnd(handlerCall, key, failure)
 	noteEnd(failure)
 }
