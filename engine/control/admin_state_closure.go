@@ -14,7 +14,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A service is closed while a command (command_close.go) or a window gives all its servers a maintenance admin state. The
+// A service is closed while a command or a window gives all its servers a maintenance admin state. The
 // admin states keep the clients away. This file tracks that their absence is intended, and so is no outage.
 
 const (

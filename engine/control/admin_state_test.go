@@ -1,12 +1,15 @@
 package control
 
 import (
+	"context"
 	"log/slog"
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"luavs/engine/config"
+	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/pool/override"
@@ -70,6 +73,16 @@ func keepListedNames(s *model.Service) {
 	}
 }
 
+// absentServers is a directory that needs no running loop.
+type absentServers struct {
+	operator.Directory
+	of *service
+}
+
+func (d absentServers) Servers(_ context.Context, wanted operator.Filter) ([]operator.Target, error) {
+	return absentTargets(d.of, wanted), nil
+}
+
 func TestOnlyAnOperatorsWeightWaitsForAnAbsentServer(t *testing.T) {
 	for name, tt := range map[string]struct {
 		owner     model.Owner
@@ -88,12 +101,11 @@ func TestOnlyAnOperatorsWeightWaitsForAnAbsentServer(t *testing.T) {
 		p.list(p.members[1:])
 
 		if o := tt.meanwhile; o != nil {
-			run := commandRun{command: command{*o}, warnings: map[serverKey][]string{}}
-			for _, target := range run.visible((&policyLoop{loop: p.loop}).absentTargets(p.service, everyServer)) {
-				if err := run.apply(&target); err != nil {
-					t.Fatal(err)
-				}
-			}
+			run := newCommandRun(operator.Command{Command: *o})
+			run.Server = "web-0"
+			targets, err := run.Targets(t.Context(), absentServers{of: p.service})
+			must(t, err)
+			must(t, run.apply(&commandTarget{Target: targets[0], loop: &policyLoop{loop: p.loop}}))
 		}
 		p.members[0].Name = tt.returnsAs
 		p.list(p.members)
@@ -114,8 +126,8 @@ func TestADroppedServerThatStillGetsClientsIsNotAbsent(t *testing.T) {
 	p.list(p.members[:1])
 
 	kept := p.service.postponed()[0].Addr
-	targets := (&policyLoop{loop: p.loop}).absentTargets(p.service, everyServer)
-	if len(targets) != 1 || targets[0].key.addr == kept {
+	targets := absentTargets(p.service, func(netip.AddrPort, string) bool { return true })
+	if len(targets) != 1 || targets[0].Address == kept {
 		t.Errorf("got %d absent targets, want only the one that has left rotation", len(targets))
 	}
 }

@@ -4,104 +4,22 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"net/netip"
 	"slices"
 	"time"
 
-	"luavs/checks/check"
+	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
+	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
-	"luavs/ipvs/plan"
 )
 
-// A command is a [request.Command] with the methods that find its targets and carry it out.
-type command struct{ request.Command }
-
-// adminState returns the drain or maintenance that a valid command requests.
-func (c command) adminState(now time.Time) model.AdminState {
-	m := model.AdminState{
-		Kind: model.AdminKind(c.Do), Owner: c.owner(), Why: textfmt.OneLine(c.Why), By: c.By, Sessions: c.Sessions,
-	}
-	if d, err := schedule.ParseDuration(c.Deadline); err == nil {
-		m.Until = now.Add(d)
-	}
-	if d, err := schedule.ParseDuration(c.For); err == nil {
-		m.Expires = now.Add(d)
-	}
-	if d, err := schedule.ParseDuration(c.Grace); err == nil {
-		m.Grace = d
-	}
-	return m
-}
-
-// adminStateOn returns the drain or maintenance that a valid command gives a server that has some already. An amendment
-// returns one without a kind unless there is exactly one to amend.
-func (c command) adminStateOn(all model.AdminStateSet, now time.Time) model.AdminState {
-	asked := c.adminState(now)
-	if c.Amends == nil {
-		return asked
-	}
-	chosen := all.Without(func(o model.Owner) bool {
-		return o.Kind() != model.OwnerOperator || !slices.Contains(c.Amends.Owners, o)
-	})
-	if len(chosen) != 1 {
-		return model.AdminState{}
-	}
-	m := chosen[0]
-	m.Until = asked.Until
-	if c.Amends.Kind {
-		m.Kind, m.By = asked.Kind, asked.By
-	}
-	if c.Amends.Why {
-		m.Why, m.By = asked.Why, asked.By
-	}
-	if c.Amends.For {
-		m.Expires = asked.Expires
-	}
-	return m
-}
-
-const wholePercent = 100
-
-// weight returns the weight that a valid command of that verb gives a server.
-func (c command) weight(declared int) int {
-	switch {
-	case c.Reset:
-		return declared
-	case c.Percent != nil:
-		return int(min(check.RoundWeight(float64(declared)**c.Percent/wholePercent), math.MaxInt32))
-	}
-	return *c.Weight
-}
-
-// owner returns the owner of the admin state that the command sets or ends.
-func (c command) owner() model.Owner {
-	if c.Owner == "" {
-		return model.OwnerOperator
-	}
-	return model.OwnerOperator.Named(c.Owner)
-}
-
-func (c command) author() override.Author {
-	return override.Author{Owner: c.owner(), By: c.By, Why: textfmt.OneLine(c.Why)}
-}
-
-// endsOwnOnly reports whether a resume ends only the admin state of its own owner, and leaves all others in place.
-func (c command) endsOwnOnly() bool { return c.Owner != "" || c.OwnOnly }
-
-// resumed returns the admin states that remain on a server after the command has resumed it.
-func (c command) resumed(all model.AdminStateSet) model.AdminStateSet {
-	if c.endsOwnOnly() {
-		// An admin state without a kind removes the admin state of its owner.
-		return all.With(model.AdminState{Owner: c.owner()})
-	}
-	return all.ResumedByOperator()
-}
+// An operator's command changes all its targets or none. Package operator says what it means, and this file checks its
+// limits and writes it to the store of each loop.
 
 // Command carries out an operator's command, in all services that have the server unless the command names one, and
 // returns the servers that it has changed. An error that matches [model.ErrKeep] means that nothing has changed.
@@ -109,20 +27,20 @@ func (c command) resumed(all model.AdminStateSet) model.AdminStateSet {
 // If the engine saves its state, Command waits up to a second for the change to reach the disk. A slow or failing disk
 // is no error here, because the command is in effect anyway; the [model.Saver] reports such failures.
 func (e *Engine) Command(ctx context.Context, asked request.Command) (changed []request.Result, err error) {
-	c := command{asked}
-	if c.isLease() {
-		return nil, e.do(ctx, func(loops loopSet) error { return c.lease(ctx, loops) })
+	c := operator.Command{Command: asked}
+	if c.IsLease() {
+		return nil, e.do(ctx, func(loops loopSet) error { return changeLease(ctx, loops, c) })
 	}
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w", cmp.Or(textfmt.OneLine(c.Do), "order"), err)
 	}
 	c.By = e.signature(c.By)
 	err = e.do(ctx, func(loops loopSet) error {
-		targets, err := c.targets(ctx, loops)
+		targets, err := findTargets(ctx, loops, c)
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.Do, err)
 		}
-		run := commandRun{command: c, left: map[ipvs.ServiceKey]capacity{}, warnings: map[serverKey][]string{}}
+		run := newCommandRun(c)
 		err = run.execute(ctx, targets)
 		changed = run.results()
 		if err != nil {
@@ -138,63 +56,300 @@ func (e *Engine) Command(ctx context.Context, asked request.Command) (changed []
 }
 
 // signature returns the name under which an operator's command is recorded. In a cluster, it includes the director.
-func (e *Engine) signature(operator string) string {
+func (e *Engine) signature(name string) string {
 	if g := e.group.Load(); g != nil {
-		return cmp.Or(operator, "an operator") + " on " + g.Name
+		return cmp.Or(name, "an operator") + " on " + g.Name
 	}
-	return operator
+	return name
 }
 
-// current describes the target's present state to the operator who has changed a setting.
-func (t commandTarget) current() request.Result {
-	result := request.Result{
-		Service: t.Service, Server: t.Addr, Name: t.Server, Weight: t.newWeight, Removed: t.removed,
+// changeLease carries out the command with which "luavs roll" changes its lease.
+func changeLease(ctx context.Context, loops loopSet, c operator.Command) error {
+	t, err := c.LeaseTarget(ctx, loops)
+	if err != nil {
+		return err
 	}
-	if t.key.service.IsMonitor() {
-		result.Monitor = t.Name
-	}
-	var view *model.ServiceView
-	var hint string
-	var isInTable bool
-	// The command has been carried out, so its result is read even if the caller has given up. With this context, read
-	// cannot fail; if the loop has stopped, view stays nil.
-	t.loop.read(context.Background(), func() {
-		if s := t.loop.services.declared[t.key.service]; s != nil {
-			view = s.currentView()
-			hint = s.hintForAdminState(s.adminStateOf(t.key.addr), view)
-			isInTable = plan.DestinationAt(s.entry.Actual, t.key.addr) != nil
-		}
+	l := loops[t.Policy]
+	return l.doBeforeCycle(ctx, func() error {
+		return l.services.declared[t.ServiceKey].commands.Lease(override.LeaseVerb(c.Do), c.Author().Owner, l.groupStatus())
 	})
-	if view == nil {
-		return result
+}
+
+// A commandRun carries out one operator command in the loops of the servers that it names.
+type commandRun struct {
+	operator.Command
+	// applied holds the targets that have been changed so far.
+	applied []commandTarget
+	// left is the capacity that the command leaves in each service that has clients.
+	left map[ipvs.ServiceKey]capacity
+}
+
+func newCommandRun(c operator.Command) *commandRun {
+	return &commandRun{Command: c, left: map[ipvs.ServiceKey]capacity{}}
+}
+
+// A commandTarget is a target with its loop, and with what the command has done to it.
+type commandTarget struct {
+	operator.Target
+	loop *policyLoop
+
+	// warnings tell the operator what the command has undone or could not undo.
+	warnings []string
+	// newWeight is the weight that the command has set, if any.
+	newWeight *int
+	// activeBefore is how many active connections the server had just before the command. It is nil unless the command
+	// can cut them off.
+	activeBefore *uint32
+	// entryBefore replaces it for a whole virtual server. It is the entry in the kernel, or nil.
+	entryBefore *ipvs.Entry
+}
+
+func findTargets(ctx context.Context, loops loopSet, c operator.Command) (all []commandTarget, err error) {
+	targets, err := c.Targets(ctx, loops)
+	for _, t := range targets {
+		all = append(all, commandTarget{Target: t, loop: loops[t.Policy]})
+	}
+	return all, err
+}
+
+// service returns the virtual server of the target. Only its loop may call it.
+func (t commandTarget) service() *service { return t.loop.services.declared[t.ServiceKey] }
+
+// execute applies the command to all targets, or to none if one of their loops refuses it.
+//
+// It enters the loop of the first target, checks the limits there, and recurses for the other loops before it changes
+// anything. Each loop is therefore blocked between its check and its change, so nothing can invalidate the check. This
+// cannot deadlock, because commands run one at a time and loops wait for each other nowhere else.
+func (r *commandRun) execute(ctx context.Context, targets []commandTarget) error {
+	if len(targets) == 0 {
+		return nil
+	}
+	l := targets[0].loop
+	own := filter(targets, func(t commandTarget) bool { return t.loop == l })
+	others := filter(targets, func(t commandTarget) bool { return t.loop != l })
+	return l.doBeforeCycle(ctx, func() error {
+		if err := r.checkLimits(l, own); err != nil {
+			return err
+		}
+		if err := r.execute(ctx, others); err != nil {
+			return err
+		}
+		if r.TakesOut() || r.Do == request.DoRemove || r.Do == request.DoClose {
+			countConnections(l, own)
+		}
+		return r.applyAll(own)
+	})
+}
+
+// checkLimits returns an error if taking the targets of one loop out of rotation would leave too few servers, or the
+// store of commands refuses it, or if they must not be forced. It must run in that loop.
+func (r *commandRun) checkLimits(l *policyLoop, targets []commandTarget) error {
+	if r.Do == request.DoForce {
+		return checkForce(targets)
+	}
+	if r.Do == request.DoClose {
+		return r.checkClosable(targets)
+	}
+	if !r.TakesOut() {
+		return nil
+	}
+	leaving := map[*service]map[netip.AddrPort]bool{}
+	for _, t := range targets {
+		s := t.service()
+		m := r.AdminStateOn(s.allAdminStates(t.Address), time.Now())
+		if m.Kind == "" {
+			return fmt.Errorf("choose one drain or maintenance that %s still has", t.ServerLabel())
+		}
+		if err := s.commands.Admit(t.Address, m, l.groupStatus); err != nil {
+			return err
+		}
+		if leaving[s] == nil {
+			leaving[s] = map[netip.AddrPort]bool{}
+		}
+		leaving[s][t.Address] = true
 	}
 
-	if srv := view.Server(t.key.addr); srv != nil {
-		result.State = srv.State
-		result.Reason = srv.Reason
-		result.Active = srv.Active
-		result.Until = srv.AdminState.Until
-	} else if t.removed {
-		result.Reason = "it has been removed from the virtual server"
-	} else if t.absent {
-		result.Reason = "its source does not list it at present"
-	}
-	if t.activeBefore != nil {
-		if isInTable {
-			result.Active = *t.activeBefore
-		} else {
-			result.CutOff = *t.activeBefore
+	for s := range l.services.inOrder() {
+		if leaving[s] == nil {
+			continue
+		}
+		left := s.capacityWithout(leaving[s])
+		if err := s.checkReserve(r.Reserve(s.decl), left); err != nil {
+			return err
+		}
+		if !s.decl.Spec.IsMonitor() {
+			r.left[s.key()] = left
 		}
 	}
+	return nil
+}
 
-	compareAddr := func(d model.Drain, addr netip.AddrPort) int { return d.Destination.Addr.Compare(addr) }
-	at, isDraining := slices.BinarySearchFunc(view.Draining, t.key.addr, compareAddr)
-	if isDraining {
-		result.Until = view.Draining[at].Until
-		result.Sessions = view.Draining[at].Sessions
+// checkClosable returns an error that matches [model.ErrKeep] if one of the targets must keep servers in rotation. It
+// must run in their loop.
+func (r *commandRun) checkClosable(targets []commandTarget) error {
+	for _, t := range targets {
+		s := t.service()
+		keep := r.Reserve(s.decl)
+		if keep.Amount > 0 && len(s.currentSupply().dependable) > 0 {
+			return fmt.Errorf("%w: %s would have no server in rotation, but keep is %v; "+
+				"nothing was changed; to close it anyway, add --keep 0", model.ErrKeep, t.ServiceLabel(), keep)
+		}
 	}
-	if result.State.IsTakenOut() {
-		result.Hint = hint
+	return nil
+}
+
+// checkForce returns an error if one of the targets of a loop must not be forced. It must run in that loop.
+func checkForce(targets []commandTarget) error {
+	for _, t := range targets {
+		objection := t.service().objectionToForce(t.Address)
+		if t.Removed {
+			objection = "it has been removed"
+		}
+		if objection != "" {
+			return fmt.Errorf("%s cannot be forced up in %s: %s", t.ServerLabel(), t.ServiceLabel(), objection)
+		}
 	}
-	return result
+	return nil
+}
+
+// applyAll carries out the command for the targets of one loop. It must run in that loop.
+func (r *commandRun) applyAll(targets []commandTarget) error {
+	for _, t := range targets {
+		if err := r.apply(&t); err != nil {
+			return err
+		}
+		r.applied = append(r.applied, t)
+	}
+	return nil
+}
+
+// apply carries out the command for one target, and notes in it what the operator is told. It must run in its loop.
+func (r *commandRun) apply(t *commandTarget) error {
+	s := t.service()
+	if r.isNeedless(s, t) {
+		return nil
+	}
+	switch r.Do {
+	case request.DoDrain, request.DoMaintenance, request.DoResume:
+		r.changeAdminStates(s, t)
+	case request.DoWeight:
+		r.setWeight(s, t)
+	case request.DoForce:
+		r.force(s, t)
+	case request.DoAdd, request.DoRemove:
+		return r.changeMembership(s, t)
+	case request.DoClose:
+		r.close(s, t)
+	case request.DoReopen:
+		r.reopen(s, t)
+	}
+	return nil
+}
+
+// isNeedless reports whether a server needs no change, because it is gone or a repeated resume has nothing to end.
+func (r *commandRun) isNeedless(s *service, t *commandTarget) bool {
+	if r.IsForWholeService() || r.Do == request.DoAdd {
+		return false
+	}
+	// If the server was removed since the targets were chosen, the removal would have ended the command anyway.
+	mayBeAbsent := slices.Contains(s.commands.SettableWhileAbsent(t.Address), r.Sets())
+	isGone := s.roster.Find(t.Address) == nil && !mayBeAbsent
+	all := s.allAdminStates(t.Address)
+	isResumedAlready := r.Repeat && len(r.Resumed(all)) == len(all) && !r.EndsForce(t.Target)
+	return isGone || isResumedAlready
+}
+
+func (r *commandRun) changeAdminStates(s *service, t *commandTarget) {
+	before := s.allAdminStates(t.Address)
+	if r.TakesOut() {
+		r.takeOut(s, t, r.AdminStateOn(before, time.Now()))
+	} else {
+		r.resume(s, t)
+	}
+	after := s.allAdminStates(t.Address)
+
+	// Whoever amends a command has chosen that very one.
+	if r.Amends == nil {
+		t.warnings = r.Author().Displacements(t.Subject, t.ServerLabel(), before, after)
+	}
+	t.warnings = append(t.warnings, r.AdminStateWarnings(s.server(t.Address), t.Target, before, after)...)
+}
+
+func (r *commandRun) takeOut(s *service, t *commandTarget, m model.AdminState) {
+	// A change of the server's state gets an entry of its own, so only a repeated or amended command needs one here.
+	if t.AdminState.Kind == m.Kind || t.Absent || r.Amends != nil {
+		// An amendment may keep the kind, whatever its verb.
+		r.record(t, history.Kind(m.Kind))
+	}
+	t.loop.adminState(s, t.Address, m)
+}
+
+func (r *commandRun) resume(s *service, t *commandTarget) {
+	// A server that is still forced has no admin states.
+	if srv := s.roster.Find(t.Address); srv != nil && srv.HasForce() && r.EndsForce(t.Target) {
+		s.endForce(srv, r.Author())
+		t.loop.followForce(s, srv)
+		return
+	}
+	remaining := s.resumedAdminStates(t.Address, r.Resumed)
+
+	// The event history should show the command before the change of state that it causes.
+	reason := override.ResumeReason(textfmt.OneLine(r.Why), remaining)
+	t.loop.events.events.Add(t.Policy, t.Subject, history.Resume, reason, r.By)
+	t.loop.resume(s, t.Address, remaining, r.Author())
+}
+
+func (r *commandRun) setWeight(s *service, t *commandTarget) {
+	declared := s.declaredWeight(t.Address)
+	old := s.commands.Get(override.Key{Server: t.Address, Setting: override.Weight})
+	t.warnings = r.WeightWarnings(t.Target, declared, old)
+	t.newWeight = new(r.WeightFor(declared))
+
+	// A valid command has a duration or none, for which this returns zero.
+	lasts, _ := schedule.ParseDuration(r.For)
+	t.loop.setWeight(s, t.Address, *t.newWeight, lasts, r.Author())
+	r.record(t, history.Weight)
+}
+
+func (r *commandRun) force(s *service, t *commandTarget) {
+	r.record(t, history.Kind(r.Do))
+	t.loop.putCommand(s, r.Author().Sign(override.Record{Server: t.Address, Override: r.Force(t.Target)}))
+	t.warnings = operator.ForceWarnings(s.server(t.Address), t.Target)
+}
+
+func (r *commandRun) changeMembership(s *service, t *commandTarget) (err error) {
+	if r.Do == request.DoAdd {
+		m := model.DynamicServer{Addr: t.Address, Name: r.Name, Weight: *cmp.Or(r.Weight, new(1))}
+		err = t.loop.addMember(s, m, r.Author())
+	} else {
+		err = t.loop.removeMember(s, t.Address, r.Author())
+	}
+	if err != nil {
+		return err
+	}
+	r.record(t, history.Kind(r.Do))
+	return nil
+}
+
+// close closes a whole service with a maintenance of [override.AllServers], which admin_state_closure.go follows.
+func (r *commandRun) close(s *service, t *commandTarget) {
+	r.record(t, history.Close)
+	closure := s.commands.ContinuingClosure(r.Closure(time.Now()))
+	t.loop.putCommand(s, override.OfAdminState(override.AllServers, closure))
+}
+
+// reopen also ends the closure of the policy, as a resume ends its drains.
+func (r *commandRun) reopen(s *service, t *commandTarget) {
+	closures := s.commands.Closures()
+	if len(closures) > 0 {
+		r.record(t, history.Reopen)
+	}
+	for _, m := range closures {
+		t.loop.endCommand(s, closureKey(m.Owner), r.Author())
+	}
+}
+
+// record adds the command to the event history, which has a kind of entry named after each verb.
+func (r *commandRun) record(t *commandTarget, kind history.Kind) {
+	t.loop.events.events.Add(t.Policy, t.Subject, kind, textfmt.OneLine(r.Why), r.By)
 }

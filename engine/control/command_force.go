@@ -1,7 +1,6 @@
 package control
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
-	"luavs/internal/clock/schedule"
 )
 
 // A forced server counts as up until the command expires, whatever its checks, its registry or a hold-down say. Whatever
@@ -18,20 +16,6 @@ import (
 
 func forceKey(addr netip.AddrPort) override.Key {
 	return override.Key{Server: addr, Setting: override.Force}
-}
-
-// checkForce returns an error if one of the targets of a loop must not be forced. It must run in that loop.
-func checkForce(l *policyLoop, targets []commandTarget) error {
-	for _, t := range targets {
-		objection := l.services.declared[t.key.service].objectionToForce(t.key.addr)
-		if t.removed {
-			objection = "it has been removed"
-		}
-		if objection != "" {
-			return fmt.Errorf("%s cannot be forced up in %s: %s", t.serverLabel(), t.serviceLabel(), objection)
-		}
-	}
-	return nil
 }
 
 // objectionToForce says why a server must not be forced, or returns "".
@@ -55,44 +39,6 @@ func (s *service) hasOneWriter() bool {
 	policyChoosesOne := s.decl.DeciderTraits.SelectsOne || s.exclusive || s.roles != nil
 	return policyChoosesOne || !s.noneCompetes
 }
-
-// findBystanders notes which matches of one name, or of tags, a force is not meant for: those that refuse connections
-// while others do not.
-func findBystanders(matches []commandTarget) {
-	someAccept := slices.ContainsFunc(matches, func(t commandTarget) bool { return t.isListed() && !t.refuses })
-	hasSeveralAddrs := slices.ContainsFunc(matches, func(t commandTarget) bool { return t.Addr != matches[0].Addr })
-	for i, t := range matches {
-		matches[i].isBystander = t.refuses && someAccept && hasSeveralAddrs
-	}
-}
-
-// forceWarnings warns of a server, which may be nil, that has just been forced although it is dead.
-func forceWarnings(srv *server.Server, t commandTarget) []string {
-	if srv == nil || !srv.IsDead() {
-		return nil
-	}
-	format := "%s counts as up in %s although its checks cannot connect; to undo that, run luavs resume %v"
-	if !srv.IsForced() {
-		format = "%s gets no clients of %s until it accepts connections; to overrule that too, force %v"
-	}
-	return []string{fmt.Sprintf(format, t.serverLabel(), t.serviceLabel(), t.key.addr)}
-}
-
-// force returns the override that a valid force gives a server.
-func (c command) force(t commandTarget) model.Override {
-	// A valid command has a duration.
-	lasts, _ := schedule.ParseDuration(c.For)
-	return model.Override{Do: override.DoForce, For: lasts, UnlessDead: t.isBystander}
-}
-
-func (c command) applyForce(s *service, t commandTarget) error {
-	c.addToHistory(t)
-	t.loop.putCommand(s, c.author().Sign(override.Record{Server: t.key.addr, Override: c.force(t)}))
-	return nil
-}
-
-// endsForce reports whether a resume ends a force of a server. A resume with an owner ends only what that has set.
-func (c command) endsForce(t commandTarget) bool { return t.isForced && c.Owner == "" }
 
 // endForce ends the force of a server, whose state follows at its next update.
 func (s *service) endForce(srv *server.Server, by override.Author) {

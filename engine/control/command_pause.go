@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/jobs"
 	"luavs/engine/model"
@@ -20,7 +21,7 @@ import (
 // Pause carries out a request, and returns the pauses that it has set or ended. If a name is wrong, nothing changes.
 func (e *Engine) Pause(ctx context.Context, r request.Pause) (changed []status.PauseStatus, err error) {
 	if r.Resolve != nil {
-		return e.resolvePauses(ctx, command{*r.Resolve})
+		return e.resolvePauses(ctx, operator.Command{Command: *r.Resolve})
 	}
 
 	r.Why = textfmt.OneLine(r.Why)
@@ -126,9 +127,9 @@ func (l *loop) followPauses(now time.Time) {
 }
 
 // resolvePauses answers [request.Pause.Resolve].
-func (e *Engine) resolvePauses(ctx context.Context, c command) (meant []status.PauseStatus, err error) {
+func (e *Engine) resolvePauses(ctx context.Context, c operator.Command) (meant []status.PauseStatus, err error) {
 	err = e.do(ctx, func(loops loopSet) (err error) {
-		meant, err = c.pausesOf(ctx, loops)
+		meant, err = pausesOf(ctx, loops, c)
 		return err
 	})
 	return meant, err
@@ -136,14 +137,14 @@ func (e *Engine) resolvePauses(ctx context.Context, c command) (meant []status.P
 
 // pausesOf returns the pauses that the names of a resume stand for, each under the name that the resume has for it.
 // A server with something to resume comes before a pause with the same name.
-func (c command) pausesOf(ctx context.Context, loops loopSet) (meant []status.PauseStatus, err error) {
+func pausesOf(ctx context.Context, loops loopSet, c operator.Command) (meant []status.PauseStatus, err error) {
 	all, err := collectPauseTargets(ctx, loops, anyPolicy)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range c.ServerNames() {
 		paused := jobs.PauseStatuses(jobs.NamedTargets(all, name))
-		if len(paused) == 0 || c.resumesServer(ctx, loops, name) {
+		if len(paused) == 0 || c.ResumesServer(ctx, loops, name) {
 			continue
 		}
 		for _, p := range paused {
@@ -152,12 +153,4 @@ func (c command) pausesOf(ctx context.Context, loops loopSet) (meant []status.Pa
 		}
 	}
 	return meant, ctx.Err()
-}
-
-// resumesServer reports whether a name stands for a server to which the resume applies.
-func (c command) resumesServer(ctx context.Context, loops loopSet, name string) bool {
-	c.Server = name
-	// The error only explains why there is none.
-	targets, _ := c.namedTargets(ctx, loops)
-	return len(targets) > 0
 }

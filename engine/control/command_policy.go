@@ -334,7 +334,7 @@ func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.Admi
 		}
 		renewed, isChange := before.Renewed(m, now)
 		if isChange {
-			l.putCommand(s, override.OfAdminState(override.AllServers, s.continuingClosure(renewed)))
+			l.putCommand(s, override.OfAdminState(override.AllServers, s.commands.ContinuingClosure(renewed)))
 		}
 		s.commands.Attribute(k, earlier, responsibleForClosure(m, model.RunOf(ctx)))
 		return nil

@@ -121,5 +121,5 @@ func (s *service) checkReserve(keep model.Reserve, c capacity) error {
 	}
 	return fmt.Errorf("%w: %s would %s %d of %d servers in rotation, but keep is %s; "+
 		"nothing was changed; take out fewer servers, wait for others to come back, or lower keep",
-		refusal, label(s.key().String(), s.decl.Name), effect, c.after, len(s.roster.Listed()), limit)
+		refusal, s.subject(nil).ServiceLabel(), effect, c.after, len(s.roster.Listed()), limit)
 }

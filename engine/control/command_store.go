@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -26,26 +25,10 @@ func (l *loop) endCommand(s *service, k override.Key, by override.Author) {
 	l.follow(s, k)
 }
 
-// continuing returns a new admin state as it applies to a server that has some already. Where m has no deadline or does
-// not wait for sessions, it inherits that from an existing admin state of the same kind.
-func continuing(all model.AdminStateSet, m model.AdminState) model.AdminState {
-	own := all.Of(m.Owner)
-	m.Since = time.Now()
-	// Repeating a command does not restart the admin state.
-	if own.Kind == m.Kind {
-		m.Since = own.Since
-	}
-	if old := cmp.Or(own, all.InEffect()); old.Kind == m.Kind {
-		m.Until = cmp.Or(m.Until, old.Until)
-		m.Sessions = m.Sessions || old.Sessions
-	}
-	return m
-}
-
 // adminState replaces the admin state that m.Owner has on a server, which may be absent.
 func (l *loop) adminState(s *service, addr netip.AddrPort, m model.AdminState) {
 	all := s.allAdminStates(addr)
-	m = continuing(all, m)
+	m = all.Continuing(m, time.Now())
 
 	counted := s.cache.supply
 	if m.Owner.IsDerived() {

@@ -1,165 +1,160 @@
 package control
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/internal/testkit/ipvstest"
+	"luavs/ipvs"
 )
 
-// commandTargetsOf returns the servers from which a command can select. Each line has the key and the name of a
-// service, and the name, address and state of a server. An underscore in the key stands for a space. The server "-" is
-// not declared, but in rotation because the policy function has returned its address.
-func commandTargetsOf(lines ...string) (all []commandTarget) {
-	states := map[string]model.State{"up": model.StateUp, "draining": model.StateDraining, "down": model.StateDown}
-	for _, line := range lines {
-		words := strings.Fields(line)
-		target := commandTarget{state: states[words[4]], undeclared: words[2] == "-"}
-		target.Subject = history.Subject{
-			Service: strings.ReplaceAll(words[0], "_", " "),
-			Name:    words[1],
-			Server:  strings.Trim(words[2], "-"),
-			Addr:    words[3],
-		}
-		if target.state == model.StateDraining {
-			target.adminState = model.AdminState{Kind: model.AdminDrain, Owner: model.OwnerOperator}
-		}
-		all = append(all, target)
-	}
-	return all
-}
+// The tests in this file read constants from the source code, so that they also cover verbs, events and states that
+// are added later.
 
-var threeServices = commandTargetsOf(
-	"tcp_10.0.0.1:80 web a 192.168.0.1:80 up",
-	"tcp_10.0.0.1:80 web b 192.168.0.2:80 draining",
-	"tcp_10.0.0.1:80 web - 192.168.0.9:80 up",
-	"tcp_10.0.0.2:80 app a 192.168.0.1:80 down",
-	"tcp_10.0.0.3:81 api c 192.168.0.1:81 draining",
-)
+// constants returns the declaration of each constant at the top level of a Go file.
+func constants(t *testing.T, path string) (specs []*ast.ValueSpec) {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+	must(t, err)
 
-func TestACommandSelectsServersByAddressNameAndService(t *testing.T) {
-	const allPorts = "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81"
-	tests := []struct {
-		command request.Command
-		want    string
-	}{
-		{request.Command{Do: "drain", Server: "192.168.0.1:80"}, "web 192.168.0.1:80, app 192.168.0.1:80"},
-		{request.Command{Do: "drain", Server: "192.168.0.1"}, allPorts},
-		{request.Command{Do: "maintenance", Server: "192.168.0.1"}, allPorts},
-		{request.Command{Do: "weight", Server: "192.168.0.1", All: true}, allPorts},
-		{request.Command{Do: "drain", Server: "192.168.0.1", All: true}, allPorts},
-		{request.Command{Do: "drain", Server: "192.168.0.1", Service: "api"}, "api 192.168.0.1:81"},
-		{request.Command{Do: "drain", Server: "b"}, "web 192.168.0.2:80"},
-		{request.Command{Do: "drain", Server: "a", Service: "app"}, "app 192.168.0.1:80"},
-		{request.Command{Do: "drain", Server: "a", Service: "10.0.0.2:80"}, "app 192.168.0.1:80"},
-		{request.Command{Do: "drain", Server: "a", Service: "tcp 10.0.0.2:80"}, "app 192.168.0.1:80"},
-		{request.Command{Do: "resume", Server: "192.168.0.1"}, "api 192.168.0.1:81"},
-	}
-	for _, tt := range tests {
-		targets, err := command{tt.command}.resolve(threeServices)
-		if err != nil {
-			t.Errorf("%+v: %v", tt.command, err)
+	for _, decl := range file.Decls {
+		group, ok := decl.(*ast.GenDecl)
+		if !ok || group.Tok != token.CONST {
 			continue
 		}
-
-		var selected []string
-		for _, target := range targets {
-			selected = append(selected, target.Name+" "+target.Addr)
+		for _, spec := range group.Specs {
+			specs = append(specs, spec.(*ast.ValueSpec))
 		}
-		if got := strings.Join(selected, ", "); got != tt.want {
-			t.Errorf("%+v: got %q, want %q", tt.command, got, tt.want)
+	}
+	if len(specs) == 0 {
+		t.Fatalf("%s has no constants", path)
+	}
+	return specs
+}
+
+// stringConstants returns the values of the string constants that a Go file declares.
+func stringConstants(t *testing.T, path string) (values []string) {
+	t.Helper()
+	for _, spec := range constants(t, path) {
+		if len(spec.Values) != 1 {
+			continue
+		}
+		literal, ok := spec.Values[0].(*ast.BasicLit)
+		if ok && literal.Kind == token.STRING {
+			values = append(values, strings.Trim(literal.Value, `"`))
+		}
+	}
+	if len(values) == 0 {
+		t.Fatalf("%s has no string constants", path)
+	}
+	return values
+}
+
+// loadFarmWithDrainedServer activates a farm, adds a server to it and drains that server. It returns the server's
+// address. Every verb but force applies to it: only an added one can be removed, and only a drained one resumed.
+func loadFarmWithDrainedServer(t *testing.T, e *Engine) string {
+	t.Helper()
+	config := farm(passes)
+	config.Services[0].Join = func(m model.DynamicServer) (model.Server, error) {
+		return model.Server{Name: m.Addr.String(), Destination: ipvs.Destination{Addr: m.Addr, Weight: 1}}, nil
+	}
+	mustLoad(t, e, config)
+
+	server := ipvstest.RIP(9).String()
+	mustCommand(t, e, request.Command{Do: request.DoAdd, Server: server})
+	mustCommand(t, e, request.Command{Do: request.DoDrain, Server: server})
+	return server
+}
+
+// A verb names what an operator's command does, such as "drain".
+func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
+	const sender = "maria"
+	for _, name := range stringConstants(t, "request/verb.go") {
+		if name == request.DoYield {
+			continue // This verb applies to a VIP, and not to a server.
+		}
+		t.Run(name, func(t *testing.T) {
+			withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+				server := loadFarmWithDrainedServer(t, e)
+				command := request.Command{Do: name, Server: server, By: sender}
+				if name == request.DoWeight {
+					command.Weight = new(7)
+				}
+				if name == request.DoForce {
+					mustCommand(t, e, request.Command{Do: request.DoResume, Server: server})
+					command.For = "1h"
+				}
+				if (operator.Command{Command: command}).IsForWholeService() {
+					command.Server, command.Service = "", ipvstest.VIP(1).String()
+					mustCommand(t, e, request.Command{Do: request.DoClose, Service: command.Service})
+				}
+
+				mustCommand(t, e, command)
+
+				var kinds []history.Kind
+				for _, entry := range e.History().Find(history.Query{}).Entries {
+					if entry.By == sender {
+						kinds = append(kinds, entry.Kind)
+					}
+				}
+				want := history.Kind(name)
+				if !slices.Contains(kinds, want) {
+					t.Errorf("the operator's entries in the event history are %q, want %q among them", kinds, want)
+				}
+				expectKnownKind(t, name)
+			})
+		})
+	}
+}
+
+// expectKnownKind expects that the event history can describe an entry whose kind has this name.
+func expectKnownKind(t *testing.T, name string) {
+	t.Helper()
+	if !history.Kind(name).IsKnown() {
+		t.Errorf("%q has no row in the table of engine/model/history/kind.go", name)
+	}
+}
+
+func TestTheEventHistoryKnowsEachOfItsOwnKinds(t *testing.T) {
+	for _, name := range stringConstants(t, "../model/history/kind.go") {
+		expectKnownKind(t, name)
+	}
+}
+
+func TestTheEventHistoryKnowsEachEventThatItRecords(t *testing.T) {
+	notRecorded := []model.EventKind{
+		model.EventStop,        // The program that runs the engine sends this event, so the engine never sees it.
+		model.EventQuorumFound, // A quorum that was there from the start is no news.
+		model.EventResolved,    // The history records the end of a problem as "cleared".
+	}
+
+	for _, name := range stringConstants(t, "../model/event.go") {
+		if !slices.Contains(notRecorded, model.EventKind(name)) {
+			expectKnownKind(t, name)
 		}
 	}
 }
 
-func TestADrainSelectsAllAddressesWithItsName(t *testing.T) {
-	candidates := commandTargetsOf(
-		"tcp_10.0.0.1:80 web a 192.168.0.1:80 up",
-		"tcp_10.0.0.1:443 tls a 192.168.0.1:443 up",
-	)
+func TestTheEventHistoryKnowsEachStateByANameOfItsOwn(t *testing.T) {
+	// The constants of this file are the states, which are numbered from 0.
+	states := constants(t, "../model/health_state.go")
 
-	targets, err := command{request.Command{Do: "drain", Server: "a"}}.resolve(candidates)
+	seen := map[string]bool{}
+	for number, constant := range states {
+		name := model.State(number).String()
 
-	if len(targets) != 2 {
-		t.Errorf("got %d servers and the error %v, want 2 servers", len(targets), err)
-	}
-}
-
-func TestACommandSaysWhyItSelectsNoServer(t *testing.T) {
-	hosts := commandTargetsOf(
-		"tcp_10.0.0.1:80 web shop-1.example.net 192.168.0.1:80 up",
-		"tcp_10.0.0.1:80 web shop-17.example.net 192.168.0.17:80 up",
-		"tcp_10.0.0.1:80 web shop-1.example.org 192.168.1.1:80 up",
-		"tcp_10.0.0.1:80 web shop-17.dr.example.net 192.168.1.17:80 up",
-	)
-	tests := []struct {
-		command    request.Command
-		candidates []commandTarget
-		want       string
-	}{
-		{
-			request.Command{Do: "remove", Server: "192.168.0.1"}, threeServices,
-			"192.168.0.1 matches several servers: 192.168.0.1:80 (a) in app, 192.168.0.1:80 (a) in web, " +
-				"192.168.0.1:81 (c) in api; name one by its address and port or with --service, or add --all",
-		},
-		{
-			request.Command{Do: "drain", Server: "x"}, threeServices,
-			`unknown server "x"; known servers: ` +
-				"192.168.0.1:80 (a), 192.168.0.1:81 (c), 192.168.0.2:80 (b), 192.168.0.9:80",
-		},
-		{
-			request.Command{Do: "drain", Server: "a", Service: "0.1:80"}, threeServices,
-			`server a is not in service "0.1:80"; it is in tcp 10.0.0.1:80 (web), tcp 10.0.0.2:80 (app)`,
-		},
-		{
-			request.Command{Do: "resume", Server: "a"}, threeServices,
-			"server a is neither drained nor in maintenance in tcp 10.0.0.1:80 (web), tcp 10.0.0.2:80 (app); " +
-				"it is down, up",
-		},
-		{
-			request.Command{Do: "drain", Server: "192.168.0.9:80"}, threeServices,
-			"server 192.168.0.9:80 is in tcp 10.0.0.1:80 (web) only because the policy function returned it; " +
-				"declare it with real_server, or change the function",
-		},
-		{request.Command{Do: "drain", Server: "shop-1"}, hosts, `unknown server "shop-1"; use the full name: shop-1.example.net, shop-1.example.org`},
-		{request.Command{Do: "drain", Server: "shop-17"}, hosts, ""},
-		{request.Command{Server: "x"}, nil, `unknown server "x": no policy declares any servers`},
-	}
-	for _, tt := range tests {
-		_, err := command{tt.command}.resolve(tt.candidates)
-
-		if got := errorText(err); got != tt.want {
-			t.Errorf("%+v: got the error %q, want %q", tt.command, got, tt.want)
+		if seen[name] {
+			t.Errorf("%v is printed as %q, want a name that no other state has", constant.Names, name)
 		}
-	}
-}
-
-// An admin state is the record of a drain or of maintenance.
-func TestACommandBecomesAMarkOfTheOperator(t *testing.T) {
-	now := time.Unix(1000, 0)
-	tests := []struct {
-		command request.Command
-		want    model.AdminState
-	}{
-		{request.Command{Do: "drain", Why: "disks\nand more"}, model.AdminState{Kind: model.AdminDrain, Why: "disks"}},
-		{
-			request.Command{Do: "maintenance", Deadline: "60s"},
-			model.AdminState{Kind: model.AdminMaintenance, Until: now.Add(time.Minute)},
-		},
-		{request.Command{Do: "drain", Deadline: "0s"}, model.AdminState{Kind: model.AdminDrain, Until: now}},
-	}
-	for _, tt := range tests {
-		want := tt.want
-		want.Owner = model.OwnerOperator
-
-		if err := tt.command.Validate(); err != nil {
-			t.Errorf("%+v: got the error %v, want none", tt.command, err)
-		}
-		if got := (command{tt.command}).adminState(now); got != want {
-			t.Errorf("%+v: got %+v, want %+v", tt.command, got, want)
-		}
+		seen[name] = true
+		expectKnownKind(t, name)
 	}
 }

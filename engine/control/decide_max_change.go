@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine/model"
+	"luavs/engine/status/phrase"
 	"luavs/internal/clock/schedule"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
@@ -105,7 +106,7 @@ func (s *service) changeProblem() string {
 	if len(postponed) == 0 {
 		return ""
 	}
-	list := textfmt.ShortList(addresses(postponed), maxListed, ", ")
+	list := textfmt.ShortList(addresses(postponed), phrase.MaxListed, ", ")
 	return fmt.Sprintf("max_change: %d of %d servers are due for removal but kept for now; next step within %v: %s",
 		len(postponed), len(s.changeStep.Before), s.decl.MaxChange.Within, list)
 }

@@ -24,6 +24,8 @@
 // or interface. These are the main ones, by their paths below engine:
 //
 //	control/mirror      what the kernel holds of each service, and when it is read
+//	control/operator    which servers an operator's command names, and what it sets on them
+//	control/forecast    what such a command would do
 //	model               types that policies and the engine share, and the assessment of a server
 //	pool/membership     which servers belong to a service
 //	pool/roster         the servers of a service, and the phases in which they leave

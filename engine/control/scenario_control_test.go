@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -101,7 +102,7 @@ func (s *scenario) report(args []string) error {
 func (s *scenario) operate(args []string) error {
 	return wantOutcome(args, func(args []string) error {
 		o := request.Command{Do: args[0], For: optionalArg(args, 2)}
-		if handlings[o.Do].scope == wholeService {
+		if (operator.Command{Command: o}).IsForWholeService() {
 			o.Service = "s" + args[1]
 		} else {
 			o.Server = ipvstest.RIP(s.number(args[1])).String()

@@ -8,21 +8,24 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/health/monitor"
 	"luavs/engine/model/history"
+	"luavs/engine/status/phrase"
 )
 
 // A reportTarget is a check that waits for reports, with the names by which a report can refer to it.
 type reportTarget struct {
-	serverRef
+	history.Subject
+	loop    *policyLoop
 	monitor *monitor.Monitor
 	check   string
 }
 
 // reportTargets returns the checks that wait for reports, for the servers that match a filter and that a report may
 // reach. A report that is restricted to some services cannot reach the checks that VRRP tracks.
-func (l *policyLoop) reportTargets(wanted serverFilter, within *[]string) (all []reportTarget) {
+func (l *policyLoop) reportTargets(wanted operator.Filter, within *[]string) (all []reportTarget) {
 	for s := range l.services.inOrder() {
 		for _, srv := range s.roster.All() {
 			if !wanted(srv.Addr(), srv.Name()) {
@@ -30,13 +33,13 @@ func (l *policyLoop) reportTargets(wanted serverFilter, within *[]string) (all [
 			}
 			for _, m := range srv.Checks() {
 				if check, ok := m.Passive(); ok {
-					all = append(all, reportTarget{l.refOf(s, srv), m, check})
+					all = append(all, reportTarget{s.subject(srv), l, m, check})
 				}
 			}
 		}
 	}
 	if within != nil {
-		return filter(all, func(t reportTarget) bool { return t.isWithin(within) })
+		return filter(all, func(t reportTarget) bool { return t.IsWithin(within) })
 	}
 	return append(all, l.trackReportTargets(wanted)...)
 }
@@ -50,8 +53,8 @@ func (e *Engine) Report(ctx context.Context, r request.Report) (reached []string
 		return nil, fmt.Errorf("report: %w", err)
 	}
 	err = e.do(ctx, func(loops loopSet) error {
-		all, err := collectCandidates(ctx, loops, r.Server, func(l *policyLoop, wanted serverFilter) []reportTarget {
-			return l.reportTargets(wanted, r.Within)
+		all, err := operator.Candidates(r.Server, func(wanted operator.Filter) ([]reportTarget, error) {
+			return collect(ctx, loops, func(l *policyLoop) []reportTarget { return l.reportTargets(wanted, r.Within) })
 		})
 		if err != nil {
 			return err
@@ -59,7 +62,7 @@ func (e *Engine) Report(ctx context.Context, r request.Report) (reached []string
 		targets, err := resolveReport(r, all)
 		isServer := slices.ContainsFunc(all, func(t reportTarget) bool { return t.IsServer(r.Server) })
 		if !isServer {
-			err = explainUnknownServer(ctx, loops, r.Server, r.Within, err)
+			err = operator.ExplainUnknownServer(ctx, loops, r.Server, r.Within, err)
 		}
 		if err != nil {
 			return fmt.Errorf("report: %w", err)
@@ -97,9 +100,9 @@ func resolveReport(r request.Report, candidates []reportTarget) ([]reportTarget,
 
 	// Checks with different names measure different things, even if they are on different ports of the server. One
 	// report must not answer them all.
-	if names := sortedNames(named, checkName); len(names) > 1 {
+	if names := phrase.SortedNames(named, checkName); len(names) > 1 {
 		return nil, fmt.Errorf("server %s has several check.ttl; choose one with --check: %s",
-			r.Server, shortList(names))
+			r.Server, phrase.ShortList(names))
 	}
 	return named, nil
 }
@@ -110,19 +113,19 @@ func unknownName(kind, name string, candidates []reportTarget, nameOf func(repor
 	if len(candidates) == 0 {
 		return fmt.Errorf("no check.ttl is declared; add one to server %q", name)
 	}
-	return fmt.Errorf("no %s %q has a check.ttl; known: %s", kind, name, listNames(candidates, nameOf))
+	return fmt.Errorf("no %s %q has a check.ttl; known: %s", kind, name, phrase.ListNames(candidates, nameOf))
 }
 
 // trackReportTargets returns the checks that wait for reports, for the tracks that match a filter. A track is a set of
 // checks on which a VRRP instance depends. In a report for a track, Server is the name of the track, such as
 // "heartbeat", and Service is the declaration of the instance, such as "vrrp web".
-func (l *policyLoop) trackReportTargets(wanted serverFilter) (all []reportTarget) {
+func (l *policyLoop) trackReportTargets(wanted operator.Filter) (all []reportTarget) {
 	var noAddr netip.AddrPort
 	for _, t := range l.tracks.All() {
-		ref := serverRef{l, history.Subject{Service: t.Of(), Addr: t.Name(), Server: t.Name()}}
+		subject := history.Subject{Service: t.Of(), Addr: t.Name(), Server: t.Name()}
 		for _, m := range t.Checks() {
 			if check, ok := m.Passive(); ok && wanted(noAddr, t.Name()) {
-				all = append(all, reportTarget{ref, m, check})
+				all = append(all, reportTarget{subject, l, m, check})
 			}
 		}
 	}

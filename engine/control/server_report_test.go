@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/control/request"
 	"luavs/engine/model/history"
+	"luavs/engine/status/phrase"
 )
 
 // A Report is a result that `luavs report` delivers to a passive check (check.ttl).
@@ -85,7 +86,7 @@ func TestTheErrorForAnUnknownServerListsOnlySomeOfTheKnownOnes(t *testing.T) {
 	if !strings.HasSuffix(message, " and 80 more") {
 		t.Errorf("got %q, want it to count 80 more", message)
 	}
-	if got := strings.Count(message, ", ") + 1; got != maxListed {
-		t.Errorf("got %d names, want %d", got, maxListed)
+	if got := strings.Count(message, ", ") + 1; got != phrase.MaxListed {
+		t.Errorf("got %d names, want %d", got, phrase.MaxListed)
 	}
 }

@@ -206,6 +206,22 @@ func isPolicy(o Owner) bool { return o == OwnerPolicy || o == OwnerRemedy }
 // and perhaps to another director.
 const deliveryTime = time.Second
 
+// Continuing returns a new admin state as it applies to a server that has this set. Where m has no deadline or does
+// not wait for sessions, it inherits that from an existing admin state of the same kind.
+func (s AdminStateSet) Continuing(m AdminState, now time.Time) AdminState {
+	own := s.Of(m.Owner)
+	m.Since = now
+	// Repeating a command does not restart the admin state.
+	if own.Kind == m.Kind {
+		m.Since = own.Since
+	}
+	if old := cmp.Or(own, s.InEffect()); old.Kind == m.Kind {
+		m.Until = cmp.Or(m.Until, old.Until)
+		m.Sessions = m.Sessions || old.Sessions
+	}
+	return m
+}
+
 // Renewed returns the admin state that results when a policy sets next on a server that has this set, and whether that
 // changes anything. A job repeats its call at every run, so a deadline moves back only if it is longer than the one
 // that the owner's admin state was given.

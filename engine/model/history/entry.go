@@ -82,6 +82,24 @@ func (s Subject) IsService(name string) bool {
 	return name != "" && strings.HasSuffix(s.Service, " "+address)
 }
 
+// IsWithin reports whether the service is among the named ones. A nil list allows all services.
+func (s Subject) IsWithin(services *[]string) bool {
+	return services == nil || slices.ContainsFunc(*services, s.IsService)
+}
+
+// ServerLabel returns the address of the server for a message, followed by its name if it has one.
+func (s Subject) ServerLabel() string { return label(s.Addr, s.Server) }
+
+// ServiceLabel is like [Subject.ServerLabel] for the service.
+func (s Subject) ServiceLabel() string { return label(s.Service, s.Name) }
+
+func label(addr, name string) string {
+	if name == "" || name == addr {
+		return addr
+	}
+	return addr + " (" + name + ")"
+}
+
 // An Entry is something that happened. Fields are added to its JSON form, never renamed.
 type Entry struct {
 	ID       uint64    `json:"id"`

@@ -128,6 +128,12 @@ func (sc *Service) Closures() model.AdminStateSet {
 	return sc.ownAdminStates(AllServers)
 }
 
+// ContinuingClosure returns a closure as it replaces that of m.Owner, whose deadline stays unless m has one.
+func (sc *Service) ContinuingClosure(m model.AdminState) model.AdminState {
+	m.Until = cmp.Or(m.Until, sc.Closures().Of(m.Owner).Until)
+	return m
+}
+
 // ownAdminStates returns only the admin states of the commands that name an address.
 func (sc *Service) ownAdminStates(server netip.AddrPort) model.AdminStateSet {
 	return withAdminStatesOf(sc.adminStateRecords(server), nil)

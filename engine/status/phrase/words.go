@@ -1,6 +1,7 @@
 package phrase
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -118,3 +119,23 @@ func Distinct(texts []string) []string {
 	slices.SortFunc(texts, CompareNames)
 	return slices.Compact(texts)
 }
+
+// MaxListed is how many names a message lists before it only counts the rest.
+const MaxListed = 20
+
+// SortedNames returns the distinct names of the items. An empty name becomes "one without a name".
+func SortedNames[T any](items []T, nameOf func(T) string) (names []string) {
+	for _, item := range items {
+		names = append(names, cmp.Or(nameOf(item), "one without a name"))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// ListNames formats the distinct names of the items for a message.
+func ListNames[T any](items []T, nameOf func(T) string) string {
+	return ShortList(SortedNames(items, nameOf))
+}
+
+// ShortList joins at most MaxListed words with commas, and counts the rest.
+func ShortList(words []string) string { return textfmt.ShortList(words, MaxListed, ", ") }

@@ -1,4 +1,4 @@
-package control
+package forecast
 
 import (
 	"cmp"
@@ -15,12 +15,14 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/rotation"
 	"luavs/engine/status/assess"
+	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 )
 
-// This file puts a supposition into the sentences of a forecast.
+// Each sentence of a forecast has a gist, which leaves out what changes by itself. The fingerprint is made of those, so
+// that an operator has to confirm again only if the command would do something else.
 
 // An effect is a sentence of a forecast, with what it contributes to the fingerprint.
 type effect struct {
@@ -44,7 +46,7 @@ const (
 )
 
 // warn adds some of the warnings that the command would return.
-func (p *supposition) warn(warnings ...string) {
+func (p *Supposition) warn(warnings ...string) {
 	for _, warning := range warnings {
 		sentence := request.Effect{Condition: assess.Warn, Text: "Warning: " + warning}
 		p.warnings = append(p.warnings, effect{Effect: sentence, gist: warning})
@@ -53,7 +55,7 @@ func (p *supposition) warn(warnings ...string) {
 
 // effects says who would get new clients, and what would become of open connections and other commands. It adds the
 // warnings, and finds out whether the virtual server is at risk.
-func (p *supposition) effects(ctx context.Context) (all []effect, err error) {
+func (p *Supposition) effects(ctx context.Context) (all []effect, err error) {
 	others := append(p.displacements(), p.warnings...)
 	if p.facts.Decl.Spec.IsMonitor() {
 		return append(others, p.effect("", "%s only checks its servers, and has no clients.")), nil
@@ -61,10 +63,10 @@ func (p *supposition) effects(ctx context.Context) (all []effect, err error) {
 	if p.view.Foreign {
 		return append(others, p.effect("", "%s belongs to another program, so its clients are not affected.")), nil
 	}
-	d := p.decide(ctx)
-	err = p.loop.callBeforeCycle(ctx, func() {
+	d := p.decide()
+	err = p.service.InLoop(ctx, func() {
 		var r rotation.Rotation
-		p.isAtRisk = p.leavesTooFew || p.expectedWeight() < max(1, p.service.floor().Weight)
+		p.isAtRisk = p.leavesTooFew || p.expectedWeight() < max(1, p.service.Floor().Weight)
 		switch {
 		case d == nil:
 			all = append(all, p.unknown("Only the policy function of %s knows who gets new clients afterwards, and which other connections end."))
@@ -89,10 +91,9 @@ func canServe(srv *server.Server) bool {
 
 // expectedWeight returns the weight of the servers that can be expected to serve although the decision is unknown. It
 // must run in the loop.
-func (p *supposition) expectedWeight() (sum int) {
+func (p *Supposition) expectedWeight() (sum int) {
 	for _, srv := range p.facts.Servers {
-		isTarget := p.servers[srv.Addr()] != nil
-		isWanted := isTarget || p.service.promotesStandbys() || plan.HasWeight(p.service.entry.Actual, srv.Addr())
+		isWanted := p.isTarget(srv.Addr()) || p.service.PromotesStandbys() || plan.HasWeight(p.service.Actual(), srv.Addr())
 		if isWanted && canServe(srv) {
 			sum += srv.Weight()
 		}
@@ -101,7 +102,7 @@ func (p *supposition) expectedWeight() (sum int) {
 }
 
 // displacements has a sentence for each command that would end or be replaced, with all its servers.
-func (p *supposition) displacements() (all []effect) {
+func (p *Supposition) displacements() (all []effect) {
 	type sentence struct {
 		condition   assess.Condition
 		action, end string
@@ -128,7 +129,7 @@ func (p *supposition) displacements() (all []effect) {
 		servers[s], gists[s] = append(servers[s], d.server), append(gists[s], gist)
 	}
 	for s, names := range servers {
-		e := p.effect(s.condition, "In %s, this %s on %s%s.", s.action, shortList(names), s.end)
+		e := p.effect(s.condition, "In %s, this %s on %s%s.", s.action, phrase.ShortList(names), s.end)
 		e.gist = strings.Join(gists[s], ",")
 		all = append(all, e)
 	}
@@ -137,21 +138,21 @@ func (p *supposition) displacements() (all []effect) {
 }
 
 // effect returns a sentence whose first argument is the name of the virtual server.
-func (p *supposition) effect(condition assess.Condition, format string, more ...any) effect {
+func (p *Supposition) effect(condition assess.Condition, format string, more ...any) effect {
 	text := fmt.Sprintf(format, append([]any{p.facts.Decl.Name}, more...)...)
 	return effect{Effect: request.Effect{Condition: condition, Text: text}, gist: text}
 }
 
 // unknown returns a sentence which says that the clients cannot be forecast. If a target has clients or could take them, the operator
 // judges by the states of the servers, so a change of any of them counts as a change of the forecast.
-func (p *supposition) unknown(format string) effect {
+func (p *Supposition) unknown(format string) effect {
 	e := p.effect("", format)
 	isInUse := func(addr netip.AddrPort) bool {
-		listed := p.service.server(addr) // It is nil for a removed server.
+		listed := p.facts.Roster.FindListed(addr) // It is nil for a removed server.
 		isReady := listed != nil && rotation.CanTakeClients(listed)
-		return isReady || plan.HasWeight(p.service.entry.Actual, addr)
+		return isReady || plan.HasWeight(p.service.Actual(), addr)
 	}
-	if !p.hasTarget(isInUse) {
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(p.servers)), isInUse) {
 		return e
 	}
 	var states strings.Builder
@@ -164,7 +165,7 @@ func (p *supposition) unknown(format string) effect {
 
 // newClients names the destinations that have a weight in the table. It is well only if they all pass their checks,
 // and the virtual server has its quorum.
-func (p *supposition) newClients(r rotation.Rotation) effect {
+func (p *Supposition) newClients(r rotation.Rotation) effect {
 	var names []string
 	servers, healthy := 0, 0
 	for _, d := range cmp.Or(r.Entry, &ipvs.Entry{}).Destinations {
@@ -186,34 +187,31 @@ func (p *supposition) newClients(r rotation.Rotation) effect {
 		return p.effect(assess.Bad, "New clients of %s will be refused.")
 	}
 
-	e := p.effect(assess.Bad, "New clients of %s will go to %s.", shortList(names))
+	e := p.effect(assess.Bad, "New clients of %s will go to %s.", phrase.ShortList(names))
 	if healthy > 0 {
 		pool := textfmt.Count(len(p.facts.Servers), "server")
-		e = p.effect(assess.Warn, "New clients of %s will go to %d of %s: %s.", servers, pool, shortList(names))
+		e = p.effect(assess.Warn, "New clients of %s will go to %d of %s: %s.", servers, pool, phrase.ShortList(names))
 	}
 	if healthy == len(names) && r.Quorum != model.QuorumLost && !p.leavesTooFew {
 		e.Condition = assess.Well
 	}
 	// Who gets the clients counts only if a target passes its own on. Otherwise flapping servers would block a reopening.
-	e.gist = fmt.Sprint(p.facts.Decl.Name, p.losers(r))
-	leaves := func(addr netip.AddrPort) bool {
-		return plan.HasWeight(p.service.entry.Actual, addr) && !plan.HasWeight(r.Entry, addr)
-	}
-	if p.hasTarget(leaves) {
+	losers := p.losers(r)
+	passesClientsOn := slices.ContainsFunc(losers, p.isTarget)
+	unintended := slices.DeleteFunc(losers, func(addr netip.AddrPort) bool { return p.takenOut[addr] })
+	e.gist = fmt.Sprint(p.facts.Decl.Name, unintended)
+	if passesClientsOn {
 		e.gist += strings.Join(names, ",")
 	}
 	return e
 }
 
-func (p *supposition) hasTarget(is func(netip.AddrPort) bool) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(p.servers)), is)
-}
+func (p *Supposition) isTarget(addr netip.AddrPort) bool { return p.servers[addr] != nil }
 
-// losers returns the destinations that get new clients now but not afterwards, apart from those that the operator takes
-// out on purpose. It must run in the loop.
-func (p *supposition) losers(r rotation.Rotation) (all []netip.AddrPort) {
-	for _, d := range cmp.Or(p.service.entry.Actual, &ipvs.Entry{}).Destinations {
-		if d.Weight > 0 && !plan.HasWeight(r.Entry, d.Addr) && !p.takenOut[d.Addr] {
+// losers returns the destinations that get new clients now but not afterwards. It must run in the loop.
+func (p *Supposition) losers(r rotation.Rotation) (all []netip.AddrPort) {
+	for _, d := range cmp.Or(p.service.Actual(), &ipvs.Entry{}).Destinations {
+		if d.Weight > 0 && !plan.HasWeight(r.Entry, d.Addr) {
 			all = append(all, d.Addr)
 		}
 	}
@@ -221,19 +219,22 @@ func (p *supposition) losers(r rotation.Rotation) (all []netip.AddrPort) {
 	return all
 }
 
-func (p *supposition) nameOf(addr netip.AddrPort) string {
+func (p *Supposition) nameOf(addr netip.AddrPort) string {
 	switch {
 	case p.facts.Decl.IsSorryPage(addr):
 		return "the sorry page"
 	case p.facts.Decl.IsSorryServer(addr):
 		return "the sorry server " + addr.String()
 	}
-	return serverName(p.service.roster.Find(addr), addr)
+	if srv := p.facts.Roster.Find(addr); srv != nil {
+		return srv.Name()
+	}
+	return addr.String()
 }
 
 // openConnections has a sentence for each time that destinations get to finish their connections. It must run in the loop.
-func (p *supposition) openConnections(decided []rotation.Departure) (all []effect) {
-	entry := p.loop.currentEntries([]ipvs.ServiceKey{p.service.key()})[p.service.key()]
+func (p *Supposition) openConnections(decided []rotation.Departure) (all []effect) {
+	entry := p.service.ReadEntry()
 	if entry == nil {
 		return nil
 	}
@@ -258,7 +259,7 @@ func (p *supposition) openConnections(decided []rotation.Departure) (all []effec
 			fate, within = cutLater, " "+textfmt.ShortDuration(limit.Round(time.Second))
 		}
 		const format = "Open connections of %s to %s (%d now) %s%s."
-		e := p.effect(condition, format, shortList(names[limit]), active[limit], fate, within)
+		e := p.effect(condition, format, phrase.ShortList(names[limit]), active[limit], fate, within)
 		e.fate, e.destinations = fate, len(names[limit])
 		all = append(all, e)
 	}

@@ -1,4 +1,4 @@
-package control
+package operator
 
 import (
 	"slices"
@@ -11,16 +11,16 @@ import (
 
 func TestANameMeansTheListedServer(t *testing.T) {
 	const oldAddr, newAddr = "192.168.0.4:80", "192.168.0.4:81"
-	var listed commandTarget
+	var listed Target
 	listed.Server, listed.Addr = "web4", newAddr
 	removed, absent, drained := listed, listed, listed
-	removed.Addr, removed.removed = oldAddr, true
-	drained.adminState.Kind = model.AdminDrain
-	absent.Addr, absent.absent, absent.adminState = oldAddr, true, drained.adminState
+	removed.Addr, removed.Removed = oldAddr, true
+	drained.AdminState.Kind = model.AdminDrain
+	absent.Addr, absent.Absent, absent.AdminState = oldAddr, true, drained.AdminState
 	elsewhere := removed
-	elsewhere.key.service = ipvstest.VIP(2)
+	elsewhere.ServiceKey = ipvstest.VIP(2)
 
-	type servers = []commandTarget
+	type servers = []Target
 	for name, test := range map[string]struct {
 		verb, server string
 		candidates   servers
@@ -36,7 +36,7 @@ func TestANameMeansTheListedServer(t *testing.T) {
 		"resume":                    {request.DoResume, "web4", servers{drained, absent}, []string{newAddr}},
 		"resume after a rebuild":    {request.DoResume, "web4", servers{listed, absent}, []string{oldAddr}},
 	} {
-		targets, err := command{request.Command{Do: test.verb, Server: test.server}}.resolve(test.candidates)
+		targets, err := Command{request.Command{Do: test.verb, Server: test.server}}.resolve(test.candidates)
 
 		var got []string
 		for _, target := range targets {

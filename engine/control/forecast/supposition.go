@@ -1,13 +1,13 @@
-package control
+package forecast
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"math"
 	"net/netip"
 	"time"
 
+	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -18,12 +18,11 @@ import (
 	"luavs/ipvs"
 )
 
-// A supposition is a virtual server as a command would leave it. It has copies of the servers, so that the real
+// A Supposition is a virtual server as a command would leave it. It has copies of the servers, so that the real
 // decision and the real rules of rotation can run on it without changing anything.
-type supposition struct {
-	command command
-	loop    *policyLoop
-	service *service
+type Supposition struct {
+	command operator.Command
+	service Service
 	now     time.Time
 
 	// servers has the copies, and facts, view and failOpen are made of them.
@@ -54,54 +53,50 @@ type displacement struct {
 	isReplaced        bool
 }
 
-// newSupposition applies a command to copies of its targets, which are all in one service. It must run in their loop.
-func newSupposition(c command, targets []commandTarget, left capacity) *supposition {
-	first := targets[0]
-	s := first.loop.services.declared[first.key.service]
-	p := &supposition{
-		command: c, loop: first.loop, service: s, now: time.Now(),
+// Suppose applies a command to copies of its targets in one service, and must run in their loop. The warning tooFew is
+// empty unless the command takes the last healthy server or the quorum.
+func Suppose(c operator.Command, s Service, targets []operator.Target, tooFew string) *Supposition {
+	p := &Supposition{
+		command: c, service: s, now: time.Now(), facts: s.Facts, leavesTooFew: tooFew != "",
 		servers: map[netip.AddrPort]*server.Server{}, takenOut: map[netip.AddrPort]bool{},
 	}
-	tooFew := left.warning(first.serviceLabel())
-	p.leavesTooFew = tooFew != ""
 	if p.leavesTooFew {
 		p.warn(tooFew)
 	}
 	for _, t := range targets {
-		if t.key.addr == override.AllServers {
+		if t.Address == override.AllServers {
 			p.changeAll(c)
 		} else {
 			p.change(c, t)
 		}
 	}
 
-	p.facts = s.facts()
 	p.facts.Now = p.now
 	p.facts.Servers = nil
 	p.facts.Find = p.find
-	p.view = new(*s.decisionView())
+	p.view = new(*s.View)
 	p.view.Servers, p.view.Index = nil, &model.Index{}
-	for _, listed := range s.roster.Listed() {
+	for _, listed := range p.facts.Roster.Listed() {
 		srv := p.find(listed.Addr())
 		p.facts.Servers = append(p.facts.Servers, srv)
-		p.view.Servers = append(p.view.Servers, srv.View(s.entry.Actual))
+		p.view.Servers = append(p.view.Servers, srv.View(p.facts.Actual))
 		// A doubted server counts as up only while it is needed, which takes several decisions to find out.
 		p.awaitsChecks = p.awaitsChecks || srv.Doubt() != ""
 	}
-	p.awaitsChecks = p.awaitsChecks || !s.isSettled() || s.roster.HasOutgoing()
-	p.view.InheritsQuorum = s.beforeStart.ConfirmsQuorum(p.view)
+	p.awaitsChecks = p.awaitsChecks || !p.facts.Settled || p.facts.Roster.HasOutgoing()
+	p.view.InheritsQuorum = s.BeforeStart.ConfirmsQuorum(p.view)
 	p.failOpen = p.facts.FailOpen()
 	return p
 }
 
-func (p *supposition) compare(other *supposition) int {
+func (p *Supposition) compare(other *Supposition) int {
 	a, b := p.facts.Decl, other.facts.Decl
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Spec.ServiceKey.String(), b.Spec.ServiceKey.String()))
 }
 
 // find returns the listed server at an address as it would be, or nil.
-func (p *supposition) find(addr netip.AddrPort) *server.Server {
-	listed := p.service.server(addr)
+func (p *Supposition) find(addr netip.AddrPort) *server.Server {
+	listed := p.facts.Roster.FindListed(addr)
 	if listed == nil {
 		return nil
 	}
@@ -109,69 +104,69 @@ func (p *supposition) find(addr netip.AddrPort) *server.Server {
 }
 
 // changeAll applies a close or a reopen.
-func (p *supposition) changeAll(c command) {
+func (p *Supposition) changeAll(c operator.Command) {
 	change := func(all model.AdminStateSet) model.AdminStateSet {
 		if c.Do == request.DoClose {
-			return all.With(p.service.continuingClosure(c.closure(p.now)))
+			return all.With(p.service.Commands.ContinuingClosure(c.Closure(p.now)))
 		}
 		return all.Without(func(owner model.Owner) bool { return owner.Kind() == model.OwnerClosure })
 	}
-	closures := p.service.commands.Closures()
+	closures := p.service.Commands.Closures()
 	p.displaceAdminStates("all servers", closures, change(closures), model.OwnerClosure)
-	for _, srv := range p.service.roster.All() {
-		p.set(srv, change(p.service.allAdminStates(srv.Addr())), p.service.commands.Force(srv.Addr()))
+	for _, srv := range p.facts.Roster.All() {
+		p.set(srv, change(p.service.AdminStates(srv.Addr())), p.service.Commands.Force(srv.Addr()))
 	}
 }
 
 // change applies a command to one server, which may be absent.
-func (p *supposition) change(c command, t commandTarget) {
-	s, addr := p.service, t.key.addr
-	before, force := s.allAdminStates(addr), s.commands.Force(addr)
+func (p *Supposition) change(c operator.Command, t operator.Target) {
+	s, addr := p.service, t.Address
+	before, force := s.AdminStates(addr), s.Commands.Force(addr)
 	after := before
 	var rewritten model.Owner
 	switch {
 	case c.TakesOut():
-		m := continuing(before, c.adminStateOn(before, p.now))
+		m := before.Continuing(c.AdminStateOn(before, p.now), p.now)
 		after, rewritten = before.With(m), m.Owner
 	case c.Do == request.DoResume:
-		after = s.resumedAdminStates(addr, c.resumed)
-		if c.endsForce(t) {
+		after = s.Resumed(addr, c.Resumed)
+		if c.EndsForce(t) {
 			force = nil
 		}
 	case c.Do == request.DoForce:
-		force = &override.Record{Override: c.force(t)}
+		force = &override.Record{Override: c.Force(t)}
 	}
 	p.displaceAdminStates(t.Server, before, after, rewritten)
-	if srv := s.roster.Find(addr); srv != nil {
+	if srv := p.facts.Roster.Find(addr); srv != nil {
 		p.set(srv, after, force)
 	}
 
-	p.warn(c.adminStateWarnings(s, t, before, after)...)
+	p.warn(c.AdminStateWarnings(p.facts.Roster.FindListed(addr), t, before, after)...)
 	switch c.Do {
 	case request.DoForce:
-		p.warn(forceWarnings(p.servers[addr], t)...)
+		p.warn(operator.ForceWarnings(p.servers[addr], t)...)
 	case request.DoWeight:
-		p.setWeight(t, c.weight(s.declaredWeight(addr)))
+		p.setWeight(t, c.WeightFor(s.DeclaredWeight(addr)))
 	}
 }
 
-func (p *supposition) setWeight(t commandTarget, weight int) {
-	if old := p.service.commands.Get(override.Key{Server: t.key.addr, Setting: override.Weight}); old != nil {
+func (p *Supposition) setWeight(t operator.Target, weight int) {
+	if old := p.service.Commands.Get(override.Key{Server: t.Address, Setting: override.Weight}); old != nil {
 		p.displaceRecord(t.Server, fmt.Sprint("weight ", old.Weight), old, true)
 	}
-	if srv := p.servers[t.key.addr]; srv != nil {
+	if srv := p.servers[t.Address]; srv != nil {
 		srv.SetZeroedByOperator(weight == 0)
 		srv.SetWeight(weight, p.now)
 	}
 }
 
 // set makes the copy of a server. Any admin state ends a force.
-func (p *supposition) set(srv *server.Server, all model.AdminStateSet, force *override.Record) {
+func (p *Supposition) set(srv *server.Server, all model.AdminStateSet, force *override.Record) {
 	if len(all) > 0 {
 		force = nil
 		p.takenOut[srv.Addr()] = true
 	}
-	if old := p.service.commands.Force(srv.Addr()); old != nil && old != force {
+	if old := p.service.Commands.Force(srv.Addr()); old != nil && old != force {
 		p.displaceRecord(srv.Name(), "force", old, force != nil)
 	}
 	p.servers[srv.Addr()] = srv.Supposing(all, force, p.now)
@@ -179,7 +174,7 @@ func (p *supposition) set(srv *server.Server, all model.AdminStateSet, force *ov
 
 // displaceAdminStates counts that of the rewritten owner even if it stays the same, so that the duration or the reason
 // that an operator is typing does not change the fingerprint.
-func (p *supposition) displaceAdminStates(server string, before, after model.AdminStateSet, rewritten model.Owner) {
+func (p *Supposition) displaceAdminStates(server string, before, after model.AdminStateSet, rewritten model.Owner) {
 	for _, old := range before {
 		remains := after.Of(old.Owner).Kind != ""
 		if !remains || old.Owner == rewritten {
@@ -189,23 +184,18 @@ func (p *supposition) displaceAdminStates(server string, before, after model.Adm
 	}
 }
 
-func (p *supposition) displaceRecord(server, setting string, old *override.Record, isReplaced bool) {
+func (p *Supposition) displaceRecord(server, setting string, old *override.Record, isReplaced bool) {
 	what := override.DescribeCommand(setting, old.By, old.Why)
 	p.displaced = append(p.displaced, displacement{what, server, old.By, old.Owner, old.Expires(), old.Until(), isReplaced})
 }
 
 // decide returns the decision that would follow. It returns nil if the policy function may have state or side effects,
 // or fails. It must not run in the loop, which never waits for Lua.
-func (p *supposition) decide(ctx context.Context) *model.Decision {
-	decl := p.facts.Decl
-	policy := func(v *model.ServiceView) (model.Decision, error) { return selectUp(v), nil }
-	if decl.Decider != nil {
-		if !decl.DeciderTraits.IsPure {
-			return nil
-		}
-		policy = policyOf(ctx, decl.Decider)
+func (p *Supposition) decide() *model.Decision {
+	if p.service.Policy == nil {
+		return nil
 	}
-	d, err := p.failOpen.Decide(p.view, policy)
+	d, err := p.failOpen.Decide(p.view, p.service.Policy)
 	if err != nil {
 		return nil
 	}
@@ -216,9 +206,9 @@ func (p *supposition) decide(ctx context.Context) *model.Decision {
 const neverCut time.Duration = math.MaxInt64
 
 // timeToFinish returns how long the connections of a destination that leaves the rotation could last at most.
-func (p *supposition) timeToFinish(d rotation.Departure) time.Duration {
+func (p *Supposition) timeToFinish(d rotation.Departure) time.Duration {
 	addr := d.Destination.Addr
-	removal, endBy := p.service.drainTerms(addr, cmp.Or(p.servers[addr], p.service.roster.Find(addr)), p.now)
+	removal, endBy := p.service.DrainTerms(addr, cmp.Or(p.servers[addr], p.facts.Roster.Find(addr)), p.now)
 	until, whyImmediately := removal.Deadline(p.now)
 	until = schedule.Earliest(until, endBy)
 	drains := d.MayDrain && whyImmediately == ""
@@ -237,7 +227,7 @@ func (p *supposition) timeToFinish(d rotation.Departure) time.Duration {
 
 // departures adds the targets that are taken out to the departures of a decision. One that is draining already is not
 // among those, but may get another deadline.
-func (p *supposition) departures(decided []rotation.Departure) map[netip.AddrPort]rotation.Departure {
+func (p *Supposition) departures(decided []rotation.Departure) map[netip.AddrPort]rotation.Departure {
 	all := map[netip.AddrPort]rotation.Departure{}
 	for _, d := range decided {
 		all[d.Destination.Addr] = d
