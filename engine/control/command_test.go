@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"slices"
 	"strings"
 	"testing"
@@ -40,11 +41,16 @@ func constants(t *testing.T, path string) (specs []*ast.ValueSpec) {
 	return specs
 }
 
-// stringConstants returns the values of the string constants that a Go file declares.
-func stringConstants(t *testing.T, path string) (values []string) {
+// stringConstants returns the values of the string constants of a type that a Go file declares. The type "" stands for
+// those that have none.
+func stringConstants(t *testing.T, path, ofType string) (values []string) {
 	t.Helper()
 	for _, spec := range constants(t, path) {
-		if len(spec.Values) != 1 {
+		var typeName string
+		if spec.Type != nil {
+			typeName = types.ExprString(spec.Type)
+		}
+		if len(spec.Values) != 1 || typeName != ofType {
 			continue
 		}
 		literal, ok := spec.Values[0].(*ast.BasicLit)
@@ -77,7 +83,7 @@ func loadFarmWithDrainedServer(t *testing.T, e *Engine) string {
 // A verb names what an operator's command does, such as "drain".
 func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
 	const sender = "maria"
-	for _, name := range stringConstants(t, "request/verb.go") {
+	for _, name := range stringConstants(t, "request/verb.go", "") {
 		if name == request.DoYield {
 			continue // This verb applies to a VIP, and not to a server.
 		}
@@ -124,7 +130,7 @@ func expectKnownKind(t *testing.T, name string) {
 }
 
 func TestTheEventHistoryKnowsEachOfItsOwnKinds(t *testing.T) {
-	for _, name := range stringConstants(t, "../model/history/kind.go") {
+	for _, name := range stringConstants(t, "../model/history/kind.go", "Kind") {
 		expectKnownKind(t, name)
 	}
 }
@@ -136,7 +142,7 @@ func TestTheEventHistoryKnowsEachEventThatItRecords(t *testing.T) {
 		model.EventResolved,    // The history records the end of a problem as "cleared".
 	}
 
-	for _, name := range stringConstants(t, "../model/event.go") {
+	for _, name := range stringConstants(t, "../model/event.go", "EventKind") {
 		if !slices.Contains(notRecorded, model.EventKind(name)) {
 			expectKnownKind(t, name)
 		}
