@@ -98,8 +98,8 @@ func (l *loop) takeOutServer(s *service, srv *server.Server, all model.AdminStat
 			m.RunNow()
 		}
 	}
-	if wasResumed && s.needsReopeningWait() {
-		s.beginWait(&s.waits.firstResults, reopeningWait)
+	if wasResumed {
+		s.awaitResumedServers()
 	}
 	if wasResumed && before.Grace > 0 {
 		awaitReplicas(s, l.services.declared, time.Now().Add(before.Grace))

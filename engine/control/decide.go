@@ -25,18 +25,7 @@ func (l *loop) requestDecision(s *service) {
 	if s.removing || !s.isManaged() {
 		return
 	}
-	if s.phase == phaseStarting {
-		mustWait := s.awaitFirstResults()
-		if !mustWait {
-			s.phase = phaseChecked
-			l.changes.add(s, inputChanged)
-		}
-	}
-	if s.isReopeningWaitOver() {
-		s.waits.firstResults.stop(&l.queue)
-		l.changes.add(s, inputChanged)
-	}
-
+	s.endWaitsForResults()
 	switch {
 	case s.phase == phaseStarting:
 		l.admitEarly(s)

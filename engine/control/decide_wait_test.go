@@ -11,7 +11,7 @@ import (
 func TestAFirstDecisionIsAwaitedUntilAStepTowardsItFails(t *testing.T) {
 	failures := map[phase]func(*loop, *service){
 		phaseUnread:   func(l *loop, _ *service) { l.reader.Problem = "no permission" },
-		phaseStarting: func(_ *loop, s *service) { s.waits.firstResults.since = time.Now() },
+		phaseStarting: func(_ *loop, s *service) { s.waits.firstResults = &serverWait{since: time.Now()} },
 		phaseChecked:  func(_ *loop, s *service) { s.decisionError = "nil value" },
 	}
 	for current, fail := range failures {

@@ -280,7 +280,7 @@ func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added
 	s.deciding = false
 	s.decisionError = ""
 	s.noneCompetes = false
-	s.reopenWaits()
+	s.forgetAwaitedServers()
 	l.paces.end(s)
 
 	now := l.config.since

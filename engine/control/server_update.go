@@ -32,7 +32,7 @@ func (l *loop) Checked(e monitor.Checked) {
 	// its state has not changed.
 	mayEndReplacement := e.Counted && len(s.roster.StandIns()) > 0
 	// Likewise, a failure ends the wait for a resumed server before it changes the state.
-	mayEndWait := e.First || mayEndReplacement || s.awaitsResumedServers()
+	mayEndWait := e.First || mayEndReplacement || s.awaitsFreshResults()
 	if changed || mayEndWait {
 		l.changes.add(s, inputChanged)
 	}

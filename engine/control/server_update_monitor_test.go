@@ -19,7 +19,7 @@ import (
 func scheduledMonitors(l *loop) int {
 	n := l.queue.Len()
 	for _, s := range l.services.declared {
-		if s.waits.firstResults.deadline.Index().Taken() {
+		if w := s.waits.firstResults; w != nil && !w.hasExpired() {
 			n--
 		}
 	}

@@ -126,8 +126,8 @@ type serviceEnv struct {
 //	unread ──the kernel is read──▶ starting ──first results──▶ checked ──the first decision──▶ settled
 //	                     └──▶ foreign ──others have deleted it──▶ starting
 //
-// A reload takes a service from checked back to starting; see reopenWaits. A service that we have yet to create can
-// become foreign in any phase, if another program creates it first; see isForeign.
+// A reload takes a service from checked back to starting; see forgetAwaitedServers. A service that we have yet to create
+// can become foreign in any phase, if another program creates it first; see isForeign.
 //
 // A service that is no longer declared keeps its phase while it is removed. If it is declared again while it drains,
 // it continues as settled; see takeBack.

@@ -118,7 +118,7 @@ func (s *service) currentView() *model.ServiceView {
 
 // newView returns a new view of the service.
 func (s *service) newView() *model.ServiceView {
-	awaitsResults := s.phase == phaseStarting || s.awaitsResumedServers()
+	awaitsResults := s.phase == phaseStarting || s.awaitsFreshResults()
 	v := &model.ServiceView{
 		Policy:              s.env.name,
 		Name:                s.decl.Name,
