@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -14,13 +13,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"luavs/checks/check"
 	"luavs/cmd/luavs/api"
-	"luavs/engine/config"
 	"luavs/engine/control/request"
 	"luavs/engine/health/datapath"
-	"luavs/engine/model"
 	"luavs/internal/testkit/hosttest"
+	"luavs/internal/testkit/policytest"
 	"luavs/internal/testkit/servertest"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/host"
@@ -92,31 +89,12 @@ func (r *eventRig) start() {
 	if r.lan != nil {
 		kernel = r.lan
 	}
-	server, run, err := Simulate(config, Surroundings{Mocks: &host.Mocks{Simulate: withOpenPorts}}, kernel, log)
+	server, run, err := Simulate(config, Surroundings{Mocks: &host.Mocks{Simulate: policytest.WithOpenPorts}}, kernel, log)
 	must(r.T, err)
 
 	r.admin = server
 	r.stop = hosttest.StartDaemon(r.T, run)
 	synctest.Wait()
-}
-
-// withOpenPorts replaces the probes that fail_open and observe add, which would connect to the servers' addresses.
-func withOpenPorts(c config.Config) config.Config {
-	connects := check.Func(func(context.Context, check.Target) check.Result {
-		return check.Result{Outcome: check.Pass, Reason: "connected"}
-	})
-	for _, s := range c.Services {
-		probes := []*model.Check{s.PortProbe}
-		if s.Observe != nil {
-			probes = append(probes, s.Observe.Port, s.Observe.Handshake)
-		}
-		for _, probe := range probes {
-			if probe != nil {
-				probe.Probe = connects
-			}
-		}
-	}
-	return c
 }
 
 func (r *eventRig) write(file, policy string) {

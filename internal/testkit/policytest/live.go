@@ -164,7 +164,7 @@ func (l *Live) activate(src string) {
 	}
 	config := policy.Config()
 	if l.isVirtual {
-		openPorts(config.Services)
+		config = WithOpenPorts(config)
 	}
 	if l.Adjust != nil {
 		l.Adjust(&config)
@@ -277,14 +277,21 @@ func (l *Live) CancelWork(name string) model.Work {
 	return work
 }
 
-// openPorts replaces the probe that fail_open and a force add, which would connect to the servers' addresses.
-func openPorts(services []model.Service) {
+// WithOpenPorts replaces the probes that fail_open, a force and observe add, which would connect to the servers' addresses.
+func WithOpenPorts(c config.Config) config.Config {
 	connects := check.Func(func(context.Context, check.Target) check.Result {
 		return check.Result{Outcome: check.Pass, Reason: "connected"}
 	})
-	for _, s := range services {
-		if s.PortProbe != nil {
-			s.PortProbe.Probe = connects
+	for _, s := range c.Services {
+		probes := []*model.Check{s.PortProbe}
+		if s.Observe != nil {
+			probes = append(probes, s.Observe.Port, s.Observe.Handshake)
+		}
+		for _, probe := range probes {
+			if probe != nil {
+				probe.Probe = connects
+			}
 		}
 	}
+	return c
 }
