@@ -6,7 +6,7 @@ const selection = new Set(); // addresses
 // The mark of a closure belongs to the virtual server. A resume does not end it, and a server can be taken out beneath it.
 const isOfClosure = (mark) => Boolean(mark?.owner?.startsWith("closure"));
 const ownMark = (s) => [s.mark, ...s.other_marks ?? []].find((mark) => !isOfClosure(mark));
-// Only this one can be changed, whatever the name of its owner. The policy or a source would set its own again.
+// Only these can be changed, whatever the names of their owners. The policy or a source would set its own again.
 const operatorMarks = (s) => [s.mark, ...s.other_marks ?? []].filter((mark) => mark?.owner?.startsWith("operator"));
 const isUnmarked = (s) => !ownMark(s);
 const canResume = (s) => !isUnmarked(s) || Boolean(s.force);
