@@ -39,8 +39,8 @@ type closure struct {
 }
 
 // updateClosure follows the commands and the windows that close a service.
-func (l *loop) updateClosure(s *service) {
-	windows := l.windows.Maintenance().Closing(s.key(), s.decl.Name)
+func (o *overrides) updateClosure(s *service) {
+	windows := o.windows.Maintenance().Closing(s.key(), s.decl.Name)
 	isClosed := len(windows) > 0 || len(s.commands.Closures()) > 0
 	wasClosed := s.closure != nil && !s.closure.isReopening
 	if !isClosed && !wasClosed {
@@ -56,19 +56,19 @@ func (l *loop) updateClosure(s *service) {
 		s.recordWindows(history.Reopen, c.windows, windows)
 	}
 	c.windows = windows
-	l.changes.add(s, inputChanged)
+	o.env.changes.add(s, inputChanged)
 	if isClosed {
 		return
 	}
 
 	c.isReopening = true
 	c.graceEnds.Run = func(time.Time) {
-		if s.closure == c && l.services.declared[s.key()] == s {
+		if s.closure == c && o.services.declared[s.key()] == s {
 			s.closure = nil
-			l.changes.add(s, inputChanged)
+			o.env.changes.add(s, inputChanged)
 		}
 	}
-	l.queue.Schedule(&c.graceEnds, time.Now().Add(reopeningGrace))
+	o.env.queue.Schedule(&c.graceEnds, time.Now().Add(reopeningGrace))
 }
 
 // recordWindows adds an entry to the event history for each of some windows that is not among the others.
@@ -143,10 +143,10 @@ func byEnd(a, b model.Closure) int {
 }
 
 // followClosure gives all servers of a service the admin states of the commands that close it.
-func (l *loop) followClosure(s *service) {
-	l.updateClosure(s)
+func (o *overrides) followClosure(s *service) {
+	o.updateClosure(s)
 	for _, srv := range s.roster.All() {
-		l.followAdminStates(s, srv)
+		o.followAdminStates(s, srv)
 	}
 }
 

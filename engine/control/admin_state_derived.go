@@ -27,15 +27,15 @@ func isLastResort(m model.DynamicServer) bool { return m.LastResort }
 // applyListedAdminStates updates the listed admin states of the selected servers. A listed admin state is a drain or
 // maintenance that comes with the server's entry, either in a list from service discovery or in the call that added the
 // server.
-func (l *loop) applyListedAdminStates(s *service, which entryFilter) {
-	s.updateListedAdminStates(which, func(srv *server.Server, all model.AdminStateSet) { l.takeOutServer(s, srv, all) })
+func (o *overrides) applyListedAdminStates(s *service, which entryFilter) {
+	s.updateListedAdminStates(which, func(srv *server.Server, all model.AdminStateSet) { o.takeOutServer(s, srv, all) })
 }
 
 // applyLastResortAdminStates updates the admin states of last resorts, which depend on the state of the other servers.
-func (l *loop) applyLastResortAdminStates(s *service) {
+func (o *overrides) applyLastResortAdminStates(s *service) {
 	if s.isManaged() && !s.removing {
-		l.applyListedAdminStates(s, isLastResort)
-		l.applyWaiver(s)
+		o.applyListedAdminStates(s, isLastResort)
+		o.applyWaiver(s)
 	}
 }
 
@@ -101,19 +101,19 @@ func listedAdminState(origin string, kind model.AdminKind) model.AdminState {
 
 // windowsChanged updates the admin states of windows in all services. It requests new decisions, because policy
 // functions may read the state of a window.
-func (l *loop) windowsChanged() {
-	for s := range l.services.inOrder() {
-		l.updateClosure(s)
-		l.applyWindowAdminStates(s)
-		l.changes.add(s, inputChanged)
+func (o *overrides) windowsChanged() {
+	for s := range o.services.inOrder() {
+		o.updateClosure(s)
+		o.applyWindowAdminStates(s)
+		o.env.changes.add(s, inputChanged)
 	}
 }
 
 // applyWindowAdminStates gives the servers of a service the admin states of the active windows, and ends those of other
-// windows. Like an operator's command, a maintenance does not begin while keep forbids it; see [loop.retrySpared].
-func (l *loop) applyWindowAdminStates(s *service) {
-	delete(l.spared, s.key())
-	active := l.windows.Maintenance()
+// windows. Like an operator's command, a maintenance does not begin while keep forbids it; see [overrides.retrySpared].
+func (o *overrides) applyWindowAdminStates(s *service) {
+	delete(o.spared, s.key())
+	active := o.windows.Maintenance()
 	if len(active) == 0 && len(s.adminStates) == 0 {
 		return
 	}
@@ -126,30 +126,30 @@ func (l *loop) applyWindowAdminStates(s *service) {
 		after := active.AdminStates(s.subject(srv), before, time.Now())
 		begins := len(before) == 0 && len(after) > 0
 		if begins && !isClosed && s.needsForKeep(srv) {
-			l.spared[s.key()] = append(l.spared[s.key()], srv.Addr())
+			o.spared[s.key()] = append(o.spared[s.key()], srv.Addr())
 			continue
 		}
 		if !slices.Equal(before, after) {
-			l.takeOutServer(s, srv, after)
+			o.takeOutServer(s, srv, after)
 		}
 	}
 }
 
 // retrySpared begins the maintenance that keep has forbidden so far, if it allows it now.
-func (l *loop) retrySpared(s *service) {
-	if len(l.spared[s.key()]) > 0 {
+func (o *overrides) retrySpared(s *service) {
+	if len(o.spared[s.key()]) > 0 {
 		s.cache.invalidate()
-		l.applyWindowAdminStates(s)
+		o.applyWindowAdminStates(s)
 		s.applyAdminStates()
 	}
 }
 
 // sparedProblems returns a problem for each server that keeps its clients during its window.
-func (l *loop) sparedProblems(s *service) (all []problem.Problem) {
+func (o *overrides) sparedProblems(s *service) (all []problem.Problem) {
 	if !s.isSettled() {
 		return nil
 	}
-	for _, addr := range l.spared[s.key()] {
+	for _, addr := range o.spared[s.key()] {
 		p := problem.New(problem.WindowRefused, "too few servers would stay in rotation; keep is "+s.decl.Keep.String())
 		p.Addr = addr.String()
 		all = append(all, p)

@@ -34,7 +34,7 @@ func TestMarksTakeEffectInTheNextCycleWhileADecisionIsPending(t *testing.T) {
 	l, s := idlePool(t, 2*model.IndexFrom)
 	s.deciding = true
 
-	l.adminState(s, poolAddr(1), operatorDrain)
+	l.overrides.setAdminState(s, poolAddr(1), operatorDrain)
 	l.runCycle()
 
 	if plan.HasWeight(s.entry.Actual, poolAddr(1)) {
@@ -48,7 +48,7 @@ func TestMarksTakeEffectInTheNextCycleWhileADecisionIsPending(t *testing.T) {
 func TestAServerThatWasJustMarkedDoesNotCountForTheQuorum(t *testing.T) {
 	l, s := idlePool(t, 3)
 
-	l.adminState(s, poolAddr(0), operatorDrain)
+	l.overrides.setAdminState(s, poolAddr(0), operatorDrain)
 
 	if got := s.currentSupply().totalWeight; got != 2 {
 		t.Errorf("remaining weight: got %d, want 2", got)
@@ -58,7 +58,7 @@ func TestAServerThatWasJustMarkedDoesNotCountForTheQuorum(t *testing.T) {
 func TestSettingTheSameWeightRequestsNoDecision(t *testing.T) {
 	l, s := idlePool(t, 3)
 
-	l.setWeight(s, poolAddr(0), 1, 0, anybody)
+	l.overrides.setWeight(s, poolAddr(0), 1, 0, anybody)
 
 	if s.pending.has(stepDecide) {
 		t.Error("a decision is pending, want none")
@@ -97,7 +97,7 @@ func TestOnlyAnOperatorsWeightWaitsForAnAbsentServer(t *testing.T) {
 		"changed meanwhile": {model.OwnerOperator, &request.Command{Do: request.DoWeight, Percent: new(300.0)}, "web-0", 3},
 	} {
 		p := newListedPool(t, poolKind{declare: keepListedNames}, 2)
-		p.loop.setWeight(p.service, poolAddr(0), 0, 0, override.Author{Owner: tt.owner})
+		p.loop.overrides.setWeight(p.service, poolAddr(0), 0, 0, override.Author{Owner: tt.owner})
 		p.list(p.members[1:])
 
 		if o := tt.meanwhile; o != nil {
@@ -120,7 +120,7 @@ func TestADroppedServerThatStillGetsClientsIsNotAbsent(t *testing.T) {
 	limit := func(s *model.Service) { s.MaxChange = plan.MaxChange{Servers: 1, Within: time.Hour} }
 	p := newListedPool(t, poolKind{declare: limit}, 3)
 	for _, m := range p.members {
-		p.loop.setWeight(p.service, m.Addr, 7, 0, override.Author{Owner: model.OwnerOperator})
+		p.loop.overrides.setWeight(p.service, m.Addr, 7, 0, override.Author{Owner: model.OwnerOperator})
 	}
 
 	p.list(p.members[:1])

@@ -21,37 +21,37 @@ import (
 
 // settleRuns acts on the admin states of the jobs, handlers, remedies, rolls and waits that have ended; see
 // [model.RunKind].
-func (l *loop) settleRuns(s *service) {
+func (o *overrides) settleRuns(s *service) {
 	unfinished, hasChanged := s.commands.SettleRuns()
 	if hasChanged {
-		l.changes.add(s, rotationChanged)
+		o.env.changes.add(s, rotationChanged)
 	}
 	for _, mark := range unfinished {
 		switch {
 		case mark.Run.Kind == model.RunRepair:
-			l.log.Info("remedy: released a server after an interrupted run", "service", s.key(), "server", mark.Server)
-			l.endCommand(s, override.KeyOf(mark.Record), l.policyAuthor())
+			o.env.log.Info("remedy: released a server after an interrupted run", "service", s.key(), "server", mark.Server)
+			o.endCommand(s, override.KeyOf(mark.Record), o.policyAuthor())
 		case mark.Run.Kind == model.RunWait:
-			l.log.Info("released a server after an unfinished wait for its drain", "service", s.key(), "server", mark.Server)
-			l.endCommand(s, override.KeyOf(mark.Record), l.policyAuthor())
+			o.env.log.Info("released a server after an unfinished wait for its drain", "service", s.key(), "server", mark.Server)
+			o.endCommand(s, override.KeyOf(mark.Record), o.policyAuthor())
 		case s.isManaged():
 			// Only the kernel's table tells whether the server of a lost roll was still draining.
-			l.settleRoll(s, mark.Record, mark.End)
+			o.settleRoll(s, mark.Record, mark.End)
 		}
 	}
 }
 
 // sharedRuns returns the runs that are responsible for the admin states of a service, on any director.
-func (l *loop) sharedRuns(s *service) override.SharedRuns {
+func (o *overrides) sharedRuns(s *service) override.SharedRuns {
 	isBackup := func() bool {
-		vips := l.shared.elections.VIPs
+		vips := o.elections.VIPs
 		if vips == nil {
 			return false
 		}
 		_, isBackup := vrrp.BackupOf(vips(), s.key().Addr.Addr())
 		return isBackup
 	}
-	return override.SharedRuns{Commands: s.commands, Group: l.group, IsBackup: isBackup}
+	return override.SharedRuns{Commands: s.commands, Group: o.group(), IsBackup: isBackup}
 }
 
 // A roll job that is interrupted cannot end its drains. A server whose update may have begun then stays out, because its
@@ -60,7 +60,7 @@ func (l *loop) sharedRuns(s *service) override.SharedRuns {
 const interruptedByReload = "a reload or restart interrupted it"
 
 // settleRoll ends or amends the drain of a roll that has not finished. Its end is nil if that is unknown.
-func (l *loop) settleRoll(s *service, drain *override.Record, end *model.RunEnd) {
+func (o *overrides) settleRoll(s *service, drain *override.Record, end *model.RunEnd) {
 	if end == nil {
 		end = &model.RunEnd{IsInterrupted: true}
 		isStillDraining := s.adminStateOf(drain.Server).Out.IsZero() && s.entry.MayHave(drain.Server)
@@ -70,11 +70,11 @@ func (l *loop) settleRoll(s *service, drain *override.Record, end *model.RunEnd)
 	}
 	switch {
 	case end.Untouched == drain.Server.Addr():
-		l.endCommand(s, override.KeyOf(drain), l.policyAuthor())
+		o.endCommand(s, override.KeyOf(drain), o.policyAuthor())
 	case end.IsInterrupted:
-		l.leaveOut(s, expiring(*drain), interruptedByReload)
+		o.leaveOut(s, expiring(*drain), interruptedByReload)
 	default:
-		l.leaveOut(s, *drain, end.Failure)
+		o.leaveOut(s, *drain, end.Failure)
 	}
 }
 
@@ -82,10 +82,10 @@ func (l *loop) settleRoll(s *service, drain *override.Record, end *model.RunEnd)
 // Package rolling calls it when a policy becomes active.
 func (c *policyAPI) ExpireRolls(ctx context.Context, key ipvs.ServiceKey, job model.Owner) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
-		l.settleRuns(s)
+		l.overrides.settleRuns(s)
 		for _, r := range s.commands.Leftovers(job) {
 			if r.For == 0 {
-				l.settleRoll(s, r, nil)
+				l.overrides.settleRoll(s, r, nil)
 			}
 		}
 		return nil
@@ -98,18 +98,18 @@ func (e *Engine) expireAbandonedRolls(loops loopSet) error {
 		return nil
 	}
 	for _, l := range loops {
-		l.send(l.expireAbandonedRolls)
+		l.send(l.overrides.expireAbandonedRolls)
 	}
 	return nil
 }
 
-func (l *loop) expireAbandonedRolls() {
-	for _, s := range l.services.declared {
-		for _, drain := range l.sharedRuns(s).OverdueRolls(time.Now()) {
+func (o *overrides) expireAbandonedRolls() {
+	for _, s := range o.services.declared {
+		for _, drain := range o.sharedRuns(s).OverdueRolls(time.Now()) {
 			overdue := *drain
 			overdue.Grace = 0 // The roll's timeout has already passed.
-			l.leaveOut(s, expiring(overdue), "its director cannot be reached")
-			l.changes.add(s, rotationChanged)
+			o.leaveOut(s, expiring(overdue), "its director cannot be reached")
+			o.env.changes.add(s, rotationChanged)
 		}
 	}
 }
@@ -124,12 +124,12 @@ func expiring(drain override.Record) override.Record {
 }
 
 // leaveOut flags a drain as interrupted, which raises the problem roll-stopped. The first cause is kept.
-func (l *loop) leaveOut(s *service, drain override.Record, cause string) {
+func (o *overrides) leaveOut(s *service, drain override.Record, cause string) {
 	drain.RollStopped = cmp.Or(drain.RollStopped, cause)
 	drain.Run = model.RunRecord{}
 	s.commands.Amend(drain)
 	s.commands.NoteInterruption(override.KeyOf(&drain))
-	l.follow(s, override.KeyOf(&drain))
+	o.follow(s, override.KeyOf(&drain))
 }
 
 // The drain that a reload or restart leaves of a roll job is a precaution, because the update may still be running. Like
@@ -175,7 +175,7 @@ func (s *service) restoreWaiver(addr netip.AddrPort) {
 }
 
 // applyWaiver suspends or restores the precautionary drains of a service, once its servers have their first results.
-func (l *loop) applyWaiver(s *service) {
+func (o *overrides) applyWaiver(s *service) {
 	if s.lacksFirstResults() {
 		return
 	}
@@ -192,7 +192,7 @@ func (l *loop) applyWaiver(s *service) {
 		mustBeTakenOut := !s.waiver.covers(srv.Addr())
 		if srv.IsTakenOut() != mustBeTakenOut {
 			// The server gets new connections, so its drain no longer counts as finished.
-			l.takeOutServer(s, srv, s.adminStates[srv.Addr()].Drained(time.Time{}))
+			o.takeOutServer(s, srv, s.adminStates[srv.Addr()].Drained(time.Time{}))
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (c *policyAPI) TakeOutAndWait(
 		run.End(model.RunEnd{Failure: err.Error()})
 		// This only returns the server before the caller continues. The loop would do so anyway.
 		_ = c.command(ctx, key, func(l *loop, s *service) error {
-			l.settleRuns(s)
+			l.overrides.settleRuns(s)
 			return nil
 		})
 		return err
@@ -102,7 +102,7 @@ func (w *drainWait) begin(ctx context.Context, run *model.Run) error {
 	var granted model.AdminState
 	var group *cluster.Group
 	err = w.control.adminStateCommand(ctx, w.service, w.server, func(l *loop, s *service) error {
-		l.settleRuns(s)
+		l.overrides.settleRuns(s)
 		requested := w.control.signed(w.adminState)
 		k := override.Key{Server: w.server, Setting: override.AdminStates, Owner: requested.Owner}
 		holder := s.commands.OtherHolder(k, run.Parent, requested.By)
@@ -336,7 +336,7 @@ func describeMissing(srv *model.ServerView) string {
 // waits for the disk, because a crash must no longer return the server once the work has begun.
 func (w *drainWait) passOn(ctx context.Context, requested model.AdminState) error {
 	return w.control.adminStateCommand(ctx, w.service, w.server, func(l *loop, s *service) error {
-		l.settleRuns(s)
+		l.overrides.settleRuns(s)
 		own := s.adminStates[w.server].Of(w.adminState.Owner)
 		if !w.isOwn(own) {
 			return nil // The caller finds out who has ended it.
@@ -362,7 +362,7 @@ func (w *drainWait) takeOver(s *service, by string, caller *model.Run) {
 		return
 	}
 	if before.By != own.By || before.Job != own.Job {
-		w.control.l.adminState(s, w.server, own)
+		w.control.l.overrides.setAdminState(s, w.server, own)
 		s.commands.Attribute(k, before, caller)
 	}
 }

@@ -281,14 +281,14 @@ func (r *commandRun) takeOut(s *service, t *commandTarget, m model.AdminState) {
 		// An amendment may keep the kind, whatever its verb.
 		r.record(t, history.Kind(m.Kind))
 	}
-	t.loop.adminState(s, t.Address, m)
+	t.loop.overrides.setAdminState(s, t.Address, m)
 }
 
 func (r *commandRun) resume(s *service, t *commandTarget) {
 	// A server that is still forced has no admin states.
 	if srv := s.roster.Find(t.Address); srv != nil && srv.HasForce() && r.EndsForce(t.Target) {
 		s.endForce(srv, r.Author())
-		t.loop.followForce(s, srv)
+		t.loop.overrides.followForce(s, srv)
 		return
 	}
 	remaining := s.resumedAdminStates(t.Address, r.Resumed)
@@ -296,7 +296,7 @@ func (r *commandRun) resume(s *service, t *commandTarget) {
 	// The event history should show the command before the change of state that it causes.
 	reason := override.ResumeReason(textfmt.OneLine(r.Why), remaining)
 	t.loop.events.events.Add(t.Policy, t.Subject, history.Resume, reason, r.By)
-	t.loop.resume(s, t.Address, remaining, r.Author())
+	t.loop.overrides.resume(s, t.Address, remaining, r.Author())
 }
 
 func (r *commandRun) setWeight(s *service, t *commandTarget) {
@@ -307,22 +307,22 @@ func (r *commandRun) setWeight(s *service, t *commandTarget) {
 
 	// A valid command has a duration or none, for which this returns zero.
 	lasts, _ := schedule.ParseDuration(r.For)
-	t.loop.setWeight(s, t.Address, *t.newWeight, lasts, r.Author())
+	t.loop.overrides.setWeight(s, t.Address, *t.newWeight, lasts, r.Author())
 	r.record(t, history.Weight)
 }
 
 func (r *commandRun) force(s *service, t *commandTarget) {
 	r.record(t, history.Kind(r.Do))
-	t.loop.putCommand(s, r.Author().Sign(override.Record{Server: t.Address, Override: r.Force(t.Target)}))
+	t.loop.overrides.putCommand(s, r.Author().Sign(override.Record{Server: t.Address, Override: r.Force(t.Target)}))
 	t.warnings = operator.ForceWarnings(s.server(t.Address), t.Target)
 }
 
 func (r *commandRun) changeMembership(s *service, t *commandTarget) (err error) {
 	if r.Do == request.DoAdd {
 		m := model.DynamicServer{Addr: t.Address, Name: r.Name, Weight: *cmp.Or(r.Weight, new(1))}
-		err = t.loop.addMember(s, m, r.Author())
+		err = t.loop.overrides.addMember(s, m, r.Author())
 	} else {
-		err = t.loop.removeMember(s, t.Address, r.Author())
+		err = t.loop.overrides.removeMember(s, t.Address, r.Author())
 	}
 	if err != nil {
 		return err
@@ -335,7 +335,7 @@ func (r *commandRun) changeMembership(s *service, t *commandTarget) (err error) 
 func (r *commandRun) close(s *service, t *commandTarget) {
 	r.record(t, history.Close)
 	closure := s.commands.ContinuingClosure(r.Closure(time.Now()))
-	t.loop.putCommand(s, override.OfAdminState(override.AllServers, closure))
+	t.loop.overrides.putCommand(s, override.OfAdminState(override.AllServers, closure))
 }
 
 // reopen also ends the closure of the policy, as a resume ends its drains.
@@ -345,7 +345,7 @@ func (r *commandRun) reopen(s *service, t *commandTarget) {
 		r.record(t, history.Reopen)
 	}
 	for _, m := range closures {
-		t.loop.endCommand(s, closureKey(m.Owner), r.Author())
+		t.loop.overrides.endCommand(s, closureKey(m.Owner), r.Author())
 	}
 }
 

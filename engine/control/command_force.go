@@ -60,11 +60,11 @@ func (s *service) reviewForce(srv *server.Server) {
 	}
 }
 
-func (l *loop) followForce(s *service, srv *server.Server) {
+func (o *overrides) followForce(s *service, srv *server.Server) {
 	srv.SetForce(s.commands.Force(srv.Addr()))
 	if s.isManaged() {
-		l.updateServer(srv, s, time.Now())
-		l.changes.add(s, inputChanged)
+		o.updateServer(srv, s, time.Now())
+		o.env.changes.add(s, inputChanged)
 	}
 }
 

@@ -63,7 +63,7 @@ func (c *policyAPI) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr net
 		default:
 			const forGood = 0
 			c.recordOverruling(s, srv)
-			l.setWeight(s, addr, weight, forGood, l.policyAuthor())
+			l.overrides.setWeight(s, addr, weight, forGood, l.overrides.policyAuthor())
 		}
 		return nil
 	})
@@ -97,7 +97,7 @@ func (c *policyAPI) TakeOutKeeping(
 	return c.adminStateCommand(ctx, key, addr, func(l *loop, s *service) error {
 		m = c.signed(m)
 		if m.Kind == "" {
-			l.resume(s, addr, s.adminStates[addr].With(m), l.policyAuthor())
+			l.overrides.resume(s, addr, s.adminStates[addr].With(m), l.overrides.policyAuthor())
 			return nil
 		}
 		return c.setAdminState(s, addr, m, keep, model.RunOf(ctx))
@@ -107,7 +107,7 @@ func (c *policyAPI) TakeOutKeeping(
 // signed returns an admin state of the policy with its owner and its author. Only the loop may call it.
 func (c *policyAPI) signed(m model.AdminState) model.AdminState {
 	m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
-	m.By = cmp.Or(m.By, c.l.policyAuthor().By)
+	m.By = cmp.Or(m.By, c.l.overrides.policyAuthor().By)
 	return m
 }
 
@@ -123,13 +123,13 @@ func (c *policyAPI) setAdminState(s *service, addr netip.AddrPort, m model.Admin
 		}
 	}
 
-	c.l.settleRuns(s)
+	c.l.overrides.settleRuns(s)
 	m.Job = c.sharedJob(run)
 	k := override.Key{Server: addr, Setting: override.AdminStates, Owner: m.Owner}
 	before := s.commands.Get(k)
 	renewed, isChange := s.adminStates[addr].Renewed(m, time.Now())
 	if isChange {
-		c.l.adminState(s, addr, renewed)
+		c.l.overrides.setAdminState(s, addr, renewed)
 	}
 	s.commands.Attribute(k, before, run)
 	return nil
@@ -144,16 +144,6 @@ func (c *policyAPI) sharedJob(run *model.Run) string {
 	return run.OnceJob
 }
 
-// policyAuthor returns the policy as the author of a command. Where commands are shared, it is called "the policy on
-// NAME", and otherwise it has no name.
-func (l *loop) policyAuthor() override.Author {
-	author := override.Author{Owner: model.OwnerPolicy}
-	if l.group != nil {
-		author.By = history.ByPolicyOn + l.group.Name
-	}
-	return author
-}
-
 func (c *policyAPI) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
 	_, err := c.ResumeAdminStates(ctx, key, addr, model.Resumption{})
 	return err
@@ -166,8 +156,8 @@ func (c *policyAPI) ResumeAdminStates(
 	err := c.adminStateCommand(ctx, key, addr, func(l *loop, s *service) error {
 		srv := s.server(addr)
 		if r.All && srv.HasForce() {
-			s.endForce(srv, l.policyAuthor())
-			l.followForce(s, srv)
+			s.endForce(srv, l.overrides.policyAuthor())
+			l.overrides.followForce(s, srv)
 		}
 
 		remaining = s.resumedAdminStates(addr, func(all model.AdminStateSet) model.AdminStateSet { return all.Resumed(r) })
@@ -180,14 +170,14 @@ func (c *policyAPI) ResumeAdminStates(
 		if r.Why != "" {
 			reason += ": " + r.Why
 		}
-		by := cmp.Or(l.policyAuthor().By, history.ByPolicy)
+		by := cmp.Or(l.overrides.policyAuthor().By, history.ByPolicy)
 		l.events.events.Add(l.name, s.subject(srv), history.Resume, override.ResumeReason(reason, remaining), by)
 		foreign := model.AdminStateSet(ended).Without(isOwnedByPolicy)
 		if len(foreign) > 0 {
 			l.log.Info("the policy has ended another owner's drain or maintenance",
 				"service", s.decl.Name, "server", srv.Name(), "ended", override.Describe(foreign), "at", r.Where)
 		}
-		l.resume(s, addr, remaining, l.policyAuthor())
+		l.overrides.resume(s, addr, remaining, l.overrides.policyAuthor())
 		return nil
 	})
 	if err != nil {
@@ -203,13 +193,13 @@ func isOwnedByPolicy(o model.Owner) bool {
 
 func (c *policyAPI) Add(ctx context.Context, key ipvs.ServiceKey, m model.DynamicServer) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
-		return l.addMember(s, m, l.policyAuthor())
+		return l.overrides.addMember(s, m, l.overrides.policyAuthor())
 	})
 }
 
 func (c *policyAPI) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
-		return l.removeMember(s, addr, l.policyAuthor())
+		return l.overrides.removeMember(s, addr, l.overrides.policyAuthor())
 	})
 }
 
@@ -317,8 +307,8 @@ func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.Admi
 		if key.IsMonitor() {
 			return errors.New("a monitor has no clients, so it cannot be closed")
 		}
-		m.Kind, m.Owner, m.By = model.AdminMaintenance, model.OwnerPolicyClosure, l.policyAuthor().By
-		l.settleRuns(s)
+		m.Kind, m.Owner, m.By = model.AdminMaintenance, model.OwnerPolicyClosure, l.overrides.policyAuthor().By
+		l.overrides.settleRuns(s)
 		k := closureKey(m.Owner)
 		earlier := s.commands.Get(k)
 		now, before := time.Now(), s.commands.Closures()
@@ -334,7 +324,7 @@ func (c *policyAPI) Close(ctx context.Context, key ipvs.ServiceKey, m model.Admi
 		}
 		renewed, isChange := before.Renewed(m, now)
 		if isChange {
-			l.putCommand(s, override.OfAdminState(override.AllServers, s.commands.ContinuingClosure(renewed)))
+			l.overrides.putCommand(s, override.OfAdminState(override.AllServers, s.commands.ContinuingClosure(renewed)))
 		}
 		s.commands.Attribute(k, earlier, responsibleForClosure(m, model.RunOf(ctx)))
 		return nil
@@ -354,10 +344,10 @@ func responsibleForClosure(m model.AdminState, caller *model.Run) *model.Run {
 func (c *policyAPI) Reopen(ctx context.Context, key ipvs.ServiceKey) (*model.Closure, error) {
 	var remaining *model.Closure
 	err := c.savedCommand(ctx, key, func(l *loop, s *service) error {
-		own, author := closureKey(model.OwnerPolicyClosure), l.policyAuthor()
+		own, author := closureKey(model.OwnerPolicyClosure), l.overrides.policyAuthor()
 		if s.commands.Get(own) != nil {
 			l.events.events.Add(l.name, s.subject(nil), history.Reopen, "", cmp.Or(author.By, history.ByPolicy))
-			l.endCommand(s, own, author)
+			l.overrides.endCommand(s, own, author)
 		}
 		remaining = s.describeClosure(time.Now())
 		return nil
@@ -382,7 +372,7 @@ func (c *policyAPI) Lease(ctx context.Context, key ipvs.ServiceKey, do override.
 			return model.ErrNotInForce
 		}
 		// A lease lasts as long as its drains, so those of a run that has just ended are settled first.
-		c.l.settleRuns(s)
+		c.l.overrides.settleRuns(s)
 		return s.commands.Lease(do, owner, c.l.groupStatus())
 	})
 }

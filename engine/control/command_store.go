@@ -6,35 +6,68 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/ha/cluster"
 	"luavs/engine/health/server"
+	"luavs/engine/jobs"
+	"luavs/engine/jobs/window"
 	"luavs/engine/model"
+	"luavs/engine/model/history"
 	"luavs/engine/pool/override"
 	"luavs/internal/clock/schedule"
+	"luavs/ipvs"
 )
 
 // What operators and policies ask for is written to the store of commands, and the servers change only by following that.
 // So a command has the same effect whether it comes from this director, from another one or from the disk.
 
-func (l *loop) putCommand(s *service, r override.Record) {
+// overrides is the part of the loop that writes commands, and gives the servers what commands, sources and windows have
+// set for them.
+type overrides struct {
+	env       *serviceEnv
+	services  *serviceSet
+	windows   *window.Set
+	paces     *paces
+	elections *jobs.Elections
+	// group returns nil if this director shares nothing.
+	group        func() *cluster.Group
+	updateServer func(*server.Server, *service, time.Time) bool
+
+	// spared has the servers that an active window has yet to put in maintenance, because keep forbids it.
+	spared map[ipvs.ServiceKey][]netip.AddrPort
+	// due is the timer that ends the commands that have expired.
+	due schedule.Func
+}
+
+// policyAuthor returns the policy as the author of a command. Where commands are shared, it is called "the policy on
+// NAME", and otherwise it has no name.
+func (o *overrides) policyAuthor() override.Author {
+	author := override.Author{Owner: model.OwnerPolicy}
+	if g := o.group(); g != nil {
+		author.By = history.ByPolicyOn + g.Name
+	}
+	return author
+}
+
+func (o *overrides) putCommand(s *service, r override.Record) {
 	s.commands.Put(r)
-	l.follow(s, override.KeyOf(&r))
+	o.follow(s, override.KeyOf(&r))
 }
 
-func (l *loop) endCommand(s *service, k override.Key, by override.Author) {
+func (o *overrides) endCommand(s *service, k override.Key, by override.Author) {
 	s.commands.End(k, by)
-	l.follow(s, k)
+	o.follow(s, k)
 }
 
-// adminState replaces the admin state that m.Owner has on a server, which may be absent.
-func (l *loop) adminState(s *service, addr netip.AddrPort, m model.AdminState) {
+// setAdminState replaces the admin state that m.Owner has on a server, which may be absent.
+func (o *overrides) setAdminState(s *service, addr netip.AddrPort, m model.AdminState) {
 	all := s.allAdminStates(addr)
 	m = all.Continuing(m, time.Now())
 
 	counted := s.cache.supply
 	if m.Owner.IsDerived() {
-		l.takeOutServer(s, s.server(addr), all.With(m))
+		o.takeOutServer(s, s.server(addr), all.With(m))
 	} else {
-		l.putCommand(s, override.OfAdminState(addr, m))
+		o.putCommand(s, override.OfAdminState(addr, m))
 	}
 	// Every change discards the cached supply. This one only takes out one server, so the cache can be corrected instead.
 	if counted != nil && s.isManaged() {
@@ -44,7 +77,7 @@ func (l *loop) adminState(s *service, addr netip.AddrPort, m model.AdminState) {
 }
 
 // resume ends the admin states of a server, which may be absent, except for the remaining ones.
-func (l *loop) resume(s *service, addr netip.AddrPort, remaining model.AdminStateSet, by override.Author) {
+func (o *overrides) resume(s *service, addr netip.AddrPort, remaining model.AdminStateSet, by override.Author) {
 	for _, m := range s.allAdminStates(addr) {
 		if remaining.Of(m.Owner).Kind == "" {
 			s.commands.End(override.Key{Server: addr, Setting: override.AdminStates, Owner: m.Owner}, by)
@@ -52,21 +85,21 @@ func (l *loop) resume(s *service, addr netip.AddrPort, remaining model.AdminStat
 	}
 	// A resume may also override the admin state of a source, which is no command.
 	if srv := s.roster.Find(addr); srv != nil {
-		l.takeOutServer(s, srv, s.commands.AdminStates(addr, remaining))
+		o.takeOutServer(s, srv, s.commands.AdminStates(addr, remaining))
 	}
-	l.changes.add(s, rotationChanged)
+	o.env.changes.add(s, rotationChanged)
 }
 
 // setWeight sets the weight of a server for a duration, or for good if that is zero. Setting the declared weight ends
 // the command.
-func (l *loop) setWeight(s *service, addr netip.AddrPort, weight int, lasts time.Duration, by override.Author) {
+func (o *overrides) setWeight(s *service, addr netip.AddrPort, weight int, lasts time.Duration, by override.Author) {
 	declared := s.declaredWeight(addr)
 	if weight == declared {
-		l.endCommand(s, override.Key{Server: addr, Setting: override.Weight}, by)
+		o.endCommand(s, override.Key{Server: addr, Setting: override.Weight}, by)
 		return
 	}
 	c := model.Override{Do: override.DoWeight, Weight: weight, Declared: declared, For: lasts}
-	l.putCommand(s, by.Sign(override.Record{Server: addr, Override: c}))
+	o.putCommand(s, by.Sign(override.Record{Server: addr, Override: c}))
 }
 
 // declaredWeight returns the weight that a server has without a command. It may be absent if a weight waits for it.
@@ -78,7 +111,7 @@ func (s *service) declaredWeight(addr netip.AddrPort) int {
 }
 
 // addMember adds a server to a service, or changes one that was added in this way. The next cycle creates the server.
-func (l *loop) addMember(s *service, m model.DynamicServer, by override.Author) error {
+func (o *overrides) addMember(s *service, m model.DynamicServer, by override.Author) error {
 	if srv := s.server(m.Addr); srv != nil && srv.Origin() != model.OriginAdded {
 		return fmt.Errorf("%v is %s", m.Addr, originText(srv))
 	}
@@ -91,16 +124,16 @@ func (l *loop) addMember(s *service, m model.DynamicServer, by override.Author) 
 		return fmt.Errorf("limit of %d added servers reached", model.MaxMembers)
 	}
 	if before != m {
-		l.putCommand(s, by.Sign(override.OfMember(m)))
+		o.putCommand(s, by.Sign(override.OfMember(m)))
 	}
 	return nil
 }
 
 // removeMember removes a server that addMember has added.
-func (l *loop) removeMember(s *service, addr netip.AddrPort, by override.Author) error {
+func (o *overrides) removeMember(s *service, addr netip.AddrPort, by override.Author) error {
 	k := override.Key{Server: addr, Setting: override.Membership}
 	if s.commands.Get(k) != nil {
-		l.endCommand(s, k, by)
+		o.endCommand(s, k, by)
 		return nil
 	}
 	if srv := s.server(addr); srv != nil {
@@ -122,7 +155,7 @@ func (l *loop) updateCommands() {
 	for {
 		for s := range l.changes.needing(stepReconcile) {
 			if l.services.declared[s.key()] == s {
-				l.updateCommandsOf(s)
+				l.overrides.update(s)
 			}
 		}
 		if !l.changes.needs(stepMembers) {
@@ -132,67 +165,110 @@ func (l *loop) updateCommands() {
 	}
 }
 
-func (l *loop) updateCommandsOf(s *service) {
+func (o *overrides) update(s *service) {
 	servers := override.Servers{Find: s.roster.Find, Incomplete: !s.listed.Polled()}
 	for _, c := range s.commands.Update(servers, time.Now()) {
 		s.reportChange(c)
-		l.follow(s, c.Key)
+		o.follow(s, c.Key)
 	}
-	l.settleRuns(s)
-	l.watchExpiry(s.commands.NextUpdate())
+	o.settleRuns(s)
+	o.watchExpiry(s.commands.NextUpdate())
 }
 
 // watchExpiry makes sure that the loop updates its commands by a time, unless that is zero.
-func (l *loop) watchExpiry(at time.Time) {
+func (o *overrides) watchExpiry(at time.Time) {
 	if at.IsZero() {
 		return
 	}
-	l.commandsDue.Run = func(time.Time) {
-		for _, s := range l.services.declared {
+	o.due.Run = func(time.Time) {
+		for _, s := range o.services.declared {
 			if !s.commands.NextUpdate().IsZero() {
-				l.changes.add(s, rotationChanged)
+				o.env.changes.add(s, rotationChanged)
 			}
 		}
 	}
-	l.queue.Schedule(&l.commandsDue, schedule.Earliest(l.queue.When(&l.commandsDue), at))
+	o.env.queue.Schedule(&o.due, schedule.Earliest(o.env.queue.When(&o.due), at))
 }
 
 // follow acts on a command that has changed. A server that does not exist yet reads its commands when it is created.
-func (l *loop) follow(s *service, k override.Key) {
+func (o *overrides) follow(s *service, k override.Key) {
 	srv := s.roster.Find(k.Server)
 	switch {
 	case k.Server == override.AllServers:
-		l.followClosure(s)
+		o.followClosure(s)
 	case k.Setting == override.Membership:
 		s.followMembership(k.Server)
 	case srv == nil:
 		delete(s.adminStates, k.Server)
 	case k.Setting == override.Weight:
-		l.followWeight(s, srv)
+		o.followWeight(s, srv)
 	case k.Setting == override.Force:
 		// The director that has accepted the force may have paused a window first, whose admin state would end it here.
-		l.windows.Update(time.Now())
-		l.followForce(s, srv)
+		o.windows.Update(time.Now())
+		o.followForce(s, srv)
 	default:
-		l.followAdminStates(s, srv)
+		o.followAdminStates(s, srv)
 	}
-	l.changes.add(s, rotationChanged)
+	o.env.changes.add(s, rotationChanged)
 }
 
-func (l *loop) followAdminStates(s *service, srv *server.Server) {
+func (o *overrides) followAdminStates(s *service, srv *server.Server) {
 	before := s.adminStates[srv.Addr()]
 	after := s.commands.AdminStates(srv.Addr(), before)
 	if !slices.Equal(before, after) {
-		l.takeOutServer(s, srv, after)
+		o.takeOutServer(s, srv, after)
 	}
 }
 
-func (l *loop) followWeight(s *service, srv *server.Server) {
+// takeOutServer replaces the admin states of a server and updates its state. The rotation follows in applyAdminStates.
+func (o *overrides) takeOutServer(s *service, srv *server.Server, all model.AdminStateSet) {
+	s.storeAdminStates(srv.Addr(), all)
+	before := srv.AdminState()
+	if s.isManaged() {
+		o.updateServer(srv, s, time.Now())
+	}
+
+	// A resumed server may have to pass a check before it gets clients, and should not wait for the next interval.
+	wasResumed := before.Kind != "" && !srv.IsTakenOut()
+	needsConfirmation := wasResumed && srv.IsUnconfirmed()
+	if srv.IsResuming() || needsConfirmation {
+		for _, m := range srv.Checks() {
+			m.RunNow()
+		}
+	}
+	if wasResumed {
+		s.awaitResumedServers()
+	}
+	if wasResumed && before.Grace > 0 {
+		awaitReplicas(s, o.services.declared, time.Now().Add(before.Grace))
+	}
+
+	o.env.changes.add(s, adminStatesChanged)
+	if srv.AdminState().Kind != before.Kind {
+		o.env.changes.add(s, inputChanged)
+		return
+	}
+	if !srv.AdminState().SameEffect(before) && !isPrecaution(all) {
+		o.env.log.Info("drain deadline changed", "service", s.decl.Name, "server", srv.Name(),
+			"deadline", s.deadlineText(srv))
+	}
+}
+
+// applyAdminStates takes the servers with an admin state out of rotation, without waiting for the policy function. It goes
+// through the whole pool, so it is a step of the cycle, which runs once however many admin states have changed.
+func (s *service) applyAdminStates() {
+	if s.pending.has(stepAdminStates) && s.isManaged() {
+		s.setMembers(s.members)
+	}
+	s.pending.clear(stepAdminStates)
+}
+
+func (o *overrides) followWeight(s *service, srv *server.Server) {
 	before, wasZeroed := srv.Weight(), srv.IsZeroed()
 	s.readWeight(srv)
 	if srv.Weight() != before || srv.IsZeroed() != wasZeroed {
-		l.paces.end(s)
-		l.changes.add(s, inputChanged)
+		o.paces.end(s)
+		o.env.changes.add(s, inputChanged)
 	}
 }
 

@@ -118,7 +118,7 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	s.finishReopening()
 	s.recordReason(d.Reason)
 	s.sorryServers.Record(s.facts())
-	l.retrySpared(s)
+	l.overrides.retrySpared(s)
 }
 
 // cutOffUnusable ends the drains of servers whose remaining connections are of no use, whoever began those drains. That

@@ -42,7 +42,7 @@ func TestADrainDoesNotMakeTheNextOneCountThePoolAgain(t *testing.T) {
 	pool := newListedPool(t, poolKinds[0], 4)
 	counted := pool.service.currentSupply()
 
-	pool.loop.adminState(pool.service, poolAddr(0), operatorDrain)
+	pool.loop.overrides.setAdminState(pool.service, poolAddr(0), operatorDrain)
 
 	if pool.service.currentSupply() != counted {
 		t.Error("the pool was counted again, want the earlier count to be corrected")
@@ -55,9 +55,9 @@ func TestTheCachedSupplyIsRightAfterAnyChanges(t *testing.T) {
 	l, s := pool.loop, pool.service
 	random := rand.New(rand.NewPCG(1, 2))
 	changes := []func(serverKey){
-		func(key serverKey) { l.adminState(s, key.addr, operatorDrain) },
-		func(key serverKey) { l.resume(s, key.addr, nil, anybody) },
-		func(key serverKey) { l.setWeight(s, key.addr, random.IntN(3), 0, anybody) },
+		func(key serverKey) { l.overrides.setAdminState(s, key.addr, operatorDrain) },
+		func(key serverKey) { l.overrides.resume(s, key.addr, nil, anybody) },
+		func(key serverKey) { l.overrides.setWeight(s, key.addr, random.IntN(3), 0, anybody) },
 		func(key serverKey) { pool.reportOne(key.addr, check.Fail) },
 		func(key serverKey) { pool.reportOne(key.addr, check.Pass) },
 		func(serverKey) { l.runCycle() },

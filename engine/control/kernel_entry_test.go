@@ -22,7 +22,7 @@ func TestAChangeWhoseReplyWasLostIsNotReportedAsDrift(t *testing.T) {
 	l.runCycle()
 
 	kernel.faults.losesReplies = true
-	l.setWeight(l.services.declared[ipvstest.VIP(1)], ipvstest.RIP(1), 9, 0, anybody)
+	l.overrides.setWeight(l.services.declared[ipvstest.VIP(1)], ipvstest.RIP(1), 9, 0, anybody)
 	l.runCycle()
 	l.rereadKernel()
 
@@ -59,13 +59,13 @@ func TestAServerThatTheKernelMayHaveAddedIsNotDrainedUntilTheTableIsRead(t *test
 		t.Run(string(kind), func(t *testing.T) {
 			kernel := &faultyKernel{Memory: ipvs.NewMemory()}
 			l, s := startFarm(t, kernel)
-			l.adminState(s, ipvstest.RIP(1), model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerOperator})
+			l.overrides.setAdminState(s, ipvstest.RIP(1), model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerOperator})
 			l.runCycle()
 			kernel.faults = kernelFaults{losesReplies: true, isUnreadable: true}
-			l.resume(s, ipvstest.RIP(1), nil, anybody)
+			l.overrides.resume(s, ipvstest.RIP(1), nil, anybody)
 			l.runCycle()
 
-			l.adminState(s, ipvstest.RIP(1), model.AdminState{Kind: kind, Owner: model.OwnerOperator})
+			l.overrides.setAdminState(s, ipvstest.RIP(1), model.AdminState{Kind: kind, Owner: model.OwnerOperator})
 			l.runCycle()
 
 			expectTable(t, kernel.Memory, "1 wrr: 1=1 2=3")
@@ -91,7 +91,7 @@ func TestAServerThatIsNeverAcceptedDelaysNoDrain(t *testing.T) {
 	for _, n := range []int{1, 2} {
 		kernel := &faultyKernel{Memory: ipvs.NewMemory(), faults: kernelFaults{reject: rejectServer2}}
 		l, s := startFarm(t, kernel)
-		l.adminState(s, ipvstest.RIP(n), model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerOperator})
+		l.overrides.setAdminState(s, ipvstest.RIP(n), model.AdminState{Kind: model.AdminMaintenance, Owner: model.OwnerOperator})
 
 		l.runCycle()
 		l.rereadKernel()

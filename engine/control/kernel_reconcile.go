@@ -28,7 +28,7 @@ func (l *loop) reconcile() {
 		l.recordReaction(s)
 		s.finishDrains(l.ctx, l.config.work)
 		l.reportDrained(s)
-		l.sharedRuns(s).Publish()
+		l.overrides.sharedRuns(s).Publish()
 		l.sortDestinations(s)
 		l.forgetIfRemoved(s)
 	}

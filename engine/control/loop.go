@@ -17,7 +17,6 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/pool/membership"
 	"luavs/engine/rotation/localnode"
-	"luavs/internal/clock/schedule"
 	"luavs/internal/clock/stall"
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
@@ -46,8 +45,8 @@ type loop struct {
 	services serviceSet
 	// ignored says for each service why some of its added or discovered servers are invalid.
 	ignored map[ipvs.ServiceKey]string
-	// spared has the servers that an active window has yet to put in maintenance, because keep forbids it.
-	spared    map[ipvs.ServiceKey][]netip.AddrPort
+
+	overrides overrides
 	monitors  *monitor.Set
 	tracks    track.Set
 	observing *observing
@@ -69,8 +68,6 @@ type loop struct {
 	pinnedFor *localnode.Roles
 	// sharedChecks holds the work of updateSharers in this cycle.
 	sharedChecks sharedChecks
-	// commandsDue is the timer that ends the commands that have expired.
-	commandsDue schedule.Func
 	// assumedUp counts the servers that became up without a check in this cycle.
 	assumedUp int
 	// lastStall is the number of the last stall of the process that the loop has handled.
@@ -95,7 +92,6 @@ func newLoop(
 		stalls:  stalls,
 		shared:  reg,
 		ignored: map[ipvs.ServiceKey]string{},
-		spared:  map[ipvs.ServiceKey][]netip.AddrPort{},
 	}
 	l.services.declared = map[ipvs.ServiceKey]*service{}
 	l.services.removing = map[ipvs.ServiceKey]*service{}
@@ -111,6 +107,11 @@ func newLoop(
 	l.followers = followers{env: &l.serviceEnv, services: &l.services, all: map[ipvs.ServiceKey]*follower{}}
 	l.tracks.Background = l.inBackground
 	l.createComponents()
+	l.overrides = overrides{
+		env: &l.serviceEnv, services: &l.services, windows: l.windows, paces: &l.paces, elections: &reg.elections,
+		group: func() *cluster.Group { return l.group }, updateServer: l.updateServer,
+		spared: map[ipvs.ServiceKey][]netip.AddrPort{},
+	}
 	l.observing = l.newObserving(traffic)
 	return l
 }
@@ -136,7 +137,7 @@ func (l *loop) createComponents() {
 		Queue:      &l.queue,
 		Log:        l.log,
 		Background: l.inBackground,
-		Changed:    l.windowsChanged,
+		Changed:    l.overrides.windowsChanged,
 	}}
 	l.pauses = jobs.NewPauseHistory(&l.shared.events)
 	l.sources = &membership.Sources{Env: membership.Env{

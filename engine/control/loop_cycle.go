@@ -81,7 +81,7 @@ func (l *loop) runCycle() {
 		l.resolveDoubts(s)
 	}
 	for s := range l.changes.needing(stepReconcile) {
-		l.applyLastResortAdminStates(s)
+		l.overrides.applyLastResortAdminStates(s)
 		s.applyAdminStates()
 		l.requestDecision(s)
 		l.observing.chooseSuspects(s)
@@ -126,7 +126,7 @@ func (l *loop) resync(now time.Time) {
 	l.monitors.Refresh(now)
 	l.observing.refresh(now)
 	for _, s := range l.services.declared {
-		l.retrySpared(s)
+		l.overrides.retrySpared(s)
 		// A server may have used up the time that it is given to start.
 		l.applyRegistryHealth(s, now)
 		for _, srv := range s.roster.Listed() {

@@ -215,7 +215,7 @@ func (l *loop) declare(decls []model.Service) {
 	for key, s := range dropped {
 		delete(l.services.declared, key)
 		delete(l.ignored, key)
-		delete(l.spared, key)
+		delete(l.overrides.spared, key)
 		for _, srv := range s.roster.All() {
 			l.stopRecovery(srv)
 		}

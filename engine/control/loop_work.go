@@ -71,7 +71,7 @@ func (e *Engine) DismissWarnings(ctx context.Context, policy string) ([]string, 
 	err = e.readLoops(ctx, isSelected, func(l policyLoop) {
 		dismissed = append(dismissed, l.config.dismissFailures(l.policyProblems(time.Now()))...)
 		for _, s := range l.services.declared {
-			for _, warning := range l.sharedRuns(s).Dismiss() {
+			for _, warning := range l.overrides.sharedRuns(s).Dismiss() {
 				dismissed = append(dismissed, s.decl.Name+": "+warning)
 				l.changes.add(s, rotationChanged)
 			}

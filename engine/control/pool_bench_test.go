@@ -101,21 +101,21 @@ func (p *listedPool) changeHalf(change func(model.DynamicServer) error) {
 
 func (p *listedPool) drainHalf() {
 	p.changeHalf(func(m model.DynamicServer) error {
-		p.loop.adminState(p.service, m.Addr, operatorDrain)
+		p.loop.overrides.setAdminState(p.service, m.Addr, operatorDrain)
 		return nil
 	})
 }
 
 func (p *listedPool) resumeHalf() {
 	p.changeHalf(func(m model.DynamicServer) error {
-		p.loop.resume(p.service, m.Addr, nil, anybody)
+		p.loop.overrides.resume(p.service, m.Addr, nil, anybody)
 		return nil
 	})
 }
 
 func (p *listedPool) weighHalf(weight int) {
 	p.changeHalf(func(m model.DynamicServer) error {
-		p.loop.setWeight(p.service, m.Addr, weight, 0, anybody)
+		p.loop.overrides.setWeight(p.service, m.Addr, weight, 0, anybody)
 		return nil
 	})
 }
@@ -158,9 +158,9 @@ func BenchmarkHalfOfThePool(b *testing.B) {
 		}},
 		{"AddAndRemove", func(p *listedPool) {
 			p.unlistHalf()
-			p.changeHalf(func(m model.DynamicServer) error { return p.loop.addMember(p.service, m, anybody) })
+			p.changeHalf(func(m model.DynamicServer) error { return p.loop.overrides.addMember(p.service, m, anybody) })
 			p.report(p.half(), check.Pass)
-			p.changeHalf(func(m model.DynamicServer) error { return p.loop.removeMember(p.service, m.Addr, anybody) })
+			p.changeHalf(func(m model.DynamicServer) error { return p.loop.overrides.removeMember(p.service, m.Addr, anybody) })
 			p.list(p.members)
 		}},
 	}

@@ -24,7 +24,7 @@ func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) 
 		l.changes.add(s, listingChanged)
 	} else {
 		// A resume overrides the drain or maintenance in a server's entry only until the next list, even an equal one.
-		l.applyListedAdminStates(s, everyEntry)
+		l.overrides.applyListedAdminStates(s, everyEntry)
 	}
 	l.changes.add(s, countersChanged)
 	s.retainInRotation()
@@ -73,8 +73,8 @@ func (l *loop) updateMembership() {
 
 	for s := range l.changes.needing(stepMembers) {
 		if l.services.declared[s.key()] == s {
-			l.applyListedAdminStates(s, everyEntry)
-			l.applyWindowAdminStates(s)
+			l.overrides.applyListedAdminStates(s, everyEntry)
+			l.overrides.applyWindowAdminStates(s)
 			l.applyRegistryHealth(s, time.Now())
 		}
 	}

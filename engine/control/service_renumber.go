@@ -59,7 +59,7 @@ func (l *loop) inheritCommands(added []*service) {
 		}
 		commands, _ := l.shared.commands.Open(key, l.shared.peek(key))
 		for _, k := range s.commands.Inherit(commands) {
-			l.follow(s, k)
+			l.overrides.follow(s, k)
 		}
 	}
 }

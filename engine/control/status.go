@@ -299,7 +299,7 @@ func (l policyLoop) reading(s *service) status.Reading {
 		PinnedTo: view.PinnedTo,
 		Silence:  s.decl.Silence,
 		Critical: s.decl.Critical,
-		Problems: append(problems, l.sharedRuns(s).Warnings()...),
+		Problems: append(problems, l.overrides.sharedRuns(s).Warnings()...),
 	}
 	s.history.AddTo(&r)
 	if s.entry.Error != "" && s.isManaged() {

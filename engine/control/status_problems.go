@@ -65,7 +65,7 @@ func (l policyLoop) serviceProblems(s *service) problemSet {
 		all.add(problem.FailureUnconfirmed, s.roster.Listed().SlowFailure())
 		all.add(problem.ServerIgnored, l.ignored[s.key()])
 		all = append(all, s.waivedProblems()...)
-		all = append(all, l.sparedProblems(s)...)
+		all = append(all, l.overrides.sparedProblems(s)...)
 	}
 	return all
 }
