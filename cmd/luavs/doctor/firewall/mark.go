@@ -208,11 +208,12 @@ func parseMarkValue(holder markHolder, raw json.RawMessage) markWrite {
 	}
 	var expression struct {
 		nftOperand
-		Or []json.RawMessage `json:"|"`
+		And []json.RawMessage `json:"&"` // It takes the place of Masked, because each operand is parsed as a mark.
+		Or  []json.RawMessage `json:"|"`
 	}
 	_ = json.Unmarshal(raw, &expression) // what is not understood counts as computed
-	if kept, ok := constantOperand(expression.Masked); ok {
-		return parseMarkValue(holder, expression.Masked[0]).overwritten(^kept, 0)
+	if kept, ok := constantOperand(expression.And); ok {
+		return parseMarkValue(holder, expression.And[0]).overwritten(^kept, 0)
 	}
 	if set, ok := constantOperand(expression.Or); ok {
 		return parseMarkValue(holder, expression.Or[0]).overwritten(set, set)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
-	"strings"
 )
 
 // An nftObject is a chain, set or rule; see libnftables-json(5).
@@ -13,7 +12,7 @@ type nftObject struct {
 	Family, Table, Name, Chain, Policy string
 	Hook                               Hook
 	Handle, Prio                       int
-	Type, Dev, Elem                    json.RawMessage
+	Type, Dev, Elem                    nftValue
 	Expr                               []map[string]json.RawMessage
 }
 
@@ -28,7 +27,7 @@ func (o *nftObject) sibling(name string) nftName {
 
 type nftParser struct {
 	chains map[nftName]*Chain
-	sets   map[nftName]json.RawMessage
+	sets   map[nftName]nftValue
 }
 
 // parseNftables parses what nft --json list ruleset prints.
@@ -39,7 +38,7 @@ func parseNftables(text []byte) (Ruleset, error) {
 	if err := json.Unmarshal(text, &listing); err != nil {
 		return nil, fmt.Errorf("parsing the output of nft: %w", err)
 	}
-	p := nftParser{chains: map[nftName]*Chain{}, sets: map[nftName]json.RawMessage{}}
+	p := nftParser{chains: map[nftName]*Chain{}, sets: map[nftName]nftValue{}}
 	var hooked Ruleset
 	for _, item := range listing.Nftables {
 		switch {
@@ -62,13 +61,13 @@ func parseNftables(text []byte) (Ruleset, error) {
 
 func (p nftParser) addChain(o *nftObject) *Chain {
 	id := o.sibling(o.Name)
-	c := &Chain{table: id.table, name: o.Name, hook: o.Hook, priority: o.Prio, nat: string(o.Type) == `"nat"`}
+	c := &Chain{table: id.table, name: o.Name, hook: o.Hook, priority: o.Prio, nat: o.Type.text() == "nat"}
 	if o.Policy == "drop" {
 		c.policy = &Rule{Text: fmt.Sprintf("the policy of nft chain %s %s %s", o.Family, o.Table, o.Name), Action: Drop}
 	}
 	if o.Hook == Ingress { // it sees only the packets of its devices
 		elsewhere := condition{negated: true}
-		if devices, ok := nftValues(o.Dev); ok {
+		if devices, ok := o.Dev.flatten(); ok {
 			elsewhere.field, elsewhere.values = inInterface, devices
 		}
 		c.rules = []*Rule{{Action: accept, conditions: []condition{elsewhere}}}
@@ -162,12 +161,13 @@ func (p nftParser) expandMap(o *nftObject, r *Rule, body json.RawMessage) (all [
 		return unknown
 	}
 	for _, entry := range m.Data.Set {
-		var verdict map[string]json.RawMessage
-		if json.Unmarshal(entry[1], &verdict) != nil {
+		key, verdict := decodeOrNil[nftValue](entry[0]), decodeOrNil[map[string]json.RawMessage](entry[1])
+		if key == nil || verdict == nil {
 			return unknown
 		}
-		one := &Rule{Text: r.Text, conditions: append(m.Key.compare("==", entry[0]), r.conditions...)}
-		for kind, body := range verdict {
+		hasKey := nftComparison{Left: m.Key, Op: nftEquals, Right: *key}
+		one := &Rule{Text: r.Text, conditions: append(hasKey.conditions(), r.conditions...)}
+		for kind, body := range *verdict {
 			p.setVerdict(o, one, kind, body)
 		}
 		all = append(all, one)
@@ -176,19 +176,15 @@ func (p nftParser) expandMap(o *nftObject, r *Rule, body json.RawMessage) (all [
 }
 
 func (p nftParser) match(o *nftObject, body json.RawMessage) []condition {
-	var m struct {
-		Op    string
-		Left  nftOperand
-		Right json.RawMessage
-	}
-	if json.Unmarshal(body, &m) != nil {
+	m := decodeOrNil[nftComparison](body)
+	if m == nil {
 		return []condition{{}}
 	}
-	elements, isNamed := p.sets[o.sibling(strings.Trim(string(m.Right), `"`))]
+	elements, isNamed := p.sets[o.sibling(m.Right.text())]
 	if isNamed {
 		m.Right = elements
 	}
-	all := m.Left.compare(m.Op, m.Right)
+	all := m.conditions()
 	for i, c := range all {
 		all[i].isSet = isNamed || len(c.values) > 1
 	}
