@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/engine/status"
+	"luavs/internal/clock/schedule"
 )
 
 const (
@@ -62,17 +63,10 @@ func (c census) note(client netip.Addr, v lastVisit) {
 	winsTie := v.at.Equal(before.at) && v.outcome == outcomeConnected
 	switch {
 	case bothFail:
-		c[client] = lastVisit{max(v.outcome, before.outcome), later(v.at, before.at)}
+		c[client] = lastVisit{max(v.outcome, before.outcome), schedule.Latest(v.at, before.at)}
 	case !isListed, v.at.After(before.at), winsTie:
 		c[client] = v
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // atLeast counts the clients with an outcome or a worse one.
@@ -117,7 +111,7 @@ func (c census) showsRecovery(failedAt time.Time) bool {
 func (c census) lastFailure(o outcome) (at time.Time) {
 	for _, v := range c {
 		if v.outcome >= o {
-			at = later(at, v.at)
+			at = schedule.Latest(at, v.at)
 		}
 	}
 	return at
@@ -150,7 +144,7 @@ func censusOfService(groups []clientGroup, now time.Time) serviceCensus {
 		latest = latest.plus(g.server.latest)
 		all.stalledAttempts += len(g.stalled)
 		all.failedAttempts += len(g.failed)
-		all.lastServed = later(all.lastServed, g.lastServed)
+		all.lastServed = schedule.Latest(all.lastServed, g.lastServed)
 		all.anyWorks = all.anyWorks || g.clients.connected() > g.clients.atLeast(outcomeStalled)
 		for client, v := range g.clients {
 			all.note(client, v)

@@ -8,6 +8,7 @@ import (
 
 	"luavs/engine/model/problem"
 	"luavs/engine/status"
+	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
 )
 
@@ -168,7 +169,7 @@ func (s *streak) extend(failedAt time.Time) {
 	if !s.continuesAt(failedAt) {
 		s.first = failedAt
 	}
-	s.last = later(s.last, failedAt)
+	s.last = schedule.Latest(s.last, failedAt)
 }
 
 func (s *streak) continuesAt(now time.Time) bool { return now.Sub(s.last) <= suspicionLifetime }

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
 )
 
@@ -131,7 +132,7 @@ func (s *Sample) noteAttempt(c ipvs.Connection, lastPacket time.Time) {
 	server := c.Destination.Addr()
 	s.attempts[server] = append(s.attempts[server], a)
 	if !a.halfOpen {
-		s.servedClients[a.client] = later(s.servedClients[a.client], lastPacket)
+		s.servedClients[a.client] = schedule.Latest(s.servedClients[a.client], lastPacket)
 		s.servedPorts[a.virtual] = true
 	}
 }
