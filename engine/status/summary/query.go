@@ -42,12 +42,7 @@ func (q Query) Selects(s *status.ServiceStatus) bool {
 	if q.Trouble && OfService("", s).Condition == assess.Well {
 		return false
 	}
-	typed := q.typed()
-	if typed == "" || mentions(s, typed) {
-		return true
-	}
-	address := history.Canonical(typed)
-	return address != typed && mentions(s, address)
+	return q.finds(s, nil)
 }
 
 // Rejects is the [status.OutlineTest] of a status. It reports whether Selects rejects a plain virtual server anyway.
@@ -55,12 +50,7 @@ func (q Query) Rejects(r *status.Reading) bool {
 	if !q.SkipsReasons {
 		return false
 	}
-	texts := []string{r.View.Name, r.View.Spec.ServiceKey.String()}
-	for _, srv := range r.Outline {
-		texts = append(texts, srv.Name, srv.Addr.String())
-	}
-	typed := q.typed()
-	return !anyContains(texts, typed) && !anyContains(texts, history.Canonical(typed))
+	return !q.finds(&status.ServiceStatus{Name: r.View.Name, Service: r.View.Spec.ServiceKey.String()}, r.Outline)
 }
 
 // outlineTest returns the test of a view. That needs whole servers only to search them, or to show them.
@@ -83,11 +73,23 @@ func (q Query) selectsRow(r *ServiceSummary, s *status.ServiceStatus) bool {
 	return q.Selects(s) || r.shows(s, q.typed())
 }
 
-func mentions(s *status.ServiceStatus, lower string) bool {
+// finds reports whether a virtual server has Find, as it was typed or as a canonical address. An outline may stand in for
+// its servers. That of the status is not searched, since a virtual server has one only if it was searched already.
+func (q Query) finds(s *status.ServiceStatus, outline []status.ServerOutline) bool {
+	typed := q.typed()
+	if typed == "" || mentions(s, outline, typed) {
+		return true
+	}
+	address := history.Canonical(typed)
+	return address != typed && mentions(s, outline, address)
+}
+
+func mentions(s *status.ServiceStatus, outline []status.ServerOutline, lower string) bool {
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), lower) }
 	return has(s.Name) || has(s.Service) || has(s.Problem) ||
 		slices.ContainsFunc(s.Open, func(p problem.Problem) bool { return string(p.Name) == lower }) ||
 		slices.ContainsFunc(s.Members, func(m status.MemberStatus) bool { return m.Guest && has(m.Addr) }) ||
+		slices.ContainsFunc(outline, func(srv status.ServerOutline) bool { return has(srv.Name) || has(srv.Addr.String()) }) ||
 		slices.ContainsFunc(s.AllServers(), func(srv status.ServerStatus) bool { return has(srv.Name) || has(srv.Addr) || has(srv.StateReason()) })
 }
 

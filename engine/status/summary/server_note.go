@@ -70,9 +70,6 @@ func (w noteWriter) reasonText(srv *status.ServerStatus) string {
 	return brief.StateReason()
 }
 
-// refusalPrefix begins the names of the rules by which fail_open declines to keep a server.
-const refusalPrefix = "fail-open-"
-
 // ruleText returns what a rule does to a server, or "" if nobody would wonder about it.
 func (w noteWriter) ruleText(r status.Reason, srv *status.ServerStatus) string {
 	switch r.Rule {
@@ -87,7 +84,7 @@ func (w noteWriter) ruleText(r status.Reason, srv *status.ServerStatus) string {
 	case reason.FailOpenUnreached.Rule:
 		return ""
 	}
-	if w.isServed && strings.HasPrefix(r.Rule, refusalPrefix) {
+	if w.isServed && IsRefusal(r) {
 		return ""
 	}
 	return r.Text

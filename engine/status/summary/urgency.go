@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine/model"
+	"luavs/engine/model/reason"
 	"luavs/engine/status"
 )
 
@@ -49,7 +50,7 @@ const notKeptPrefix = "fail-open-"
 func IsRefusal(r status.Reason) bool { return strings.HasPrefix(r.Rule, notKeptPrefix) }
 
 // IsObviousRefusal reports whether that is because the server accepts no connections, which its state says already.
-func IsObviousRefusal(r status.Reason) bool { return r.Rule == notKeptPrefix+"unreached" }
+func IsObviousRefusal(r status.Reason) bool { return r.Rule == reason.FailOpenUnreached.Rule }
 
 // WithoutRoleFailure returns a check of a server for a terminal, where a healthy replica must not read like an error.
 func WithoutRoleFailure(c status.CheckStatus, srv status.ServerStatus) status.CheckStatus {
