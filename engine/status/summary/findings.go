@@ -63,8 +63,7 @@ func findingsText(findings []problem.Problem) string {
 	if len(others) == 0 {
 		return first.Text()
 	}
-	others = phrase.Distinct(others)
-	return first.Text() + "; also found: " + history.List(others, len(others))
+	return first.Text() + "; also found: " + distinctList(others)
 }
 
 // Remedy returns what to do about a problem, in one line.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"luavs/engine/ha/vrrp"
+	"luavs/engine/model"
 	"luavs/engine/status"
-	"luavs/engine/status/assess"
 	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
@@ -60,11 +60,11 @@ func addTracked(lines []DirectorLine, s status.Status) {
 }
 
 // holdersText says which director holds each VIP, as in "web1 holds 10.0.0.1".
-func holdersText(s status.Status) string {
+func holdersText(s status.Status, peers model.PeerNames) string {
 	var holders []string
 	held := map[string][]netip.Addr{}
 	for _, vip := range s.VIPs {
-		holder := holderOf(vip, s)
+		holder := holderOf(vip, s, peers)
 		holders = append(holders, holder)
 		held[holder] = append(held[holder], phrase.AddressesOf([]vrrp.Status{vip})...)
 	}
@@ -76,14 +76,14 @@ func holdersText(s status.Status) string {
 }
 
 // holderOf returns the words before the addresses of a vrrp or an announce, such as "web1 holds".
-func holderOf(vip vrrp.Status, s status.Status) string {
+func holderOf(vip vrrp.Status, s status.Status, peers model.PeerNames) string {
 	switch {
 	case vip.Simulated:
 		return ownName(s) + " only simulates"
 	case vip.State == vrrp.Master:
 		return ownName(s) + " holds"
 	case vip.Master.IsValid():
-		return assess.PeerNamesOf(s).In(vip.Master.String()) + " holds"
+		return peers.In(vip.Master.String()) + " holds"
 	case vip.ID == 0:
 		return ownName(s) + " does not hold"
 	}

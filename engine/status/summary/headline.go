@@ -26,8 +26,8 @@ type Headline struct {
 	Text string `json:"text"`
 }
 
-// addGlance sets Pair or Directors, and Headline. It gets all rows of a small site with their lines, and none of a
-// large one.
+// addGlance sets Pair or Directors, and Headline, for which it needs PeerNames. It gets all rows of a small site with
+// their lines, and none of a large one.
 func (o *Summary) addGlance(s status.Status, rows []ServiceSummary) {
 	lines := directorLinesOf(s)
 	if len(lines) > pairSize {
@@ -163,9 +163,9 @@ func (o *Summary) clientsText(s status.Status, rows []ServiceSummary) string {
 	case o.topic == aboutStart, len(s.Policies) == 0:
 		return o.textOfNoProblem()
 	case s.OnlyVIPs && o.Totals.Servers == 0:
-		return holdersText(s)
+		return holdersText(s, o.PeerNames)
 	case s.OnlyVIPs: // The servers are those of monitors.
-		return holdersText(s) + "; " + servers
+		return holdersText(s, o.PeerNames) + "; " + servers
 	case master != "":
 		return "Clients go through " + master + "; " + servers
 	case slices.ContainsFunc(rows, isClosed):

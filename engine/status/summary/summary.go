@@ -87,11 +87,10 @@ type Tally struct {
 
 // A group is the rows of one condition.
 type group struct {
-	first    ServiceSummary
-	count    int
-	causes   map[cause]assess.Trouble
-	down     downServers
-	machines machineCounter
+	first  ServiceSummary
+	count  int
+	causes map[cause]assess.Trouble
+	down   downServers
 
 	// failingOpen counts the rows whose virtual servers fail open.
 	failingOpen int
@@ -122,7 +121,7 @@ func (t *Tally) Add(r ServiceSummary) {
 	}
 	g := t.groups[r.Condition]
 	if g == nil {
-		g = &group{first: r, causes: map[cause]assess.Trouble{}, machines: machineCounter{}}
+		g = &group{first: r, causes: map[cause]assess.Trouble{}}
 		t.groups[r.Condition] = g
 	}
 	g.count++
@@ -131,7 +130,6 @@ func (t *Tally) Add(r ServiceSummary) {
 		g.failingOpen++
 	}
 	g.down.add(r.Open)
-	g.machines.add(r.Open)
 	for _, next := range r.Troubles {
 		if next.State == model.StateDown {
 			t.down += next.Count

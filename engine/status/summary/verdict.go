@@ -128,7 +128,6 @@ func (t *Tally) titleOf(c assess.Condition) string {
 // have in common.
 func (t *Tally) verdictOn(c assess.Condition, now time.Time) verdict {
 	g := t.groups[c]
-	g.first.leaveOut(t.names.Domain)
 	var why []string
 	if g.first.Problem != "" {
 		why = append(why, g.first.problemSentence(t.names.Domain))
@@ -160,7 +159,7 @@ func (t *Tally) verdictOn(c assess.Condition, now time.Time) verdict {
 	}
 	unnamed := t.down - named
 	for _, cause := range causes[:min(max(0, phrase.MaxReasons-len(why)), len(causes))] {
-		why = append(why, fmt.Sprintf("%s %s%s: %s", g.machines.serversText(cause), cause.StateText(), cause.AgeText(now), cause.Reason))
+		why = append(why, fmt.Sprintf("%s %s%s: %s", g.down.countText(cause), cause.StateText(), cause.AgeText(now), cause.Reason))
 		if cause.State == model.StateDown {
 			unnamed -= cause.Count
 		}

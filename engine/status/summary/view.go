@@ -83,8 +83,8 @@ func Look(s status.Stream, entries []history.Entry, q Query) (View, error) {
 	v.Work, v.Windows, v.MoreWork = workToShow(s.Status)
 	v.Summary = tally.Summary(s.Status)
 	v.RefreshSeconds = min(v.Summary.Totals.Servers/serversPerSecond, maxRefreshSeconds)
-	v.Summary.addGlance(s.Status, site.rows)
 	v.Summary.PeerNames = assess.PeerNamesOf(s.Status)
+	v.Summary.addGlance(s.Status, site.rows)
 	site.showIn(&v, q)
 	for i := range v.Rows {
 		v.Rows[i].leaveOut(v.Summary.Domain)
