@@ -29,6 +29,41 @@ var runRules = [...][]runRule{
 	},
 }
 
+// A runRule is a row of runRules.
+type runRule struct {
+	name  string
+	apply func(*Run)
+
+	// explain returns why the rule has kept a failure from taking its check down, or [reason.None] if it has not. It is
+	// nil for a rule after which no such failure is left to show.
+	explain func(Run) reason.Reason
+}
+
+// Weigh applies the rules of one stage to a run.
+func Weigh(stage RunStage, r *Run) {
+	for _, rule := range runRules[stage] {
+		rule.apply(r)
+		if r.Repeat != NoRepeat {
+			return
+		}
+	}
+}
+
+// Explain returns the first rule that has kept a failure from taking its check down. It needs only the Check, the
+// Result and IsIgnored of the run.
+func Explain(r Run) reason.Reason {
+	for _, rule := range runRules[Count] {
+		if rule.explain == nil {
+			continue
+		}
+		why := rule.explain(r)
+		if why != reason.None {
+			return why
+		}
+	}
+	return reason.None
+}
+
 // Between the two tables, three things can still outweigh a check that is down. They act on states, not on a result:
 //
 //   - When isolation begins or ends, the failures since the last reply are reverted (monitor/isolation.go).

@@ -5,7 +5,6 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine/model"
-	"luavs/engine/model/reason"
 	"luavs/internal/clock/stall"
 )
 
@@ -106,38 +105,3 @@ const (
 	// AsSecondTry repeats a first run, with a short timeout.
 	AsSecondTry
 )
-
-// A runRule is a row of runRules.
-type runRule struct {
-	name  string
-	apply func(*Run)
-
-	// explain returns why the rule has kept a failure from taking its check down, or [reason.None] if it has not. It is
-	// nil for a rule after which no such failure is left to show.
-	explain func(Run) reason.Reason
-}
-
-// Weigh applies the rules of one stage to a run.
-func Weigh(stage RunStage, r *Run) {
-	for _, rule := range runRules[stage] {
-		rule.apply(r)
-		if r.Repeat != NoRepeat {
-			return
-		}
-	}
-}
-
-// Explain returns the first rule that has kept a failure from taking its check down. It needs only the Check, the
-// Result and IsIgnored of the run.
-func Explain(r Run) reason.Reason {
-	for _, rule := range runRules[Count] {
-		if rule.explain == nil {
-			continue
-		}
-		why := rule.explain(r)
-		if why != reason.None {
-			return why
-		}
-	}
-	return reason.None
-}

@@ -76,6 +76,42 @@ func (s *Set) start(m *Monitor, due, now time.Time) {
 	s.runInBackground(m, target)
 }
 
+// probeEnded ends a run, or else returns the evaluation that continues it, which the caller must pass to [Set.evaluate].
+func (s *Set) probeEnded(m *Monitor, result check.Result, now time.Time) *evaluation {
+	needsEvaluation := result.Response != nil && m.check.Evaluator != nil && !m.stopped
+	if !needsEvaluation {
+		m.hasResponse = false
+		result.Response = nil
+		s.runEnded(m, result, now)
+		return nil
+	}
+
+	s.lasting.end(m)
+	if !m.local {
+		// The response proves that the network works, whatever becomes of the evaluation.
+		s.recordReplyTo(m, now)
+	}
+	m.hasResponse = true
+	size := len(result.Response.Body)
+	if !s.limiter.backlog.hasRoomFor(size) {
+		s.startNext(now)
+		s.Queue.Schedule(m, now)
+		return nil
+	}
+
+	m.hasGoroutine = true
+	s.limiter.backlog.bytes += size
+	return &evaluation{
+		monitor:    m,
+		check:      withTimeout(m.check, m.timeout()),
+		target:     check.Target{Addr: m.addr(), Name: m.servers[0].Declared().Name},
+		startedIn:  s.generation,
+		receivedAt: now,
+		size:       size,
+		result:     result,
+	}
+}
+
 // runEnded starts a waiting run in place of the one that has ended. It then counts the result, unless the result is
 // unreliable, in which case it repeats the run.
 func (s *Set) runEnded(m *Monitor, result check.Result, now time.Time) {
