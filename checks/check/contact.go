@@ -28,6 +28,9 @@ func (r Result) IsLate() bool {
 	return r.Cause == Timeout && r.Contact == Accepted && r.IsLateOrWrong()
 }
 
+// IsLateAgent reports whether the check has passed only because an agent that accepts connections did not reply in time.
+func (r Result) IsLateAgent() bool { return r.NoReply && r.Contact == Accepted }
+
 // IsLateOrWrong reports whether the check has reached the server, and has failed because of its response. It is false
 // for an explicit verdict, and for a server with another role.
 func (r Result) IsLateOrWrong() bool {

@@ -376,7 +376,6 @@ func (srv *Server) IsTroubled() bool {
 	}
 	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool {
 		last := m.Result()
-		isLateAgent := last.NoReply && last.Contact == check.Accepted
-		return last.Outcome != check.Pass || isLateAgent
+		return last.Outcome != check.Pass || last.IsLateAgent()
 	})
 }
