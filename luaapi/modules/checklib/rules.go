@@ -15,7 +15,7 @@ import (
 type checkDefaults struct {
 	every   time.Duration
 	timeout time.Duration // zero: as every
-	short   bool          // the timeout is no longer than every
+	short   bool          // [model.ShortTimeout] replaces timeout
 	fast    time.Duration // zero: none
 	rise    int
 	fall    int
@@ -24,7 +24,7 @@ type checkDefaults struct {
 
 // defaultRules are the defaults of LuaVS: the intervals and counts of HAProxy, a timeout
 // of one second unless [Timing.WaitForBusyServer] lengthens it, and an unknown state before the first result.
-var defaultRules = checkDefaults{every: 2 * time.Second, timeout: time.Second, short: true, rise: 2, fall: 3, initial: "unknown"}
+var defaultRules = checkDefaults{every: 2 * time.Second, short: true, rise: 2, fall: 3, initial: "unknown"}
 
 // readRules reads the field rules. Kind is such as "check.tcp".
 func readRules(f *args.Fields, kind string) checkDefaults {

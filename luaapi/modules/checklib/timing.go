@@ -55,7 +55,7 @@ func ReadTiming(f *args.Fields, kind string) Timing {
 	var every time.Duration
 	t.schedule, every = settings.ReadSchedule(f, max(rules.every, t.timeout))
 	if t.timeout == 0 {
-		t.timeout = rules.defaultTimeout(every)
+		t.timeout = rules.defaultTimeout(t.schedule, every)
 	}
 	t.readPauses(f, rules, every)
 	t.limits = readLimits(f, rules)
@@ -88,14 +88,14 @@ func (t *Timing) WaitForBusyServer() {
 }
 
 // defaultTimeout returns the timeout of a check that does not set one.
-func (r checkDefaults) defaultTimeout(every time.Duration) time.Duration {
+func (r checkDefaults) defaultTimeout(s schedule.Schedule, every time.Duration) time.Duration {
 	switch {
+	case r.short:
+		return model.ShortTimeout(s)
 	case every == 0:
 		return max(r.timeout, time.Second)
 	case r.timeout == 0:
 		return every
-	case r.short:
-		return min(r.timeout, every)
 	}
 	return r.timeout
 }
