@@ -1,10 +1,10 @@
 package control
 
 import (
-	"context"
 	"slices"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -100,14 +100,10 @@ func (w *failOpenWatch) probePorts(now time.Time) {
 }
 
 func (w *failOpenWatch) probePort(srv *server.Server) {
-	probe := srv.Service().PortProbe
 	target := monitor.TargetOf(srv.Service(), srv.Declared(), "")
-	w.loop.inBackground(func(ctx context.Context) func() {
-		result := monitor.RunCheck(ctx, probe, target)
-		return func() {
-			srv.PortProbed(result)
-			w.update(srv, time.Now())
-		}
+	w.loop.probe(srv.Service().PortProbe, target, func(result check.Result, _ bool) {
+		srv.PortProbed(result)
+		w.update(srv, time.Now())
 	})
 }
 

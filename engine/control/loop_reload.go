@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/config"
+	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/jobs/joblog"
 	"luavs/engine/model"
@@ -100,6 +102,16 @@ func (l *loop) inBackground(work func(ctx context.Context) (done func())) {
 	l.tasks.Go(func() {
 		done := work(ctx)
 		l.send(done)
+	})
+}
+
+// probe runs a check once in the background, without a monitor, and then calls done in the loop. A run that a reload
+// has cancelled says nothing about the server.
+func (l *loop) probe(c *model.Check, target check.Target, done func(result check.Result, wasCancelled bool)) {
+	l.inBackground(func(ctx context.Context) func() {
+		result := monitor.RunCheck(ctx, c, target)
+		wasCancelled := ctx.Err() != nil
+		return func() { done(result, wasCancelled) }
 	})
 }
 

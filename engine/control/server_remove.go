@@ -1,7 +1,6 @@
 package control
 
 import (
-	"context"
 	"net/netip"
 	"slices"
 	"time"
@@ -186,19 +185,14 @@ func (w *graceWatch) scheduleProbe(now time.Time) {
 }
 
 func (w *graceWatch) probe(time.Time) {
-	if !w.isCurrent() {
-		return
+	if w.isCurrent() {
+		w.loop.probe(&w.check, w.target, w.probed)
 	}
-	w.loop.inBackground(func(ctx context.Context) func() {
-		result := monitor.RunCheck(ctx, &w.check, w.target)
-		// A run that a reload has cancelled says nothing about the server.
-		hasStopped := ctx.Err() == nil && server.ShowsNoService(result)
-		return func() { w.probed(hasStopped) }
-	})
 }
 
-func (w *graceWatch) probed(hasStopped bool) {
+func (w *graceWatch) probed(result check.Result, wasCancelled bool) {
 	now := time.Now()
+	hasStopped := !wasCancelled && server.ShowsNoService(result)
 	if !hasStopped || !w.isCurrent() {
 		w.scheduleProbe(now)
 		return
