@@ -47,11 +47,11 @@ func (d *Doubts) Resolve(s Service) (changed server.List) {
 			}
 			continue
 		}
-		ruling, _ := evidence.Judge(evidence.Need, evidence.Server{
+		ruling, _ := evidence.Need{
 			HasSuccessor:    s.hasSuccessor(srv, promoted),
 			CouldGetClients: isCandidate(srv),
 			IsActivePrimary: s.isActivePrimary(srv),
-		})
+		}.Judge()
 		switch ruling {
 		case evidence.Distrusted:
 			srv.Distrust()

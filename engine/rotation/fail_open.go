@@ -175,20 +175,17 @@ func (f FailOpen) Decide(v *model.ServiceView, policy policyFunc) (model.Decisio
 	if len(healthy) == 0 {
 		f = f.withoutHealthy(v.Members, hasSorry)
 	}
-	restsOnForce := len(healthy) == 0 && hasForcedMember(v, strict)
-	facts := evidence.Server{
-		SomeAreHealthy:     len(healthy) > 0,
-		HealthyHaveRoom:    slices.ContainsFunc(healthy, func(addr netip.AddrPort) bool { return !f.busy[addr] }),
+	facts := evidence.Offer{
+		Selected:           f.selectionOf(v, strict, healthy),
 		SomeFailedTogether: len(f.failedTogether) > 0,
 		SomeConnect:        f.someConnect,
 		HasSorryServer:     hasSorry,
-		RestsOnForce:       restsOnForce,
 	}
 	d, err := f.offer(v, policy, strict, f.mayStay(v, facts, strict.NotKept))
 	if err != nil {
 		return d, err
 	}
-	if restsOnForce && !d.FailingOpen {
+	if facts.Selected == evidence.OnlyForced && !d.FailingOpen {
 		return f.offer(v, policy, strict, f.stillServing(v))
 	}
 	refusesClients := !hasSorry && !d.FailingOpen
@@ -218,11 +215,11 @@ func (f FailOpen) offer(v *model.ServiceView, policy policyFunc, strict model.De
 	isOffered := func(d ipvs.Destination) bool { return d.Weight > 0 && offered[d.Addr] }
 	isUnsafe := func(d ipvs.Destination) bool { return open.Exclusive && isOffered(d) && !safe[d.Addr] }
 	isReplaced := func(addr netip.AddrPort) bool { return !getsClients(open.Members, addr) }
-	ruling, why := evidence.Judge(evidence.Accept, evidence.Server{
+	ruling, why := evidence.Accept{
 		SelectsUnsafeWriter: slices.ContainsFunc(open.Members, isUnsafe),
 		SelectsFailed:       slices.ContainsFunc(open.Members, isOffered),
 		DropsHealthy:        slices.ContainsFunc(healthy, isReplaced),
-	})
+	}.Judge()
 	decline(strict, offered, why)
 	if ruling != evidence.Spared {
 		return strict, nil
@@ -246,13 +243,13 @@ func decline(d model.Decision, servers addrSet, reason reason.Reason) {
 
 // mayStay returns the failed servers that the policy may use in addition to the healthy ones that it has selected. It
 // adds the others to notKept. The facts are those of the virtual server.
-func (f FailOpen) mayStay(v *model.ServiceView, facts evidence.Server, notKept reason.ByServer) addrSet {
+func (f FailOpen) mayStay(v *model.ServiceView, facts evidence.Offer, notKept reason.ByServer) addrSet {
 	staying := addrSet{}
 	for addr := range f.responding {
 		facts.IsBusy = f.busy[addr]
 		facts.GetsClients = getsClients(v.Members, addr)
 		facts.FailedTogether = f.failedTogether[addr]
-		ruling, why := evidence.Judge(evidence.Offer, facts)
+		ruling, why := facts.Judge()
 		if ruling == evidence.Spared {
 			staying[addr] = true
 		} else {
@@ -270,10 +267,21 @@ func (f FailOpen) stillServing(v *model.ServiceView) addrSet {
 	return serving
 }
 
-func hasForcedMember(v *model.ServiceView, d model.Decision) bool {
-	return slices.ContainsFunc(v.Servers, func(srv *model.ServerView) bool {
+// selectionOf classifies a decision, given the healthy servers to which it gives clients.
+func (f FailOpen) selectionOf(v *model.ServiceView, d model.Decision, healthy []netip.AddrPort) evidence.Selection {
+	hasRoom := func(addr netip.AddrPort) bool { return !f.busy[addr] }
+	isForcedMember := func(srv *model.ServerView) bool {
 		return srv.Force != nil && getsClients(d.Members, srv.Destination.Addr)
-	})
+	}
+	switch {
+	case slices.ContainsFunc(healthy, hasRoom):
+		return evidence.HealthyWithRoom
+	case len(healthy) > 0:
+		return evidence.HealthyButBusy
+	case slices.ContainsFunc(v.Servers, isForcedMember):
+		return evidence.OnlyForced
+	}
+	return evidence.NoneHealthy
 }
 
 // healthyIn returns the servers that are up by their own checks, and to which a decision gives clients.

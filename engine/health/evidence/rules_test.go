@@ -182,65 +182,70 @@ func TestNoRuleSeesADiscardedResult(t *testing.T) {
 
 // A serverCase has facts on which one rule decides. Where it can, it also meets a later rule, to test the order.
 type serverCase struct {
-	facts  Server
+	facts interface {
+		Judge() (Ruling, reason.Reason)
+	}
 	ruling Ruling
 	why    reason.Reason
 }
 
 var serverCases = map[string]serverCase{
-	"has not worked":         {Server{}, Stands, reason.None},
-	"fresh registry failure": {Server{HasWorked: true, HasFreshRegistryFailure: true}, Stands, reason.None},
-	"hold-down":              {Server{HasWorked: true, IsHeldDown: true}, Stands, reason.None},
-	"weak evidence":          {Server{HasWorked: true}, SparedIfNeeded, reason.None},
+	"has not worked":         {Doubt{}, Stands, reason.None},
+	"fresh registry failure": {Doubt{HasWorked: true, HasFreshRegistryFailure: true}, Stands, reason.None},
+	"hold-down":              {Doubt{HasWorked: true, IsHeldDown: true}, Stands, reason.None},
+	"weak evidence":          {Doubt{HasWorked: true}, SparedIfNeeded, reason.None},
 
-	"successor":            {Server{HasSuccessor: true, IsActivePrimary: true}, Distrusted, reason.None},
-	"could get no clients": {Server{IsActivePrimary: true}, Stands, reason.None},
-	"active primary":       {Server{CouldGetClients: true, IsActivePrimary: true}, Spared, reason.None},
-	"last resort":          {Server{CouldGetClients: true}, SparedIfNeeded, reason.None},
+	"successor":            {Need{HasSuccessor: true, IsActivePrimary: true}, Distrusted, reason.None},
+	"could get no clients": {Need{IsActivePrimary: true}, Stands, reason.None},
+	"active primary":       {Need{CouldGetClients: true, IsActivePrimary: true}, Spared, reason.None},
+	"last resort":          {Need{CouldGetClients: true}, SparedIfNeeded, reason.None},
 
-	"registry":               {Server{FailsInRegistry: true, MayNotBePrimary: true}, Stands, reason.FailOpenRegistry},
-	"uncertain role":         {Server{MayNotBePrimary: true, IsPortClosed: true}, Stands, reason.FailOpenUnsafe},
-	"closed port":            {Server{IsPortClosed: true, IsOnlyLateOrWrong: true}, Stands, reason.FailOpenPort},
-	"late or wrong response": {Server{IsOnlyLateOrWrong: true, IsUnreached: true}, Spared, reason.None},
-	"unreached":              {Server{IsUnreached: true}, Stands, reason.FailOpenUnreached},
-	"explicit verdict":       {Server{}, Stands, reason.FailOpenVerdict},
+	"registry":               {Respond{FailsInRegistry: true, MayNotBePrimary: true}, Stands, reason.FailOpenRegistry},
+	"uncertain role":         {Respond{MayNotBePrimary: true, IsPortClosed: true}, Stands, reason.FailOpenUnsafe},
+	"closed port":            {Respond{IsPortClosed: true, IsOnlyLateOrWrong: true}, Stands, reason.FailOpenPort},
+	"late or wrong response": {Respond{IsOnlyLateOrWrong: true, IsUnreached: true}, Spared, reason.None},
+	"unreached":              {Respond{IsUnreached: true}, Stands, reason.FailOpenUnreached},
+	"explicit verdict":       {Respond{}, Stands, reason.FailOpenVerdict},
 
-	"sorry server":           {Server{HasSorryServer: true}, Stands, reason.FailOpenSorry},
-	"room elsewhere":         {Server{SomeAreHealthy: true, HealthyHaveRoom: true}, Stands, reason.FailOpenRoom},
-	"only last resorts":      {Server{IsBusy: true, GetsClients: true}, Stands, reason.FailOpenOwnFault},
-	"busy in rotation":       {Server{SomeAreHealthy: true, IsBusy: true, GetsClients: true}, Spared, reason.None},
-	"beside healthy servers": {Server{SomeAreHealthy: true, FailedTogether: true}, Stands, reason.FailOpenNotBusy},
-	"failed together":        {Server{SomeFailedTogether: true, FailedTogether: true}, Spared, reason.None},
-	"own fault":              {Server{SomeFailedTogether: true}, Stands, reason.FailOpenOwnFault},
+	"sorry server":           {Offer{HasSorryServer: true}, Stands, reason.FailOpenSorry},
+	"room elsewhere":         {Offer{Selected: HealthyWithRoom}, Stands, reason.FailOpenRoom},
+	"only last resorts":      {Offer{IsBusy: true, GetsClients: true}, Stands, reason.FailOpenOwnFault},
+	"busy in rotation":       {Offer{Selected: HealthyButBusy, IsBusy: true, GetsClients: true}, Spared, reason.None},
+	"beside healthy servers": {Offer{Selected: HealthyButBusy, FailedTogether: true}, Stands, reason.FailOpenNotBusy},
+	"failed together":        {Offer{SomeFailedTogether: true, FailedTogether: true}, Spared, reason.None},
+	"own fault":              {Offer{SomeFailedTogether: true}, Stands, reason.FailOpenOwnFault},
 
-	"unsafe for writes": {Server{SelectsUnsafeWriter: true, SelectsFailed: true}, Stands, reason.FailOpenUnsafe},
-	"not selected":      {Server{DropsHealthy: true}, Stands, reason.FailOpenNotChosen},
-	"would evict":       {Server{SelectsFailed: true, DropsHealthy: true}, Stands, reason.FailOpenWouldEvict},
-	"fail open":         {Server{SelectsFailed: true}, Spared, reason.FailOpenNotChosen},
+	"unsafe for writes": {Accept{SelectsUnsafeWriter: true, SelectsFailed: true}, Stands, reason.FailOpenUnsafe},
+	"not selected":      {Accept{DropsHealthy: true}, Stands, reason.FailOpenNotChosen},
+	"would evict":       {Accept{SelectsFailed: true, DropsHealthy: true}, Stands, reason.FailOpenWouldEvict},
+	"fail open":         {Accept{SelectsFailed: true}, Spared, reason.FailOpenNotChosen},
 }
 
 func TestEachRuleForAServerHasACaseThatItDecides(t *testing.T) {
-	rows := 0
-	for stage, rules := range serverRules {
-		for i, rule := range rules {
-			rows++
-			c, found := serverCases[rule.name]
-			if !found {
-				t.Errorf("the rule %q has no case", rule.name)
-				continue
-			}
-
-			first := slices.IndexFunc(rules, func(r serverRule) bool { return r.applies(c.facts) })
-			if first != i {
-				t.Errorf("the case of %q is decided by row %d of its stage, want %d", rule.name, first, i)
-			}
-			ruling, why := Judge(ServerStage(stage), c.facts)
-			if ruling != c.ruling || why != c.why {
-				t.Errorf("the rule %q gives %v and %v, want %v and %v", rule.name, ruling, why, c.ruling, c.why)
-			}
-		}
-	}
+	rows := tryCases(t, doubtRules) + tryCases(t, needRules) + tryCases(t, respondRules) +
+		tryCases(t, offerRules) + tryCases(t, acceptRules)
 	if rows != len(serverCases) {
 		t.Errorf("there are %d cases for %d rules", len(serverCases), rows)
 	}
+}
+
+// tryCases tests the rules of one stage, and returns how many there are.
+func tryCases[F any](t *testing.T, rules serverRules[F]) int {
+	for i, rule := range rules {
+		c, found := serverCases[rule.name]
+		if !found {
+			t.Errorf("the rule %q has no case", rule.name)
+			continue
+		}
+
+		first := slices.IndexFunc(rules, func(r serverRule[F]) bool { return r.applies(c.facts.(F)) })
+		if first != i {
+			t.Errorf("the case of %q is decided by row %d of its stage, want %d", rule.name, first, i)
+		}
+		ruling, why := c.facts.Judge()
+		if ruling != c.ruling || why != c.why {
+			t.Errorf("the rule %q gives %v and %v, want %v and %v", rule.name, ruling, why, c.ruling, c.why)
+		}
+	}
+	return len(rules)
 }

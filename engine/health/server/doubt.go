@@ -60,11 +60,11 @@ func (srv *Server) findDoubt(now time.Time) model.Doubt {
 	if kind == "" {
 		return ""
 	}
-	ruling, _ := evidence.Judge(evidence.Doubt, evidence.Server{
+	ruling, _ := evidence.Doubt{
 		HasWorked:               srv.hasWorked,
 		HasFreshRegistryFailure: srv.FailsInRegistry() && srv.RegistryDoubt() == "",
 		IsHeldDown:              srv.recovery.isHeldDown(now),
-	})
+	}.Judge()
 	if ruling == evidence.Stands {
 		return ""
 	}

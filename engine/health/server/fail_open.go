@@ -91,13 +91,13 @@ func (srv *Server) mayDoubt(index int, r check.Result) bool {
 // obstacleToFailOpen says what rules out that a server that is down keeps clients, whatever the other servers do.
 func (srv *Server) obstacleToFailOpen(now time.Time) reason.Reason {
 	isTolerable := func(r check.Result) bool { return r.IsLateOrWrong() || srv.overload().explains(r, now) }
-	_, obstacle := evidence.Judge(evidence.Respond, evidence.Server{
+	_, obstacle := evidence.Respond{
 		FailsInRegistry:   srv.FailsInRegistry(),
 		MayNotBePrimary:   srv.WasStandby() || srv.isDistrusted,
 		IsPortClosed:      srv.port == model.PortClosed,
 		IsOnlyLateOrWrong: srv.failsOnlyBy(isTolerable),
 		IsUnreached:       srv.isUnreached(),
-	})
+	}.Judge()
 	return obstacle
 }
 
