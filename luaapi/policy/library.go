@@ -121,6 +121,32 @@ func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
 	return withLibraryKinds(L, ld.rt, ld.rt.sources.Table(L), "source.", ld.rt.sources.Reject)
 }
 
+// remedy implements remedy {...}, which returns an event handler that repairs failed servers within safety limits, for
+// example by restarting them. The logic is in lib/remedy.lua, which is loaded at the first call.
+func (ld *loader) remedy(L *lua.LState) int {
+	implementation := ld.modules.load(L, "remedy")
+	return forwardCall(L, implementation)
+}
+
+// roll implements roll {...}, a rolling update that drains, updates and resumes the servers of a virtual server in
+// turn. Its steps are in lib/roll.lua, the job around them is in lib/roll, and package rollout has its rules.
+func (ld *loader) roll(L *lua.LState) int {
+	const name = "roll.job"
+	implementation := runLibrary(L, name, lua.LString(name), ld.internals(L))[0]
+	results := forwardCall(L, implementation)
+	ld.rt.jobs.NoteRoll(L.Get(-1))
+	return results
+}
+
+// forwardCall calls f with the arguments of the running Go function, and leaves one result on the Lua stack. It returns
+// the number of results, so that the Go function can return it.
+func forwardCall(L *lua.LState, f lua.LValue) int {
+	argumentCount := L.GetTop()
+	L.Insert(f, 1)
+	L.Call(argumentCount, 1)
+	return 1
+}
+
 // withLibraryKinds adds a function to module for each file of the library whose name begins with prefix, such as
 // "source.", and returns module.
 //

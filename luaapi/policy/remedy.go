@@ -1,26 +1,29 @@
 package policy
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/netip"
-	"sync/atomic"
+	"slices"
+	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine/ha/leadership"
 	"luavs/engine/model"
-	"luavs/luaapi/bind/misuse"
-	"luavs/luaapi/bind/work"
-	"luavs/luaapi/lua/vm"
+	"luavs/ipvs"
 )
 
-// remedy implements remedy {...}, which returns an event handler that repairs failed servers within safety limits, for
-// example by restarting them. The logic is in lib/remedy.lua, which is loaded at the first call.
-func (ld *loader) remedy(L *lua.LState) int {
-	implementation := ld.modules.load(L, "remedy")
-	return forwardCall(L, implementation)
+// A remedyScope determines which servers each remedy of a policy is responsible for. A remedy (lib/remedy.lua) is an
+// event handler that repairs failed servers, so its scope follows from where it is registered for the event down. A
+// remedyScope does not change once the policy has loaded.
+type remedyScope struct {
+	// services lists all virtual servers of the policy.
+	services []ipvs.ServiceKey
+
+	// handlers lists all handlers for each kind of event.
+	handlers map[model.EventKind][]*handler
+
+	// calls lists the remedies that the file declares.
+	calls []*remedyCall
 }
 
 // remedyInternals returns the Go functions that lib/remedy.lua needs. They become part of [loader.internals].
@@ -64,158 +67,154 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 	}
 }
 
-// leadRemedy implements lead(REMEDY, VS, f) for a case that only one director may repair. It calls f if this
-// director is in charge of the virtual server VS, which may be nil.
-// Like leader.run, it returns true if f has run, and otherwise false and a reason.
-func (rt *runtime) leadRemedy(L *lua.LState) int {
-	job := argRemedy(L).election()
-	f := L.CheckFunction(3)
-
-	// The other directors must learn of this run before it starts, so that it counts towards the limits of the remedy
-	// even if it brings down this director. If they cannot be reached in time, the run starts all the same.
-	if group := rt.Candidate.Group; group.IsDeclared() {
-		vm.Wait(L, func(ctx context.Context) { group.Values.Sync(ctx) })
-	}
-
-	if rt.Elections().IsCluster() {
-		// The call continues as leader.run(NAME, f), which also cancels f if this director loses the leadership.
-		L.Replace(1, lua.LString(rt.electionName(job)))
-		L.Replace(2, f)
-		return rt.leader().Run(L)
-	}
-
-	answer := rt.elections(L, job).For(rt.optionalServiceKey(L, 2))
-	if answer.Location != leadership.Here {
-		reason := "this director is not the VRRP master"
-		if answer.Location == leadership.Unknown {
-			reason += " and hears none, so no director is known to be in charge"
+// setTriggers completes the identities of the remedies with the events for which the whole file has registered them.
+func (s remedyScope) setTriggers() {
+	triggers := map[*lua.LFunction][]string{}
+	for kind, handlers := range s.handlers {
+		for _, h := range handlers {
+			triggers[h.f] = append(triggers[h.f], h.trigger(kind))
 		}
-		L.Push(lua.LFalse)
-		L.Push(lua.LString(reason))
-		return 2
 	}
-
-	// Only a cluster can issue the fencing token that leader.run passes to f. An error in f propagates to the caller.
-	const noToken = lua.LNumber(0)
-	L.CallByParam(lua.P{Fn: f}, noToken)
-	L.Push(lua.LTrue)
-	return 1
-}
-
-// isRemedyLeaderless implements is_leaderless(REMEDY, VS), which reports whether no director is known to be in charge of
-// the virtual server VS, which may be nil.
-func (rt *runtime) isRemedyLeaderless(L *lua.LState) int {
-	answer := rt.elections(L, argRemedy(L).election()).For(rt.optionalServiceKey(L, 2))
-	L.Push(lua.LBool(answer.Location == leadership.Unknown))
-	return 1
-}
-
-// isOwnAddress implements is_own_address(IP), which reports whether IP is an address of this machine that stays with it.
-func (rt *runtime) isOwnAddress(L *lua.LState) int {
-	// An invalid address parses as the zero value, which no machine has.
-	ip, _ := netip.ParseAddr(L.CheckString(1))
-	isOnMachine := ip.IsLoopback() || rt.Addrs()[ip]
-	L.Push(lua.LBool(isOnMachine && !rt.isVIP(ip)))
-	return 1
-}
-
-// isVIP reports whether a vrrp or an announce of any policy has an address.
-func (rt *runtime) isVIP(ip netip.Addr) bool {
-	if rt.VIPs == nil {
-		return false
+	for _, call := range s.calls {
+		slices.Sort(triggers[call.handler])
+		call.identity.Trigger = strings.Join(triggers[call.handler], ", ")
+		call.shared.Trigger = call.identity.Trigger
 	}
-	for _, vip := range rt.VIPs() {
-		for _, address := range vip.Addresses {
-			if address.Prefix.Addr() == ip {
-				return true
+}
+
+// servicesOf returns the virtual servers for which f is registered as a handler of the event down.
+func (s remedyScope) servicesOf(f *lua.LFunction) []ipvs.ServiceKey {
+	var keys []ipvs.ServiceKey
+	for _, h := range s.handlers[model.EventDown] {
+		if h.f != f || h.canceled.Load() {
+			continue
+		}
+		if h.service == nil {
+			return s.services
+		}
+		keys = append(keys, *h.service)
+	}
+	return keys
+}
+
+// mayInherit reports whether a remedy may get an event that its predecessor has received, as a registered handler or
+// through the policy's own code. Which events that code passes on is unknown, but it must at least get them.
+func (s remedyScope) mayInherit(call *remedyCall, e model.Event, wasRegistered bool) bool {
+	subject := subjectOf(e)
+	return slices.ContainsFunc(s.handlers[e.Kind], func(h *handler) bool {
+		coversService := h.service == nil || *h.service == subject.service
+		coversVIP := h.vip == "" || h.vip == subject.vip
+		if !coversService || !coversVIP || h.canceled.Load() {
+			return false
+		}
+		if call.isRegistered() || wasRegistered {
+			return h.f == call.handler
+		}
+		return h.library() != remedyLibrary
+	})
+}
+
+// searchesForFailures implements searches(HANDLER), which reports whether the handler is registered for the event down.
+// Otherwise the policy calls it from its own code, so its scope is unknown.
+func (rt *runtime) searchesForFailures(L *lua.LState) int {
+	keys := rt.remedies.servicesOf(L.CheckFunction(1))
+	L.Push(lua.LBool(len(keys) > 0))
+	return 1
+}
+
+// failedServerEvents implements failures(HANDLER). It returns a down event for each server in the scope of the handler
+// that has failed and is not drained or otherwise kept out of rotation on purpose.
+func (rt *runtime) failedServerEvents(L *lua.LState) int {
+	keys := rt.remedies.servicesOf(L.CheckFunction(1))
+	events := L.NewTable()
+	for _, key := range keys {
+		service, err := rt.view(L, key)
+		if err != nil {
+			continue
+		}
+		for _, server := range service.Servers {
+			assessment := service.Assess(server.Destination.Addr)
+			if assessment.Failed && !assessment.KeptOut {
+				events.Append(rt.eventValue(L, newDownEvent(service, server)))
 			}
 		}
 	}
-	return false
-}
-
-// spawnRepair implements repair(REMEDY, NAME, f, EV), which is like spawn(f, EV), but runs f as a [model.RunRepair].
-// NAME describes the task in the list of running work. It returns the task, and a function for the time after its end.
-// That reports whether an operator has cancelled the task, and returns the last failure that f has dropped, or nil.
-func (rt *runtime) spawnRepair(L *lua.LState) int {
-	call, name := argRemedy(L), L.CheckString(2)
-	description := work.At(model.WorkRemedy, call.at, name)
-	description.Repairs = subjectOf(rt.objects.events.Argument(L, 4, "repair").event).server.Addr()
-
-	var wasCancelled atomic.Bool
-	onExit := func(err error) { wasCancelled.Store(errors.As(err, new(work.Cancelled))) }
-	run := work.ParentOf(vm.Context(L)).PassOn(context.Background())
-	ctx := misuse.ReportDropped(run, misuse.ResultsIgnored, func(err error) {
-		rt.LogInRun(run, func() string { return call.title }, fmt.Errorf("%s: %w", name, err))
-	})
-	rt.tasks.SpawnAs(L, 3, func() (context.Context, *work.Item) { return rt.Work.Start(ctx, description) }, onExit)
-	L.Push(L.NewFunction(func(L *lua.LState) int {
-		L.Push(lua.LBool(wasCancelled.Load()))
-		failure := misuse.LastDropped(ctx)
-		if failure == nil {
-			return 1
-		}
-		L.Push(lua.LString(failure.Error()))
-		return 2
-	}))
-	return 2
-}
-
-// expires implements expires(NAME). It returns the Unix time, by the clock of this director, at which the stored value
-// NAME expires. It returns nil if that value has no expiry, or is not shared with other directors.
-func (rt *runtime) expires(L *lua.LState) int {
-	name := L.CheckString(1)
-	_, expiry := rt.storedValues().Origin(name)
-	if expiry.IsZero() {
-		return 0
-	}
-	L.Push(lua.LNumber(expiry.Unix()))
+	L.Push(events)
 	return 1
 }
 
-// remedyEnded implements ended(REMEDY, EVENT, NAME, ERROR), which logs the outcome of a run of a remedy.
-// ERROR is a message, which is logged after NAME, or nil if the run succeeded.
-func (rt *runtime) remedyEnded(L *lua.LState) int {
-	what := func() string { return argRemedy(L).title }
-	if L.Get(4) == lua.LNil {
-		rt.LogRunResult(vm.Context(L), what, nil)
-		return 0
-	}
+// serversOnMachine implements machine(RS), which returns all real servers of the policy with the same IP address as RS.
+func (rt *runtime) serversOnMachine(L *lua.LState) int {
+	rs := rt.objects.servers.Argument(L, 1, "machine")
+	ip := rs.dest.Addr.Addr()
 
-	event := rt.objects.events.Argument(L, 2, "ended")
-	name := L.CheckString(3)
-	message := L.CheckString(4)
-	rt.LogRunResult(vm.Context(L), what, errors.New(name+": "+message+event.missingFieldsNote(message)))
-	return 0
-}
-
-// remedyDutyEnded implements duty_ended(REMEDY, DUTY, ERROR), which logs the outcome of a part of the remedy's own work.
-// ERROR is nil after a success. Each duty has its own problem, so that it neither hides nor clears a failed repair.
-func (rt *runtime) remedyDutyEnded(L *lua.LState) int {
-	if rt.Work.IsReplaced() {
-		// The reload has cancelled the duty, and the new version takes it over.
-		return 0
-	}
-	call, duty := argRemedy(L), L.CheckString(2)
-	what := func() string {
-		if call.identity.Name == "" {
-			return duty + " of " + call.title
+	servers := L.NewTable()
+	for _, key := range rt.remedies.services {
+		service, err := rt.view(L, key)
+		if err != nil {
+			continue
 		}
-		return fmt.Sprintf("%s of remedy %q at %v", duty, call.identity.Name, call.at)
+		vs := &virtualServer{rt: rt, key: key}
+		for _, server := range service.Servers {
+			if server.Destination.Addr.Addr() == ip {
+				servers.Append(vs.server(L, server))
+			}
+		}
 	}
-	var err error
-	if L.Get(3) != lua.LNil {
-		err = errors.New(L.CheckString(3))
-	}
-	rt.LogResult(what, err)
-	return 0
+	L.Push(servers)
+	return 1
 }
 
-// forwardCall calls f with the arguments of the running Go function, and leaves one result on the Lua stack. It returns
-// the number of results, so that the Go function can return it.
-func forwardCall(L *lua.LState, f lua.LValue) int {
-	argumentCount := L.GetTop()
-	L.Insert(f, 1)
-	L.Call(argumentCount, 1)
+// serversAtAddress implements same_address(RS), which returns all real servers of the policy with the address and port
+// of RS. Unlike [runtime.serversOnMachine], it does not visit every server.
+func (rt *runtime) serversAtAddress(L *lua.LState) int {
+	rs := rt.objects.servers.Argument(L, 1, "same_address")
+	servers := L.NewTable()
+	for _, key := range rt.remedies.services {
+		if _, server := rt.findServer(L, key, rs.dest.Addr); server != nil {
+			vs := &virtualServer{rt: rt, key: key}
+			servers.Append(vs.server(L, server))
+		}
+	}
+	L.Push(servers)
 	return 1
+}
+
+// hints returns a warning for each remedy without the field per that would repair one machine several times, once for
+// each of its ports.
+func (s remedyScope) hints(services []model.Service) []string {
+	const format = "remedy at %v: %v has several ports, and each would get its own runs; " +
+		`set per = "machine", or per = "server" if they are separate programs`
+	var hints []string
+	for _, call := range s.calls {
+		if !call.lacksPer {
+			continue
+		}
+		keys := s.servicesOf(call.handler)
+		var covered []model.Service
+		for _, service := range services {
+			if slices.Contains(keys, service.Spec.ServiceKey) {
+				covered = append(covered, service)
+			}
+		}
+		if ip, found := ipWithSeveralPorts(covered); found {
+			hints = append(hints, fmt.Sprintf(format, call.at, ip))
+		}
+	}
+	return hints
+}
+
+// ipWithSeveralPorts returns the first IP address that the declared servers of the services use with different ports.
+func ipWithSeveralPorts(services []model.Service) (netip.Addr, bool) {
+	ports := map[netip.Addr]uint16{}
+	for _, service := range services {
+		for _, srv := range service.Servers {
+			addr := srv.Destination.Addr
+			if port, seen := ports[addr.Addr()]; seen && port != addr.Port() {
+				return addr.Addr(), true
+			}
+			ports[addr.Addr()] = addr.Port()
+		}
+	}
+	return netip.Addr{}, false
 }

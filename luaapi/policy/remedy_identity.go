@@ -3,9 +3,9 @@ package policy
 import (
 	"cmp"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -16,6 +16,8 @@ import (
 	"luavs/luaapi/modules/halib"
 	"luavs/luaapi/modules/joblib"
 )
+
+// A remedy keeps its identity across edits, and with it the records in which it counts its runs.
 
 // A remedyCall describes one call of remedy {...}. The Go functions behind lib/remedy.lua take it as the argument REMEDY.
 type remedyCall struct {
@@ -155,37 +157,24 @@ func (c *remedyCall) listed() model.Remedy {
 	return model.Remedy{Name: cmp.Or(c.identity.Name, filepath.Base(c.at.String())), Pause: c.pause}
 }
 
-// setTriggers completes the identities of the remedies with the events for which the whole file has registered them.
-func (s remedyScope) setTriggers() {
-	triggers := map[*lua.LFunction][]string{}
-	for kind, handlers := range s.handlers {
-		for _, h := range handlers {
-			triggers[h.f] = append(triggers[h.f], h.trigger(kind))
-		}
-	}
-	for _, call := range s.calls {
-		slices.Sort(triggers[call.handler])
-		call.identity.Trigger = strings.Join(triggers[call.handler], ", ")
-		call.shared.Trigger = call.identity.Trigger
-	}
-}
-
 // isRegistered reports whether the remedy is itself a handler. Otherwise the policy calls it from its own code.
 func (c *remedyCall) isRegistered() bool { return c.identity.Trigger != "" }
 
-// mayInherit reports whether a remedy may get an event that its predecessor has received, as a registered handler or
-// through the policy's own code. Which events that code passes on is unknown, but it must at least get them.
-func (s remedyScope) mayInherit(call *remedyCall, e model.Event, wasRegistered bool) bool {
-	subject := subjectOf(e)
-	return slices.ContainsFunc(s.handlers[e.Kind], func(h *handler) bool {
-		coversService := h.service == nil || *h.service == subject.service
-		coversVIP := h.vip == "" || h.vip == subject.vip
-		if !coversService || !coversVIP || h.canceled.Load() {
-			return false
-		}
-		if call.isRegistered() || wasRegistered {
-			return h.f == call.handler
-		}
-		return h.library() != remedyLibrary
-	})
+const (
+	// remedyKeyPattern matches the result of [remedyIdentity.prefix].
+	remedyKeyPattern = `remedy(?: once)?/(?:\d+(?:\+\w+)*|named .+?)/`
+
+	// remedySubjectPattern matches the name of a remedy's case, which is an IPv4 or IPv6 address or one of a few phrases.
+	remedySubjectPattern = `\d+\.\d+\.\d+\.\d+|\[?[\da-f]*:[\da-f]*:|virtual_server |vip |firewall mark$|policy$`
+)
+
+var remedyRecordName = regexp.MustCompile(`^(` + remedyKeyPattern + `)(?:` + remedySubjectPattern + `)`)
+
+// remedyRecordPrefix is the [store.RecordForm] of the records in which remedies count their runs.
+func remedyRecordPrefix(name string) string {
+	match := remedyRecordName.FindStringSubmatch(name)
+	if match == nil {
+		return ""
+	}
+	return match[1]
 }

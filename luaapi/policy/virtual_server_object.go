@@ -101,6 +101,18 @@ func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *model.ServiceVie
 	return v, err
 }
 
+// findServer returns the current state of a virtual server and of one of its real servers. The real server is nil if
+// either of them no longer exists.
+func (rt *runtime) findServer(
+	L *lua.LState, key ipvs.ServiceKey, addr netip.AddrPort,
+) (*model.ServiceView, *model.ServerView) {
+	service, err := rt.view(L, key)
+	if err != nil {
+		return nil, nil
+	}
+	return service, service.Server(addr)
+}
+
 // server returns the Lua object for one of the real servers of vs. If vs shows a fixed snapshot, so does that object.
 func (vs *virtualServer) server(L *lua.LState, sv *model.ServerView) lua.LValue {
 	if known := vs.servers[sv]; known != nil {

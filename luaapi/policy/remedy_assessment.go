@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"context"
 	"net/netip"
 	"slices"
 	"time"
@@ -11,19 +12,11 @@ import (
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
+	"luavs/luaapi/lua/vm"
 )
 
-// findServer returns the current state of a virtual server and of one of its real servers. The real server is nil if
-// either of them no longer exists.
-func (rt *runtime) findServer(
-	L *lua.LState, key ipvs.ServiceKey, addr netip.AddrPort,
-) (*model.ServiceView, *model.ServerView) {
-	service, err := rt.view(L, key)
-	if err != nil {
-		return nil, nil
-	}
-	return service, service.Server(addr)
-}
+// A remedy goes by what the checks have seen, and when, whatever their schedule is. These functions report the facts about
+// a server, and lib/remedy.lua draws the conclusions.
 
 // assess implements assess(RS) for lib/remedy.lua. It returns a table with the state and the
 // [model.Assessment] of a real server, or nil if the server no longer exists. All fields of the table come from one
@@ -149,4 +142,75 @@ func isAwaited(server *model.ServerView) bool {
 	isDrainedWithGrace := server.AdminState.Grace > 0
 	isWithinGrace := server.Startup != nil && time.Now().Before(server.Startup.Awaited)
 	return isDrainedWithGrace || isWithinGrace
+}
+
+// confirmFailure implements confirm(RS, SECONDS) for an action that has waited so long; see
+// [model.Handle.ConfirmFailure].
+func (rt *runtime) confirmFailure(L *lua.LState) int {
+	rs := rt.objects.servers.Argument(L, 1, "confirm")
+	due := time.Now().Add(-secondsArgument(L, 2))
+	var isConfirmed bool
+	vm.Wait(L, func(ctx context.Context) { isConfirmed = rt.Handle.ConfirmFailure(ctx, rs.service, rs.dest.Addr, due) })
+	L.Push(lua.LBool(isConfirmed))
+	return 1
+}
+
+// repaired implements repaired(RS, SECONDS); see [model.Handle.Repaired].
+func (rt *runtime) repaired(L *lua.LState) int {
+	rs := rt.objects.servers.Argument(L, 1, "repaired")
+	countsFor := secondsArgument(L, 2)
+	vm.Wait(L, func(ctx context.Context) { rt.Handle.Repaired(ctx, rs.service, rs.dest.Addr, countsFor) })
+	return 0
+}
+
+func secondsArgument(L *lua.LState, n int) time.Duration {
+	return time.Duration(float64(L.CheckNumber(n)) * float64(time.Second))
+}
+
+// failingFor returns the time since the checks that are down last found a server well, or 0 if that is not known.
+func failingFor(server *model.ServerView) time.Duration {
+	var lastWell time.Time
+	for _, c := range server.Checks {
+		// If only the policy function recognises a standby, its check fails even while it is well.
+		missesRole := server.WasStandby && c.Role == model.NoRole
+		if c.State == model.StateDown && !missesRole {
+			lastWell = schedule.Latest(lastWell, c.LastWell)
+		}
+	}
+	if lastWell.IsZero() {
+		return 0
+	}
+	return time.Since(lastWell)
+}
+
+// maxResponseAge is how long a response shows that a server works. It leaves no gaps for a check that runs every minute.
+const maxResponseAge = 90 * time.Second
+
+// respondsWell reports whether a server is healthy, and has recently given a check a good response.
+func respondsWell(server *model.ServerView) bool {
+	return server.Health == model.StateUp && time.Since(server.LastResponse) < maxResponseAge
+}
+
+// isOwnAddress implements is_own_address(IP), which reports whether IP is an address of this machine that stays with it.
+func (rt *runtime) isOwnAddress(L *lua.LState) int {
+	// An invalid address parses as the zero value, which no machine has.
+	ip, _ := netip.ParseAddr(L.CheckString(1))
+	isOnMachine := ip.IsLoopback() || rt.Addrs()[ip]
+	L.Push(lua.LBool(isOnMachine && !rt.isVIP(ip)))
+	return 1
+}
+
+// isVIP reports whether a vrrp or an announce of any policy has an address.
+func (rt *runtime) isVIP(ip netip.Addr) bool {
+	if rt.VIPs == nil {
+		return false
+	}
+	for _, vip := range rt.VIPs() {
+		for _, address := range vip.Addresses {
+			if address.Prefix.Addr() == ip {
+				return true
+			}
+		}
+	}
+	return false
 }
