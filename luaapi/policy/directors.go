@@ -268,4 +268,4 @@ func inCharge(L *lua.LState, vs *virtualServer) lua.LValue {
 }
 
 // requireRunning raises a Lua error if the virtual server has no state: the policy is loading, or has removed it.
-func (vs *virtualServer) requireRunning(L *lua.LState) { vs.current(L) }
+func (vs *virtualServer) requireRunning(L *lua.LState) { vs.Current(L) }

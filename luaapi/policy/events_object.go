@@ -104,7 +104,7 @@ func optionalEventFields() map[string]eventField {
 		"new": func(_ *lua.LState, o *eventObject) lua.LValue {
 			return lua.LString(o.event.Server.State.String())
 		},
-		"cause":   func(_ *lua.LState, o *eventObject) lua.LValue { return textOrNil(string(o.event.Result.Cause)) },
+		"cause":   func(_ *lua.LState, o *eventObject) lua.LValue { return object.TextOrNil(string(o.event.Result.Cause)) },
 		"result":  func(L *lua.LState, o *eventObject) lua.LValue { return o.result(L) },
 		"changes": func(L *lua.LState, o *eventObject) lua.LValue { return object.TextList(L, o.event.Changes) },
 		"drift":   func(L *lua.LState, o *eventObject) lua.LValue { return driftList(L, o.event.Drift) },

@@ -128,8 +128,7 @@ func (ld *loader) remedy(L *lua.LState) int {
 	return forwardCall(L, implementation)
 }
 
-// roll implements roll {...}, a rolling update that drains, updates and resumes the servers of a virtual server in
-// turn. Its steps are in lib/roll.lua, the job around them is in lib/roll, and package rollout has its rules.
+// roll implements roll {...}, which returns the function of a job; see package rolllib.
 func (ld *loader) roll(L *lua.LState) int {
 	const name = "roll.job"
 	implementation := runLibrary(L, name, lua.LString(name), ld.internals(L))[0]

@@ -47,17 +47,8 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"place":     placeEntries,
 		"positions": positionsOf,
 		"names":     namesOf,
-
-		// These are for rolls.
-		"director":         ld.rt.directorName,
-		"check_roll":       ld.validateRoll,
-		"backup_of":        ld.rt.backupOf,
-		"drains_elsewhere": ld.rt.drainsElsewhere,
-		"drain_doubt":      ld.rt.drainDoubt,
-		"with_lease":       ld.rt.withRollLease,
-		"interrupt":        ld.rt.interruptForStop,
-		"expire_leftovers": ld.rt.expireRollLeftovers,
 	})
+	L.SetFuncs(t, ld.rt.rolls.Functions())
 	return L.SetFuncs(t, ld.rt.remedyInternals())
 }
 

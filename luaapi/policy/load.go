@@ -31,6 +31,7 @@ import (
 	"luavs/luaapi/lua/vm"
 	"luavs/luaapi/modules/alertlib"
 	"luavs/luaapi/modules/joblib"
+	"luavs/luaapi/modules/rolllib"
 	"luavs/luaapi/modules/sourcelib"
 	"luavs/luaapi/modules/stdlib"
 )
@@ -208,6 +209,7 @@ func newRuntime(name string, chunk *compile.Chunk, o Options) (*runtime, *loader
 		started:   o.Started,
 	}
 	rt.jobs = joblib.NewScheduler(env, rt.electionName(servicesJob))
+	rt.rolls = rolllib.New(env, rolllib.Policy{Elections: rt.elections, Position: argPosition, Server: rt.serverObject})
 	rt.storeReads = host.NewStoreReads(rt.storedValues())
 	rt.alerts = alertlib.NewSet(env, rt.electionName(servicesJob))
 	ld := newLoader(rt, chunk)

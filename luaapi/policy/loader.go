@@ -109,7 +109,6 @@ type draft struct {
 	share       *cluster.Spec
 	notifiers   []*alertlib.Notifier
 	remedyCalls []*remedyCall
-	rollScopes  []rollScope
 	followers   []*follower
 
 	isolationRule model.Isolation

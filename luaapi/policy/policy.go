@@ -73,7 +73,7 @@ func (ld *loader) buildPolicy() *Policy {
 	}
 
 	remedyHints := rt.remedies.hints(p.config.Services)
-	rollHints := undrainedPortHints(ld.rollScopes, p.config.Services)
+	rollHints := rt.rolls.Hints(p.config.Services)
 	p.hints = slices.Concat(ld.hints.lines, remedyHints, rollHints, rt.Rosters.Hints())
 
 	ld.releaseDraft()

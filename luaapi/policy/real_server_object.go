@@ -138,7 +138,7 @@ func assessmentField(read func(model.Assessment) bool) serverField {
 			return lua.LFalse
 		}
 		vs := virtualServer{rt: rs.rt, key: rs.service, view: rs.serviceView}
-		assessment := vs.current(L).Assess(rs.dest.Addr)
+		assessment := vs.Current(L).Assess(rs.dest.Addr)
 		return lua.LBool(read(assessment))
 	}
 }
@@ -151,7 +151,7 @@ func wasSelected(L *lua.LState, rs *realServer) lua.LValue {
 		return lua.LFalse
 	}
 	vs := virtualServer{rt: rs.rt, key: rs.service, view: rs.serviceView}
-	return lua.LBool(vs.current(L).Basis.LastGood.Choice(rs.dest.Addr).ReturnedWeight() > 0)
+	return lua.LBool(vs.Current(L).Basis.LastGood.Choice(rs.dest.Addr).ReturnedWeight() > 0)
 }
 
 // weightField returns a weight that read takes from the state of the server. The field falls back to the weight in dest
@@ -265,10 +265,10 @@ func realServerFields() map[string]serverField {
 			if sv := rs.current(L); sv != nil {
 				return lua.LString(originOf(sv))
 			}
-			return textOrNil(rs.originAtCreation)
+			return object.TextOrNil(rs.originAtCreation)
 		},
 		"reason": stateField(lua.LString("not declared"), func(_ *lua.LState, sv *model.ServerView) lua.LValue {
-			return textOrNil(sv.Reason)
+			return object.TextOrNil(sv.Reason)
 		}),
 		"drained": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LBool(!sv.AdminState.Out.IsZero())
@@ -313,6 +313,12 @@ func realServerFields() map[string]serverField {
 		})),
 	}
 }
+
+// Service implements [rolllib.RealServer].
+func (rs *realServer) Service() ipvs.ServiceKey { return rs.service }
+
+// Addr implements [rolllib.RealServer].
+func (rs *realServer) Addr() netip.AddrPort { return rs.dest.Addr }
 
 // Subject implements callback.HashSubject.
 func (rs *realServer) Subject() string { return rs.dest.Addr.String() }

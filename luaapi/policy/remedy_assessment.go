@@ -12,6 +12,7 @@ import (
 	"luavs/engine/model"
 	"luavs/internal/clock/schedule"
 	"luavs/ipvs"
+	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/vm"
 )
 
@@ -45,8 +46,8 @@ func (rt *runtime) assess(L *lua.LState) int {
 	t.RawSetString("starting", lua.LBool(assessment.Starting))
 	t.RawSetString("suspect", lua.LBool(assessment.Suspect))
 	t.RawSetString("undecided", lua.LBool(assessment.Undecided))
-	t.RawSetString("kept_out_by", textOrNil(string(assessment.KeptOutBy)))
-	t.RawSetString("kept_out_kind", textOrNil(string(assessment.KeptOutBy.Kind())))
+	t.RawSetString("kept_out_by", object.TextOrNil(string(assessment.KeptOutBy)))
+	t.RawSetString("kept_out_kind", object.TextOrNil(string(assessment.KeptOutBy.Kind())))
 	if server.Startup != nil {
 		t.RawSetString("started_ago", lua.LNumber(time.Since(server.Startup.Since).Seconds()))
 	}

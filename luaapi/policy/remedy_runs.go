@@ -14,6 +14,7 @@ import (
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/bind/misuse"
+	"luavs/luaapi/bind/object"
 	"luavs/luaapi/bind/work"
 	"luavs/luaapi/lua/vm"
 )
@@ -237,7 +238,7 @@ func (rt *runtime) holdRemedyLease(L *lua.LState) int {
 // and the Unix time at which another last finished that. Each result may be nil.
 func remedyRunElsewhere(L *lua.LState) int {
 	director, ended := argRemedy(L).runs.Elsewhere(L.CheckString(2))
-	L.Push(optionalDirector(director))
+	L.Push(object.TextOrNil(director))
 	if ended.IsZero() {
 		return 1
 	}
@@ -250,15 +251,8 @@ func remedyRunElsewhere(L *lua.LState) int {
 func inheritedRemedyRuns(L *lua.LState) int {
 	count, director := argRemedy(L).runs.Inherited()
 	L.Push(lua.LNumber(count))
-	L.Push(optionalDirector(director))
+	L.Push(object.TextOrNil(director))
 	return 2
-}
-
-func optionalDirector(name string) lua.LValue {
-	if name == "" {
-		return lua.LNil
-	}
-	return lua.LString(name)
 }
 
 // optionalServiceKey returns the key of the virtual server in an argument. For nil, it returns the zero key, which

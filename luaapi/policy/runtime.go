@@ -18,6 +18,7 @@ import (
 	"luavs/luaapi/modules/alertlib"
 	"luavs/luaapi/modules/halib"
 	"luavs/luaapi/modules/joblib"
+	"luavs/luaapi/modules/rolllib"
 	"luavs/luaapi/modules/sourcelib"
 )
 
@@ -31,6 +32,7 @@ type runtime struct {
 	tasks          *joblib.Tasks
 	alerts         *alertlib.Set
 	sources        *sourcelib.Module
+	rolls          *rolllib.Rolls
 	storeReads     *host.StoreReads
 	objects        objects
 	remedies       remedyScope
@@ -89,6 +91,12 @@ type objects struct {
 	// decidedOnRequest has the virtual servers on whose objects Lua has called decide.
 	decidedOnRequest map[ipvs.ServiceKey]bool
 }
+
+// Package rolllib recognises these values by their methods.
+var (
+	_ rolllib.VirtualServer = (*virtualServer)(nil)
+	_ rolllib.RealServer    = (*realServer)(nil)
+)
 
 // serversOf returns the objects for the real servers of a virtual server.
 func (o *objects) serversOf(log *undo.Log, service ipvs.ServiceKey) *object.IdentityMap[netip.AddrPort] {

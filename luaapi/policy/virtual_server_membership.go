@@ -89,7 +89,7 @@ func addServer(L *lua.LState, vs *virtualServer) int {
 	firstAdded := func() lua.LValue {
 		// Inside a policy function, vs shows a snapshot from before the server was added.
 		live := &virtualServer{rt: vs.rt, key: vs.key}
-		sv := live.current(L).Server(members[0].Addr)
+		sv := live.Current(L).Server(members[0].Addr)
 		if sv == nil {
 			// Something else has already removed the server again.
 			return lua.LNil
@@ -149,7 +149,7 @@ func removeServer(L *lua.LState, vs *virtualServer) int {
 		return host.ReturnError(L, fmt.Errorf("%v has no server named %s", vs.key, args.Show(L.Get(2))))
 	}
 
-	view := vs.current(L)
+	view := vs.Current(L)
 	remove := func(ctx context.Context) (err error) {
 		for _, addr := range addrs {
 			removeErr := vs.rt.Handle.Remove(ctx, vs.key, addr)

@@ -40,6 +40,12 @@ func (rt *runtime) serviceObject(L *lua.LState, key ipvs.ServiceKey) lua.LValue 
 	return vs.object(L)
 }
 
+// serverObject returns the Lua object that shows the current state of a real server.
+func (rt *runtime) serverObject(L *lua.LState, key ipvs.ServiceKey, sv *model.ServerView) lua.LValue {
+	vs := &virtualServer{rt: rt, key: key}
+	return vs.server(L, sv)
+}
+
 // object returns the Lua object for vs. It is always the same one, unless vs shows a snapshot.
 func (vs *virtualServer) object(L *lua.LState) lua.LValue {
 	fresh := vs.rt.objects.services.Object(L, vs)
@@ -53,9 +59,12 @@ func (vs *virtualServer) object(L *lua.LState) lua.LValue {
 const stateUnknownWhileLoading = "its state is unknown while the policy loads; " +
 	"read it in a check, a policy function, a job or an event handler"
 
-// current returns the state that the object shows. Without a snapshot, it raises a Lua error while the policy loads,
+// Key implements [rolllib.VirtualServer].
+func (vs *virtualServer) Key() ipvs.ServiceKey { return vs.key }
+
+// Current returns the state that the object shows. Without a snapshot, it raises a Lua error while the policy loads,
 // and if the virtual server no longer exists.
-func (vs *virtualServer) current(L *lua.LState) *model.ServiceView {
+func (vs *virtualServer) Current(L *lua.LState) *model.ServiceView {
 	v := vs.lookUp(L)
 	scaleBudget(L, v)
 	return v
@@ -70,7 +79,7 @@ func scaleBudget(L *lua.LState, v *model.ServiceView) {
 	vm.ScaleBudget(L, len(v.Servers)/serversPerBudget)
 }
 
-// lookUp is [virtualServer.current] without the effect on the budget.
+// lookUp is [virtualServer.Current] without the effect on the budget.
 func (vs *virtualServer) lookUp(L *lua.LState) *model.ServiceView {
 	if vs.view != nil {
 		return vs.view
@@ -190,46 +199,46 @@ func virtualServerClass() *object.Class[*virtualServer] {
 
 func virtualServerFields() map[string]func(*lua.LState, *virtualServer) lua.LValue {
 	fields := map[string]func(*lua.LState, *virtualServer) lua.LValue{
-		"name":     func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LString(vs.current(L).Name) },
+		"name":     func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LString(vs.Current(L).Name) },
 		"protocol": func(_ *lua.LState, vs *virtualServer) lua.LValue { return object.ProtocolText(vs.key) },
-		"servers":  func(L *lua.LState, vs *virtualServer) lua.LValue { return vs.list(L, vs.current(L).Servers) },
-		"sources":  func(L *lua.LState, vs *virtualServer) lua.LValue { return sourcelib.States(L, vs.current(L)) },
-		"settled":  func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).Settled) },
-		"problem":  func(L *lua.LState, vs *virtualServer) lua.LValue { return textOrNil(vs.current(L).Problem) },
+		"servers":  func(L *lua.LState, vs *virtualServer) lua.LValue { return vs.list(L, vs.Current(L).Servers) },
+		"sources":  func(L *lua.LState, vs *virtualServer) lua.LValue { return sourcelib.States(L, vs.Current(L)) },
+		"settled":  func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.Current(L).Settled) },
+		"problem":  func(L *lua.LState, vs *virtualServer) lua.LValue { return object.TextOrNil(vs.Current(L).Problem) },
 		"members": func(L *lua.LState, vs *virtualServer) lua.LValue {
-			members := vs.current(L).Serving()
+			members := vs.Current(L).Serving()
 			return object.List(L, members, func(dest ipvs.Destination) lua.LValue { return vs.member(L, dest) })
 		},
 		"quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
-			return textOrNil(string(vs.current(L).Quorum))
+			return object.TextOrNil(string(vs.Current(L).Quorum))
 		},
 		"has_quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
-			quorum := vs.current(L).Quorum
+			quorum := vs.Current(L).Quorum
 			if quorum == "" {
 				return lua.LNil
 			}
 			return lua.LBool(quorum == model.QuorumGained)
 		},
 		"inherits_quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
-			return lua.LBool(vs.current(L).InheritsQuorum)
+			return lua.LBool(vs.Current(L).InheritsQuorum)
 		},
 		"failing_open": func(L *lua.LState, vs *virtualServer) lua.LValue {
 			// A policy function must learn that its servers only appear to be up. Other code takes the field as a reason
 			// to tolerate failed servers, which only the policy's own fail_open can give.
-			v := vs.current(L)
+			v := vs.Current(L)
 			isInPolicyFunction := vs.view != nil
 			isShown := v.FailOpen == model.FailOpenAll || isInPolicyFunction
 			return lua.LBool(v.FailingOpen && isShown)
 		},
 		"sorry_page": func(L *lua.LState, vs *virtualServer) lua.LValue {
-			return lua.LBool(vs.current(L).SorryPage)
+			return lua.LBool(vs.Current(L).SorryPage)
 		},
 		"silence": func(L *lua.LState, vs *virtualServer) lua.LValue {
-			return object.List(L, vs.current(L).Silence, func(name problem.Name) lua.LValue { return lua.LString(name) })
+			return object.List(L, vs.Current(L).Silence, func(name problem.Name) lua.LValue { return lua.LString(name) })
 		},
 		"stats": func(L *lua.LState, vs *virtualServer) lua.LValue {
 			vs.rt.awaitCounters(L, vs.key)
-			return object.StatsView(L, vs.current(L).Stats)
+			return object.StatsView(L, vs.Current(L).Stats)
 		},
 		"in_charge": inCharge,
 		"closed":    isClosed,
@@ -240,19 +249,19 @@ func virtualServerFields() map[string]func(*lua.LState, *virtualServer) lua.LVal
 
 // listUpServers implements vs:up().
 func listUpServers(L *lua.LState, vs *virtualServer) int {
-	L.Push(vs.list(L, vs.current(L).Up()))
+	L.Push(vs.list(L, vs.Current(L).Up()))
 	return 1
 }
 
 // listDownServers implements vs:down().
 func listDownServers(L *lua.LState, vs *virtualServer) int {
-	L.Push(vs.list(L, vs.current(L).Down()))
+	L.Push(vs.list(L, vs.Current(L).Down()))
 	return 1
 }
 
 // lookUpServer implements vs:find(ADDR or NAME), which returns the first server that matches, or nil.
 func lookUpServer(L *lua.LState, vs *virtualServer) int {
-	view := vs.current(L)
+	view := vs.Current(L)
 	found := lua.LValue(lua.LNil)
 	if addrs := vs.addressesOf(L, "find"); len(addrs) > 0 {
 		if sv := view.Server(addrs[0]); sv != nil {
@@ -276,7 +285,7 @@ func (vs *virtualServer) addressesOf(L *lua.LState, method string) []netip.AddrP
 	}
 
 	var addrs []netip.AddrPort
-	for _, sv := range vs.current(L).ServersNamed(name) {
+	for _, sv := range vs.Current(L).ServersNamed(name) {
 		addrs = append(addrs, sv.Destination.Addr)
 	}
 	_, err = netip.ParseAddr(name)
@@ -306,14 +315,6 @@ func decideAgain(L *lua.LState, vs *virtualServer) int {
 		L.RaiseError("virtual_server %v: decide: %v", vs.key, err)
 	}
 	return 0
-}
-
-// textOrNil converts s to a Lua string, or to nil if it is empty.
-func textOrNil(s string) lua.LValue {
-	if s == "" {
-		return lua.LNil
-	}
-	return lua.LString(s)
 }
 
 // Subject implements callback.HashSubject.
@@ -364,7 +365,7 @@ func (vs *virtualServer) describeAllServers() string { return "every server in "
 // for a closure does not take the wait for the first checks for an outage. Only a policy function sees the end
 // immediately, because it has to select the servers that end that wait.
 func isClosed(L *lua.LState, vs *virtualServer) lua.LValue {
-	v := vs.current(L)
+	v := vs.Current(L)
 	standsAside := v.Reopening && !work.IsOfPolicyFunction(vm.Context(L))
 	return lua.LBool(v.Closure != nil || standsAside)
 }

@@ -41,3 +41,11 @@ func Titled(kind, name, addr string) string {
 	}
 	return fmt.Sprintf("%s %s (%s)", kind, addr, name)
 }
+
+// TextOrNil converts s to a Lua string, or to nil if it is empty.
+func TextOrNil(s string) lua.LValue {
+	if s == "" {
+		return lua.LNil
+	}
+	return lua.LString(s)
+}

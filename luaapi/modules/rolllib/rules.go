@@ -1,4 +1,4 @@
-package policy
+package rolllib
 
 import (
 	"cmp"
@@ -17,12 +17,12 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// rollRules gives one run of a roll job the answers of [rollout.Roll]. The VM lock guards it.
-type rollRules struct {
-	rt   *runtime
-	roll rollout.Roll
+// rules gives one run of a roll job the answers of [rollout.Roll]. The VM lock guards it.
+type rules struct {
+	rolls *Rolls
+	roll  rollout.Roll
 	// services begins with the rolled virtual server.
-	services []*virtualServer
+	services []VirtualServer
 
 	// views has the last state of each virtual server by its address.
 	views map[string]*model.ServiceView
@@ -32,51 +32,51 @@ type rollRules struct {
 
 type rolledServer struct{ service, addr string }
 
-// newRollRules reads the arguments SERVICES, OWNER and KEEP, and selects the servers.
-func (rt *runtime) newRollRules(L *lua.LState) *rollRules {
-	r := &rollRules{rt: rt, views: map[string]*model.ServiceView{}, servers: map[rolledServer]lua.LValue{}}
-	r.roll = rollout.Roll{
+// newRules reads the arguments SERVICES, OWNER and KEEP, and selects the servers.
+func (r *Rolls) newRules(L *lua.LState) *rules {
+	run := &rules{rolls: r, views: map[string]*model.ServiceView{}, servers: map[rolledServer]lua.LValue{}}
+	run.roll = rollout.Roll{
 		Owner:  model.OwnerPolicy.Named(L.CheckString(2)),
 		Keep:   lua.LVAsString(L.Get(3)),
 		Batch:  1,
-		Policy: rt.Handle,
+		Policy: r.env.Handle,
 	}
 	services := L.CheckTable(1)
 	for i := range services.Len() {
-		vs, _ := rt.objects.services.Value(services.RawGetInt(i + 1))
-		r.services = append(r.services, vs)
+		vs, _ := virtualServers.Value(services.RawGetInt(i + 1))
+		run.services = append(run.services, vs)
 	}
-	r.observe(L)
-	return r
+	run.observe(L)
+	return run
 }
 
-// withRollLease implements with_lease(SERVICES, OWNER, KEEP, f, HAS_WAITED), which calls f with the rules for one run.
+// withLease implements with_lease(SERVICES, OWNER, KEEP, f, HAS_WAITED), which calls f with the rules for one run.
 // If the run may not begin, it returns the refusal and its kind instead.
-func (rt *runtime) withRollLease(L *lua.LState) int {
-	r := rt.newRollRules(L)
+func (r *Rolls) withLease(L *lua.LState) int {
+	run := r.newRules(L)
 	ctx := vm.Context(L)
 	endRoll := work.NoteRoll(ctx)
 	defer endRoll()
 	hasWaited := L.ToBool(5)
 	var end func(interruption error)
 	var refusal error
-	vm.Uncounted(L, func() { end, refusal = r.roll.BeginJob(ctx, hasWaited) })
+	vm.Uncounted(L, func() { end, refusal = run.roll.BeginJob(ctx, hasWaited) })
 	if refusal != nil {
 		L.Push(lua.LString(refusal.Error()))
-		L.Push(kindOfRollRefusal(refusal))
+		L.Push(kindOfRefusal(refusal))
 		return 2
 	}
 
 	// A task that is cancelled or over its limits runs no more Lua code, so only Go can clean up after it.
 	failure := errors.New("its job has failed")
-	defer vm.Uncounted(L, func() { end(rt.rollInterruption(ctx, failure)) })
-	L.CallByParam(lua.P{Fn: L.CheckFunction(4)}, r.table(L))
+	defer vm.Uncounted(L, func() { end(r.interruption(ctx, failure)) })
+	L.CallByParam(lua.P{Fn: L.CheckFunction(4)}, run.table(L))
 	failure = nil
 	return 0
 }
 
-// kindOfRollRefusal returns a luavs.roll.Refusal; see lib/roll/job.lua.
-func kindOfRollRefusal(refusal error) lua.LString {
+// kindOfRefusal returns a luavs.roll.Refusal; see lib/roll/job.lua.
+func kindOfRefusal(refusal error) lua.LString {
 	switch {
 	case errors.Is(refusal, rollout.ErrJobRunning):
 		return "job"
@@ -88,24 +88,24 @@ func kindOfRollRefusal(refusal error) lua.LString {
 	return "lease"
 }
 
-// rollInterruption returns why a run has ended early, or nil. For a reload or a stop, that is [model.ErrNotInForce].
-func (rt *runtime) rollInterruption(ctx context.Context, failure error) error {
+// interruption returns why a run has ended early, or nil. For a reload or a stop, that is [model.ErrNotInForce].
+func (r *Rolls) interruption(ctx context.Context, failure error) error {
 	cause := context.Cause(ctx)
-	if errors.Is(cause, vm.ErrClosed) || rt.Handle.Over() {
+	if errors.Is(cause, vm.ErrClosed) || r.env.Handle.Over() {
 		return model.ErrNotInForce
 	}
 	return cmp.Or(cause, failure)
 }
 
-// expireRollLeftovers implements expire_leftovers(SERVICES, OWNER).
-func (rt *runtime) expireRollLeftovers(L *lua.LState) int {
-	r := rt.newRollRules(L)
+// expireLeftovers implements expire_leftovers(SERVICES, OWNER).
+func (r *Rolls) expireLeftovers(L *lua.LState) int {
+	run := r.newRules(L)
 	// This fails only if the policy has been replaced, and then its successor does the same.
-	vm.Uncounted(L, func() { _ = r.roll.ExpireLeftovers(vm.Context(L)) })
+	vm.Uncounted(L, func() { _ = run.roll.ExpireLeftovers(vm.Context(L)) })
 	return 0
 }
 
-func (r *rollRules) table(L *lua.LState) *lua.LTable {
+func (r *rules) table(L *lua.LState) *lua.LTable {
 	return L.SetFuncs(L.NewTable(), map[string]lua.LGFunction{
 		"next":          r.next,
 		"keep":          r.keep,
@@ -117,14 +117,14 @@ func (r *rollRules) table(L *lua.LState) *lua.LTable {
 }
 
 // observe passes the present state to the roll. That may wait for the engine, so it is outside the CPU budget.
-func (r *rollRules) observe(L *lua.LState) {
+func (r *rules) observe(L *lua.LState) {
 	for _, vs := range r.services {
-		r.views[vs.key.String()] = vs.current(L)
+		r.views[vs.Key().String()] = vs.Current(L)
 	}
 	vm.Uncounted(L, func() {
 		var all []*status.ServiceStatus
 		for _, vs := range r.services {
-			all = append(all, new(status.OfService(r.views[vs.key.String()])))
+			all = append(all, new(status.OfService(r.views[vs.Key().String()])))
 		}
 		r.roll.Observe(vm.Context(L), all)
 	})
@@ -132,7 +132,7 @@ func (r *rollRules) observe(L *lua.LState) {
 
 // next implements next(). It returns the next machine or nil, whether that may go now, and the servers that were
 // skipped because of another owner.
-func (r *rollRules) next(L *lua.LState) int {
+func (r *rules) next(L *lua.LState) int {
 	r.observe(L)
 	skipped := L.NewTable()
 	batch, mayGo := r.roll.Next(func(machine []history.Subject, owner model.Owner) {
@@ -156,29 +156,29 @@ func (r *rollRules) next(L *lua.LState) int {
 }
 
 // remember keeps the objects of servers that the last views have.
-func (r *rollRules) remember(L *lua.LState, machine []history.Subject) {
+func (r *rules) remember(L *lua.LState, machine []history.Subject) {
 	for _, s := range machine {
 		view := r.views[s.Service]
-		vs := virtualServer{rt: r.rt, key: view.Spec.ServiceKey}
-		r.servers[rolledServer{s.Service, s.Addr}] = vs.server(L, view.Server(netip.MustParseAddrPort(s.Addr)))
+		server := view.Server(netip.MustParseAddrPort(s.Addr))
+		r.servers[rolledServer{s.Service, s.Addr}] = r.rolls.policy.Server(L, view.Spec.ServiceKey, server)
 	}
 }
 
-func (r *rollRules) list(L *lua.LState, servers []history.Subject) lua.LValue {
+func (r *rules) list(L *lua.LState, servers []history.Subject) lua.LValue {
 	objectOf := func(s history.Subject) lua.LValue { return r.servers[rolledServer{s.Service, s.Addr}] }
 	return object.List(L, servers, objectOf)
 }
 
 // keep implements keep(VS).
-func (r *rollRules) keep(L *lua.LState) int {
-	vs := r.rt.objects.services.Argument(L, 1, "keep")
-	L.Push(lua.LString(r.roll.KeepOf(vs.key.String())))
+func (r *rules) keep(L *lua.LState) int {
+	vs := virtualServers.Argument(L, 1, "keep")
+	L.Push(lua.LString(r.roll.KeepOf(vs.Key().String())))
 	return 1
 }
 
 // lapse implements lapse(), which says what has happened to an updated server, or returns nil and whether the roll must
 // wait for a suspect.
-func (r *rollRules) lapse(L *lua.LState) int {
+func (r *rules) lapse(L *lua.LState) int {
 	r.observe(L)
 	server, what := r.roll.Lapse()
 	if what == "" {
@@ -191,7 +191,7 @@ func (r *rollRules) lapse(L *lua.LState) int {
 }
 
 // beginUpdate implements begin_update(), which returns why the update must not begin, or nil.
-func (r *rollRules) beginUpdate(L *lua.LState) int {
+func (r *rules) beginUpdate(L *lua.LState) int {
 	r.observe(L)
 	err := r.roll.BeginUpdate()
 	if err == nil {
@@ -202,7 +202,7 @@ func (r *rollRules) beginUpdate(L *lua.LState) int {
 }
 
 // endUpdate implements end_update(), which returns the servers and the replicas that must recover.
-func (r *rollRules) endUpdate(L *lua.LState) int {
+func (r *rules) endUpdate(L *lua.LState) int {
 	var expected, replicas []history.Subject
 	vm.Uncounted(L, func() { expected, replicas = r.roll.EndUpdate(vm.Context(L)) })
 	L.Push(r.list(L, expected))
@@ -211,22 +211,16 @@ func (r *rollRules) endUpdate(L *lua.LState) int {
 }
 
 // hasRecovered implements has_recovered(RS).
-func (r *rollRules) hasRecovered(L *lua.LState) int {
-	rs := r.rt.objects.servers.Argument(L, 1, "has_recovered")
-	server := history.Subject{Service: rs.service.String(), Addr: rs.dest.Addr.String()}
+func (r *rules) hasRecovered(L *lua.LState) int {
+	rs := realServers.Argument(L, 1, "has_recovered")
+	server := history.Subject{Service: rs.Service().String(), Addr: rs.Addr().String()}
 
 	// The job asks about each server of a machine in turn. Reading all virtual servers for each would cost the square of
 	// their number, so a recovery in a view that is still current is enough.
-	isCurrent := r.rt.Handle.AtHand(rs.service) == r.views[server.Service]
+	isCurrent := r.rolls.env.Handle.AtHand(rs.Service()) == r.views[server.Service]
 	if !isCurrent || !r.roll.HasRecovered(server) {
 		r.observe(L)
 	}
 	L.Push(lua.LBool(r.roll.HasRecovered(server)))
 	return 1
-}
-
-// interruptForStop implements interrupt(ADVICE), with which a roll gives way to a stop.
-func (rt *runtime) interruptForStop(L *lua.LState) int {
-	rt.Work.InterruptForStop(vm.Context(L), L.CheckString(1))
-	return 0
 }
