@@ -24,7 +24,7 @@
 //	window*          maintenance windows
 //	follow*          data.follow, which rolls back the declarations of an invalid item (see internal/undo)
 //	library*         loads the parts of LuaVS that are written in Lua, from luaapi/lib
-//	remedy*          the Go functions behind lib/remedy.lua
+//	remedy*          the type remedies, with the Go functions behind lib/remedy.lua
 //	api.go           a few types and helpers for the packages that load and test policies
 //
 // A feature that needs only a callback.Env has a package of its own in luaapi/modules. The tests of checks, of the

@@ -33,14 +33,13 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"address": normalAddress,
 		"queued":  host.QueuedProcesses,
 
-		"advise":         ld.hints.advise,
-		"tag_text":       tagText,
-		"omit_absent":    ld.checks.omitAbsent,
-		"forbidden":      ld.hints.forbidden,
-		"is_local":       ld.rt.isLocal,
-		"replaced":       ld.rt.isReplaced,
-		"declare_remedy": ld.declareRemedy,
-		"problem":        ld.rt.setProblem,
+		"advise":      ld.hints.advise,
+		"tag_text":    tagText,
+		"omit_absent": ld.checks.omitAbsent,
+		"forbidden":   ld.hints.forbidden,
+		"is_local":    ld.rt.isLocal,
+		"replaced":    ld.rt.isReplaced,
+		"problem":     ld.rt.setProblem,
 
 		// These are for the blocks of another syntax.
 		"word":      ld.defineWord,
@@ -49,7 +48,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"names":     namesOf,
 	})
 	L.SetFuncs(t, ld.rt.rolls.Functions())
-	return L.SetFuncs(t, ld.rt.remedyInternals())
+	return L.SetFuncs(t, ld.rt.remedies.functions())
 }
 
 // libraryPart implements part(NAME), which runs another file of the library and returns its value. The library uses it

@@ -209,6 +209,7 @@ func newRuntime(name string, chunk *compile.Chunk, o Options) (*runtime, *loader
 		started:   o.Started,
 	}
 	rt.jobs = joblib.NewScheduler(env, rt.electionName(servicesJob))
+	rt.remedies = &remedies{rt: rt, lines: lineCounts{}}
 	rt.rolls = rolllib.New(env, rolllib.Policy{Elections: rt.elections, Position: argPosition, Server: rt.serverObject})
 	rt.storeReads = host.NewStoreReads(rt.storedValues())
 	rt.alerts = alertlib.NewSet(env, rt.electionName(servicesJob))

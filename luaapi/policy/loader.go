@@ -101,15 +101,14 @@ type draft struct {
 	tracks   trackCollector
 	handlers handlerCollector
 
-	services    []*declaredService
-	byKey       map[ipvs.ServiceKey]*declaredService
-	jobs        []model.Job
-	windows     []*window
-	vips        []vrrp.Spec
-	share       *cluster.Spec
-	notifiers   []*alertlib.Notifier
-	remedyCalls []*remedyCall
-	followers   []*follower
+	services  []*declaredService
+	byKey     map[ipvs.ServiceKey]*declaredService
+	jobs      []model.Job
+	windows   []*window
+	vips      []vrrp.Spec
+	share     *cluster.Spec
+	notifiers []*alertlib.Notifier
+	followers []*follower
 
 	isolationRule model.Isolation
 

@@ -62,11 +62,8 @@ func (ld *loader) buildPolicy() *Policy {
 	})
 	rt.jobs.ListDeclared(ld.jobs)
 
-	rt.remedies.calls = ld.remedyCalls
-	rt.remedies.handlers = ld.handlers.byKind
-	rt.remedies.setTriggers()
+	rt.remedies.complete(p.config.Services, ld.handlers.byKind)
 	for _, d := range ld.services {
-		rt.remedies.services = append(rt.remedies.services, d.service.Spec.ServiceKey)
 		if d.service.Keep.Amount > 0 {
 			rt.keeps[d.service.Spec.ServiceKey] = d.service.Keep
 		}
@@ -90,6 +87,7 @@ func (ld *loader) buildConfig(p *Policy) config.Config {
 		VIPs:           p.events.connectVIPs(ld.vips),
 		Notifiers:      notifierPauses(ld.notifiers),
 		HasNotifier:    len(ld.notifiers) > 0,
+		Remedies:       ld.rt.remedies.listed(),
 		Share:          ld.share,
 		Group:          ld.rt.Candidate.Group,
 		IsSharedByFlag: ld.sharedByFlag,
@@ -109,9 +107,6 @@ func (ld *loader) buildConfig(p *Policy) config.Config {
 	}
 	for _, w := range ld.windows {
 		config.Windows = append(config.Windows, &w.Window)
-	}
-	for _, call := range ld.remedyCalls {
-		config.Remedies = append(config.Remedies, call.listed())
 	}
 	return config
 }

@@ -1,8 +1,10 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,85 +14,106 @@ import (
 	"luavs/ipvs"
 )
 
-// A remedyScope determines which servers each remedy of a policy is responsible for. A remedy (lib/remedy.lua) is an
-// event handler that repairs failed servers, so its scope follows from where it is registered for the event down. A
-// remedyScope does not change once the policy has loaded.
-type remedyScope struct {
-	// services lists all virtual servers of the policy.
-	services []ipvs.ServiceKey
+// remedies holds the remedies of a policy, and implements the Go functions behind lib/remedy.lua. A remedy is an event
+// handler that repairs failed servers, so its scope follows from where it is registered for the event down. The fields do
+// not change once the policy has loaded.
+type remedies struct {
+	rt *runtime
 
-	// handlers lists all handlers for each kind of event.
-	handlers map[model.EventKind][]*handler
-
-	// calls lists the remedies that the file declares.
+	// calls lists the remedies that the file declares, and lines counts their titles.
 	calls []*remedyCall
+	lines lineCounts
+
+	// services lists all virtual servers of the policy, and handlers all its handlers for each kind of event. Both are
+	// empty until [remedies.complete].
+	services []ipvs.ServiceKey
+	handlers map[model.EventKind][]*handler
 }
 
-// remedyInternals returns the Go functions that lib/remedy.lua needs. They become part of [loader.internals].
-func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
+// functions returns the Go functions that lib/remedy.lua needs. They become part of [loader.internals].
+func (r *remedies) functions() map[string]lua.LGFunction {
 	return map[string]lua.LGFunction{
-		"assess":       rt.assess,
-		"confirm":      rt.confirmFailure,
-		"repaired":     rt.repaired,
-		"replaced_ago": rt.replacedAgo,
-		"failures":     rt.failedServerEvents,
-		"machine":      rt.serversOnMachine,
-		"same_address": rt.serversAtAddress,
-		"attempt":      rt.attemptEvent,
-		"record":       rt.recordEvent,
-		"encode":       rt.encodeEvent,
-		"decode":       rt.decodeEvent,
-		"ended":        rt.remedyEnded,
-		"lead":         rt.leadRemedy,
+		"declare_remedy": r.declare,
+
+		"assess":       r.assess,
+		"confirm":      r.confirmFailure,
+		"repaired":     r.repaired,
+		"replaced_ago": r.replacedAgo,
+		"failures":     r.failedServerEvents,
+		"machine":      r.serversOnMachine,
+		"same_address": r.serversAtAddress,
+		"attempt":      r.attemptEvent,
+		"record":       r.recordEvent,
+		"encode":       r.encodeEvent,
+		"decode":       r.decodeEvent,
+		"ended":        r.ended,
+		"lead":         r.lead,
 		"prefix":       remedyPrefix,
 		"paused":       isRemedyPaused,
-		"expires":      rt.expires,
-		"repair":       rt.spawnRepair,
-		"begin_run":    rt.beginRemedyRun,
-		"old_runs":     rt.oldRemedyRuns,
-		"is_stuck":     rt.isRemedyRunStuck,
-		"has_old_run":  rt.hasOldRemedyRun,
-		"stopping":     rt.isStopping,
-		"pass_on":      rt.passOnAlarm,
-		"is_open":      rt.isProblemOpen,
-		"event_key":    rt.eventKey,
-		"searches":     rt.searchesForFailures,
-		"duty_ended":   rt.remedyDutyEnded,
+		"expires":      r.expires,
+		"repair":       r.spawnRepair,
+		"begin_run":    r.beginRun,
+		"old_runs":     r.oldRuns,
+		"is_stuck":     r.isStuck,
+		"has_old_run":  r.hasOldRun,
+		"stopping":     r.isStopping,
+		"pass_on":      r.passOnAlarm,
+		"is_open":      r.isProblemOpen,
+		"event_key":    r.eventKey,
+		"searches":     r.searchesForFailures,
+		"duty_ended":   r.dutyEnded,
 
-		"is_last_in_rotation": rt.isLastInRotation,
-		"is_leaderless":       rt.isRemedyLeaderless,
-		"is_own_address":      rt.isOwnAddress,
+		"is_last_in_rotation": r.isLastInRotation,
+		"is_leaderless":       r.isLeaderless,
+		"is_own_address":      r.isOwnAddress,
 		"shared_prefix":       sharedRemedyPrefix,
-		"hold_lease":          rt.holdRemedyLease,
+		"hold_lease":          r.holdLease,
 		"run_elsewhere":       remedyRunElsewhere,
 		"inherited_runs":      inheritedRemedyRuns,
 	}
 }
 
+// complete tells the remedies what the whole file has declared.
+func (r *remedies) complete(services []model.Service, handlers map[model.EventKind][]*handler) {
+	for _, service := range services {
+		r.services = append(r.services, service.Spec.ServiceKey)
+	}
+	r.handlers = handlers
+	r.setTriggers()
+}
+
 // setTriggers completes the identities of the remedies with the events for which the whole file has registered them.
-func (s remedyScope) setTriggers() {
+func (r *remedies) setTriggers() {
 	triggers := map[*lua.LFunction][]string{}
-	for kind, handlers := range s.handlers {
+	for kind, handlers := range r.handlers {
 		for _, h := range handlers {
 			triggers[h.f] = append(triggers[h.f], h.trigger(kind))
 		}
 	}
-	for _, call := range s.calls {
+	for _, call := range r.calls {
 		slices.Sort(triggers[call.handler])
 		call.identity.Trigger = strings.Join(triggers[call.handler], ", ")
 		call.shared.Trigger = call.identity.Trigger
 	}
 }
 
+// listed returns the remedies as operators see them. Like a job, one without a name is shown by its file and line.
+func (r *remedies) listed() (all []model.Remedy) {
+	for _, call := range r.calls {
+		all = append(all, model.Remedy{Name: cmp.Or(call.identity.Name, filepath.Base(call.at.String())), Pause: call.pause})
+	}
+	return all
+}
+
 // servicesOf returns the virtual servers for which f is registered as a handler of the event down.
-func (s remedyScope) servicesOf(f *lua.LFunction) []ipvs.ServiceKey {
+func (r *remedies) servicesOf(f *lua.LFunction) []ipvs.ServiceKey {
 	var keys []ipvs.ServiceKey
-	for _, h := range s.handlers[model.EventDown] {
+	for _, h := range r.handlers[model.EventDown] {
 		if h.f != f || h.canceled.Load() {
 			continue
 		}
 		if h.service == nil {
-			return s.services
+			return r.services
 		}
 		keys = append(keys, *h.service)
 	}
@@ -99,9 +122,9 @@ func (s remedyScope) servicesOf(f *lua.LFunction) []ipvs.ServiceKey {
 
 // mayInherit reports whether a remedy may get an event that its predecessor has received, as a registered handler or
 // through the policy's own code. Which events that code passes on is unknown, but it must at least get them.
-func (s remedyScope) mayInherit(call *remedyCall, e model.Event, wasRegistered bool) bool {
+func (r *remedies) mayInherit(call *remedyCall, e model.Event, wasRegistered bool) bool {
 	subject := subjectOf(e)
-	return slices.ContainsFunc(s.handlers[e.Kind], func(h *handler) bool {
+	return slices.ContainsFunc(r.handlers[e.Kind], func(h *handler) bool {
 		coversService := h.service == nil || *h.service == subject.service
 		coversVIP := h.vip == "" || h.vip == subject.vip
 		if !coversService || !coversVIP || h.canceled.Load() {
@@ -116,26 +139,26 @@ func (s remedyScope) mayInherit(call *remedyCall, e model.Event, wasRegistered b
 
 // searchesForFailures implements searches(HANDLER), which reports whether the handler is registered for the event down.
 // Otherwise the policy calls it from its own code, so its scope is unknown.
-func (rt *runtime) searchesForFailures(L *lua.LState) int {
-	keys := rt.remedies.servicesOf(L.CheckFunction(1))
+func (r *remedies) searchesForFailures(L *lua.LState) int {
+	keys := r.servicesOf(L.CheckFunction(1))
 	L.Push(lua.LBool(len(keys) > 0))
 	return 1
 }
 
 // failedServerEvents implements failures(HANDLER). It returns a down event for each server in the scope of the handler
 // that has failed and is not drained or otherwise kept out of rotation on purpose.
-func (rt *runtime) failedServerEvents(L *lua.LState) int {
-	keys := rt.remedies.servicesOf(L.CheckFunction(1))
+func (r *remedies) failedServerEvents(L *lua.LState) int {
+	keys := r.servicesOf(L.CheckFunction(1))
 	events := L.NewTable()
 	for _, key := range keys {
-		service, err := rt.view(L, key)
+		service, err := r.rt.view(L, key)
 		if err != nil {
 			continue
 		}
 		for _, server := range service.Servers {
 			assessment := service.Assess(server.Destination.Addr)
 			if assessment.Failed && !assessment.KeptOut {
-				events.Append(rt.eventValue(L, newDownEvent(service, server)))
+				events.Append(r.eventValue(L, newDownEvent(service, server)))
 			}
 		}
 	}
@@ -144,20 +167,19 @@ func (rt *runtime) failedServerEvents(L *lua.LState) int {
 }
 
 // serversOnMachine implements machine(RS), which returns all real servers of the policy with the same IP address as RS.
-func (rt *runtime) serversOnMachine(L *lua.LState) int {
-	rs := rt.objects.servers.Argument(L, 1, "machine")
+func (r *remedies) serversOnMachine(L *lua.LState) int {
+	rs := r.rt.objects.servers.Argument(L, 1, "machine")
 	ip := rs.dest.Addr.Addr()
 
 	servers := L.NewTable()
-	for _, key := range rt.remedies.services {
-		service, err := rt.view(L, key)
+	for _, key := range r.services {
+		service, err := r.rt.view(L, key)
 		if err != nil {
 			continue
 		}
-		vs := &virtualServer{rt: rt, key: key}
 		for _, server := range service.Servers {
 			if server.Destination.Addr.Addr() == ip {
-				servers.Append(vs.server(L, server))
+				servers.Append(r.rt.serverObject(L, key, server))
 			}
 		}
 	}
@@ -166,14 +188,13 @@ func (rt *runtime) serversOnMachine(L *lua.LState) int {
 }
 
 // serversAtAddress implements same_address(RS), which returns all real servers of the policy with the address and port
-// of RS. Unlike [runtime.serversOnMachine], it does not visit every server.
-func (rt *runtime) serversAtAddress(L *lua.LState) int {
-	rs := rt.objects.servers.Argument(L, 1, "same_address")
+// of RS. Unlike [remedies.serversOnMachine], it does not visit every server.
+func (r *remedies) serversAtAddress(L *lua.LState) int {
+	rs := r.rt.objects.servers.Argument(L, 1, "same_address")
 	servers := L.NewTable()
-	for _, key := range rt.remedies.services {
-		if _, server := rt.findServer(L, key, rs.dest.Addr); server != nil {
-			vs := &virtualServer{rt: rt, key: key}
-			servers.Append(vs.server(L, server))
+	for _, key := range r.services {
+		if _, server := r.rt.findServer(L, key, rs.dest.Addr); server != nil {
+			servers.Append(r.rt.serverObject(L, key, server))
 		}
 	}
 	L.Push(servers)
@@ -182,15 +203,15 @@ func (rt *runtime) serversAtAddress(L *lua.LState) int {
 
 // hints returns a warning for each remedy without the field per that would repair one machine several times, once for
 // each of its ports.
-func (s remedyScope) hints(services []model.Service) []string {
+func (r *remedies) hints(services []model.Service) []string {
 	const format = "remedy at %v: %v has several ports, and each would get its own runs; " +
 		`set per = "machine", or per = "server" if they are separate programs`
 	var hints []string
-	for _, call := range s.calls {
+	for _, call := range r.calls {
 		if !call.lacksPer {
 			continue
 		}
-		keys := s.servicesOf(call.handler)
+		keys := r.servicesOf(call.handler)
 		var covered []model.Service
 		for _, service := range services {
 			if slices.Contains(keys, service.Spec.ServiceKey) {

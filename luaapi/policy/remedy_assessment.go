@@ -22,9 +22,9 @@ import (
 // assess implements assess(RS) for lib/remedy.lua. It returns a table with the state and the
 // [model.Assessment] of a real server, or nil if the server no longer exists. All fields of the table come from one
 // snapshot, whereas the state can change between two reads of the fields of RS.
-func (rt *runtime) assess(L *lua.LState) int {
-	rs := rt.objects.servers.Argument(L, 1, "assess")
-	service, server := rt.findServer(L, rs.service, rs.dest.Addr)
+func (r *remedies) assess(L *lua.LState) int {
+	rs := r.rt.objects.servers.Argument(L, 1, "assess")
+	service, server := r.rt.findServer(L, rs.service, rs.dest.Addr)
 	if server == nil {
 		return 0
 	}
@@ -65,9 +65,9 @@ func (rt *runtime) assess(L *lua.LState) int {
 // isLastInRotation implements is_last_in_rotation(RS) for lib/remedy.lua. It reports whether a server is the only one
 // that gets clients in its virtual server, apart from dead forced ones. A monitor has no rotation, and a
 // server that [mayBeRepairedInRotation] does not count.
-func (rt *runtime) isLastInRotation(L *lua.LState) int {
-	rs := rt.objects.servers.Argument(L, 1, "is_last_in_rotation")
-	service, server := rt.findServer(L, rs.service, rs.dest.Addr)
+func (r *remedies) isLastInRotation(L *lua.LState) int {
+	rs := r.rt.objects.servers.Argument(L, 1, "is_last_in_rotation")
+	service, server := r.rt.findServer(L, rs.service, rs.dest.Addr)
 	isInRotation := server != nil && !rs.service.IsMonitor() && service.Assess(rs.dest.Addr).Serving
 	isInRotation = isInRotation && !mayBeRepairedInRotation(service, server)
 	canTakeOver := func(member ipvs.Destination) bool {
@@ -93,9 +93,9 @@ func mayBeRepairedInRotation(service *model.ServiceView, server *model.ServerVie
 
 // replacedAgo implements replaced_ago(RS) for lib/remedy.lua. For a former primary that is down while a promoted
 // standby has its role, it returns the seconds since the earlier of those two events. For any other it returns nil.
-func (rt *runtime) replacedAgo(L *lua.LState) int {
-	rs := rt.objects.servers.Argument(L, 1, "replaced_ago")
-	service, server := rt.findServer(L, rs.service, rs.dest.Addr)
+func (r *remedies) replacedAgo(L *lua.LState) int {
+	rs := r.rt.objects.servers.Argument(L, 1, "replaced_ago")
+	service, server := r.rt.findServer(L, rs.service, rs.dest.Addr)
 	if server == nil || server.Health != model.StateDown || server.WasStandby {
 		return 0
 	}
@@ -147,20 +147,22 @@ func isAwaited(server *model.ServerView) bool {
 
 // confirmFailure implements confirm(RS, SECONDS) for an action that has waited so long; see
 // [model.Handle.ConfirmFailure].
-func (rt *runtime) confirmFailure(L *lua.LState) int {
-	rs := rt.objects.servers.Argument(L, 1, "confirm")
+func (r *remedies) confirmFailure(L *lua.LState) int {
+	rs := r.rt.objects.servers.Argument(L, 1, "confirm")
 	due := time.Now().Add(-secondsArgument(L, 2))
 	var isConfirmed bool
-	vm.Wait(L, func(ctx context.Context) { isConfirmed = rt.Handle.ConfirmFailure(ctx, rs.service, rs.dest.Addr, due) })
+	vm.Wait(L, func(ctx context.Context) {
+		isConfirmed = r.rt.Handle.ConfirmFailure(ctx, rs.service, rs.dest.Addr, due)
+	})
 	L.Push(lua.LBool(isConfirmed))
 	return 1
 }
 
 // repaired implements repaired(RS, SECONDS); see [model.Handle.Repaired].
-func (rt *runtime) repaired(L *lua.LState) int {
-	rs := rt.objects.servers.Argument(L, 1, "repaired")
+func (r *remedies) repaired(L *lua.LState) int {
+	rs := r.rt.objects.servers.Argument(L, 1, "repaired")
 	countsFor := secondsArgument(L, 2)
-	vm.Wait(L, func(ctx context.Context) { rt.Handle.Repaired(ctx, rs.service, rs.dest.Addr, countsFor) })
+	vm.Wait(L, func(ctx context.Context) { r.rt.Handle.Repaired(ctx, rs.service, rs.dest.Addr, countsFor) })
 	return 0
 }
 
@@ -193,20 +195,20 @@ func respondsWell(server *model.ServerView) bool {
 }
 
 // isOwnAddress implements is_own_address(IP), which reports whether IP is an address of this machine that stays with it.
-func (rt *runtime) isOwnAddress(L *lua.LState) int {
+func (r *remedies) isOwnAddress(L *lua.LState) int {
 	// An invalid address parses as the zero value, which no machine has.
 	ip, _ := netip.ParseAddr(L.CheckString(1))
-	isOnMachine := ip.IsLoopback() || rt.Addrs()[ip]
-	L.Push(lua.LBool(isOnMachine && !rt.isVIP(ip)))
+	isOnMachine := ip.IsLoopback() || r.rt.Addrs()[ip]
+	L.Push(lua.LBool(isOnMachine && !r.isVIP(ip)))
 	return 1
 }
 
 // isVIP reports whether a vrrp or an announce of any policy has an address.
-func (rt *runtime) isVIP(ip netip.Addr) bool {
-	if rt.VIPs == nil {
+func (r *remedies) isVIP(ip netip.Addr) bool {
+	if r.rt.VIPs == nil {
 		return false
 	}
-	for _, vip := range rt.VIPs() {
+	for _, vip := range r.rt.VIPs() {
 		for _, address := range vip.Addresses {
 			if address.Prefix.Addr() == ip {
 				return true

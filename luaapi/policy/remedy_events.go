@@ -47,30 +47,30 @@ type savedEvent struct {
 }
 
 // eventValue returns the Lua object for an event.
-func (rt *runtime) eventValue(L *lua.LState, e model.Event) lua.LValue {
-	return rt.objects.events.Object(L, &eventObject{rt: rt, event: e})
+func (r *remedies) eventValue(L *lua.LState, e model.Event) lua.LValue {
+	return r.rt.objects.events.Object(L, &eventObject{rt: r.rt, event: e})
 }
 
 // eventKey implements event_key(EVENT), which returns the same string for events of one kind, virtual server and server.
-func (rt *runtime) eventKey(L *lua.LState) int {
-	e := rt.objects.events.Argument(L, 1, "event_key").event
+func (r *remedies) eventKey(L *lua.LState) int {
+	e := r.rt.objects.events.Argument(L, 1, "event_key").event
 	subject := subjectOf(e)
 	L.Push(lua.LString(string(e.Kind) + " " + subject.service.String() + " " + subject.server.String()))
 	return 1
 }
 
 // isProblemOpen implements is_open(EVENT), which reports whether the problem of a problem event may still exist.
-func (rt *runtime) isProblemOpen(L *lua.LState) int {
-	key := rt.objects.events.Argument(L, 1, "is_open").event.Problem.Key()
-	list := rt.Handle.Problems()
+func (r *remedies) isProblemOpen(L *lua.LState) int {
+	key := r.rt.objects.events.Argument(L, 1, "is_open").event.Problem.Key()
+	list := r.rt.Handle.Problems()
 	hasKey := func(p problem.Problem) bool { return p.Key() == key }
 	L.Push(lua.LBool(list == nil || slices.ContainsFunc(list.Open, hasKey)))
 	return 1
 }
 
-// encodeEvent implements encode(REMEDY, EVENT), which returns a string for [runtime.decodeEvent].
-func (rt *runtime) encodeEvent(L *lua.LState) int {
-	e := rt.objects.events.Argument(L, 2, "encode").event
+// encodeEvent implements encode(REMEDY, EVENT), which returns a string for [remedies.decodeEvent].
+func (r *remedies) encodeEvent(L *lua.LState) int {
+	e := r.rt.objects.events.Argument(L, 2, "encode").event
 	subject := subjectOf(e)
 	text, err := json.Marshal(savedEvent{
 		Kind:    e.Kind,
@@ -93,26 +93,26 @@ func (rt *runtime) encodeEvent(L *lua.LState) int {
 	return 1
 }
 
-// decodeEvent implements decode(REMEDY, TEXT), which restores an event from the result of [runtime.encodeEvent]. It
+// decodeEvent implements decode(REMEDY, TEXT), which restores an event from the result of [remedies.encodeEvent]. It
 // returns nil if there is nothing to act on: TEXT is not a saved event, its subject no longer exists, the remedy is not
 // registered for it, or the policy is no longer active. It also returns nil for kinds other than up, down, unfit and
 // quorum_lost, because only for these does the current state show whether the event still applies.
-func (rt *runtime) decodeEvent(L *lua.LState) int {
+func (r *remedies) decodeEvent(L *lua.LState) int {
 	text := L.CheckString(2)
 	var saved savedEvent
 	if err := json.Unmarshal([]byte(text), &saved); err != nil {
 		return 0
 	}
-	e, mayApply := rt.restoreEvent(L, saved)
-	if !mayApply || !rt.remedies.mayInherit(argRemedy(L), e, saved.Registered) {
+	e, mayApply := r.restoreEvent(L, saved)
+	if !mayApply || !r.mayInherit(argRemedy(L), e, saved.Registered) {
 		return 0
 	}
-	L.Push(rt.eventValue(L, e))
+	L.Push(r.eventValue(L, e))
 	return 1
 }
 
 // restoreEvent joins a saved event with its subject as that is now.
-func (rt *runtime) restoreEvent(L *lua.LState, saved savedEvent) (e model.Event, mayApply bool) {
+func (r *remedies) restoreEvent(L *lua.LState, saved savedEvent) (e model.Event, mayApply bool) {
 	e = model.Event{
 		Kind:   saved.Kind,
 		At:     saved.At,
@@ -124,10 +124,10 @@ func (rt *runtime) restoreEvent(L *lua.LState, saved savedEvent) (e model.Event,
 	}
 	if e.Kind == vrrp.Unfit {
 		// After a restart the eligibility is not known yet, and the event is raised again if it still applies.
-		return e, rt.vips != nil && rt.vips.StatusOf(e.VIP).Unfit != ""
+		return e, r.rt.vips != nil && r.rt.vips.StatusOf(e.VIP).Unfit != ""
 	}
 
-	e.Service, e.Server = rt.findServer(L, saved.Service, saved.Server)
+	e.Service, e.Server = r.rt.findServer(L, saved.Service, saved.Server)
 	if e.Kind == model.EventQuorumLost {
 		return e, e.Service != nil
 	}
@@ -173,23 +173,23 @@ func failingResult(server *model.ServerView) check.Result {
 }
 
 // attemptEvent implements attempt(EVENT, NUMBER), which returns the event to pass to one run of a remedy.
-func (rt *runtime) attemptEvent(L *lua.LState) int {
-	original := rt.objects.events.Argument(L, 1, "attempt").event
+func (r *remedies) attemptEvent(L *lua.LState) int {
+	original := r.rt.objects.events.Argument(L, 1, "attempt").event
 	number := L.CheckInt(2)
-	event := &eventObject{rt: rt, event: rt.withCurrentCause(L, original), attempt: number}
-	L.Push(rt.objects.events.Object(L, event))
+	event := &eventObject{rt: r.rt, event: r.withCurrentCause(L, original), attempt: number}
+	L.Push(r.rt.objects.events.Object(L, event))
 	return 1
 }
 
 // withCurrentCause updates a down event with the reason why its server is down now. The reason can change without a new
 // event: a database replica is down because of its role, and may really fail later. Other events, and those of a server
 // that is no longer down, are returned unchanged.
-func (rt *runtime) withCurrentCause(L *lua.LState, e model.Event) model.Event {
+func (r *remedies) withCurrentCause(L *lua.LState, e model.Event) model.Event {
 	if e.Kind != model.EventDown {
 		return e
 	}
 	subject := subjectOf(e)
-	service, server := rt.findServer(L, subject.service, subject.server)
+	service, server := r.rt.findServer(L, subject.service, subject.server)
 	if server == nil || server.State != model.StateDown {
 		return e
 	}
@@ -207,11 +207,11 @@ func (rt *runtime) withCurrentCause(L *lua.LState, e model.Event) model.Event {
 
 // recordEvent implements record(EVENT, KIND, REASON [, RS]), which adds an entry to the event history. The entry
 // concerns the server RS if it is given, and otherwise the subject of EVENT.
-func (rt *runtime) recordEvent(L *lua.LState) int {
-	e := rt.objects.events.Argument(L, 1, "record").event
+func (r *remedies) recordEvent(L *lua.LState) int {
+	e := r.rt.objects.events.Argument(L, 1, "record").event
 	subject := subjectOf(e)
 	if L.Get(4) != lua.LNil {
-		rs := rt.objects.servers.Argument(L, 4, "record")
+		rs := r.rt.objects.servers.Argument(L, 4, "record")
 		subject = eventSubject{service: rs.service, server: rs.dest.Addr}
 	}
 	kind := history.Kind(L.CheckString(2))
@@ -220,7 +220,7 @@ func (rt *runtime) recordEvent(L *lua.LState) int {
 	vm.Wait(L, func(ctx context.Context) {
 		// Record fails only if the remedy is being cancelled or its policy is ending, so nobody is left to handle the
 		// error.
-		_ = rt.Handle.Record(ctx, subject.service, subject.server, kind, reason)
+		_ = r.rt.Handle.Record(ctx, subject.service, subject.server, kind, reason)
 	})
 	return 0
 }

@@ -1,8 +1,6 @@
 package policy
 
 import (
-	"cmp"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +9,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/store/identity"
+	"luavs/internal/undo"
 	"luavs/luaapi/bind/callback"
 	"luavs/luaapi/bind/host"
 	"luavs/luaapi/modules/halib"
@@ -57,8 +56,8 @@ func (id remedyIdentity) prefix() string {
 	return "remedy/" + id.Key() + "/"
 }
 
-// declareRemedy implements declare_remedy(AT, FACTS), which returns a REMEDY. See lib/remedy.lua for the table FACTS.
-func (ld *loader) declareRemedy(L *lua.LState) int {
+// declare implements declare_remedy(AT, FACTS), which returns a REMEDY. See lib/remedy.lua for the table FACTS.
+func (r *remedies) declare(L *lua.LState) int {
 	facts := L.CheckTable(2)
 	options := facts.RawGetString("options").(*lua.LTable)
 	number := int(lua.LVAsNumber(facts.RawGetString("number")))
@@ -83,37 +82,38 @@ func (ld *loader) declareRemedy(L *lua.LState) int {
 	if once == lua.LTrue {
 		kind = identity.OnceRemedy
 	}
-	call.identity = identifyRemedy(ld.rt, kind, declared)
+	call.identity = r.identify(kind, declared)
 	call.shared = call.identity
 	if call.lacksOnce {
 		declared.NeedsName = false // One hint is enough.
-		call.shared = identifyRemedy(ld.rt, identity.OnceRemedy, declared)
+		call.shared = r.identify(identity.OnceRemedy, declared)
 	}
 
-	if ld.rt.Loading.Load() {
+	if r.rt.Loading.Load() {
 		hasSameName := func(other *remedyCall) bool { return other.identity.Name == declared.Name }
-		if declared.Name != "" && slices.ContainsFunc(ld.remedyCalls, hasSameName) {
-			ld.reporter.fieldErrorf(call.at, "name", `field "name": another remedy is already named %q`, declared.Name)
+		if declared.Name != "" && slices.ContainsFunc(r.calls, hasSameName) {
+			r.rt.Note(call.at, []string{"name"}, `field "name": another remedy is already named %q`, declared.Name)
 		}
-		call.title += ld.handlers.lines.nextSuffix(ld.undo(), call.title)
-		ld.remedyCalls = append(ld.remedyCalls, call)
+		call.title += r.lines.nextSuffix(r.rt.VM.Undo(), call.title)
+		undo.Save(r.rt.VM.Undo(), &r.calls)
+		r.calls = append(r.calls, call)
 	}
-	call.pause = joblib.PauseSwitch{Values: ld.rt.storedValues(), Kind: model.PauseRemedy, Name: declared.Name, Identity: call.prefix}
-	call.runs = halib.NewRepairs(ld.rt.Host, call.shared.prefix)
+	call.pause = joblib.PauseSwitch{Values: r.rt.storedValues(), Kind: model.PauseRemedy, Name: declared.Name, Identity: call.prefix}
+	call.runs = halib.NewRepairs(r.rt.Host, call.shared.prefix)
 	L.Push(&lua.LUserData{Value: call})
 	return 1
 }
 
-// identifyRemedy adds a remedy to a roster. One that running code creates only gets a key.
-func identifyRemedy(rt *runtime, kind identity.Kind, declared identity.Declaration) remedyIdentity {
+// identify adds a remedy to a roster. One that running code creates only gets a key.
+func (r *remedies) identify(kind identity.Kind, declared identity.Declaration) remedyIdentity {
 	id := remedyIdentity{kind: kind}
 	switch {
-	case rt.Loading.Load():
-		id.Declaration = rt.Rosters.Declare(rt.VM.Undo(), kind, declared)
+	case r.rt.Loading.Load():
+		id.Declaration = r.rt.Rosters.Declare(r.rt.VM.Undo(), kind, declared)
 	case declared.Name != "":
 		id.Declaration = &identity.Declaration{DefaultKey: "named " + declared.Name}
 	default:
-		key := rt.Rosters.LateKey(kind, declared.Family, declared.DefaultKey)
+		key := r.rt.Rosters.LateKey(kind, declared.Family, declared.DefaultKey)
 		id.Declaration = &identity.Declaration{DefaultKey: key}
 	}
 	return id
@@ -150,11 +150,6 @@ func (c *remedyCall) election() string {
 func isRemedyPaused(L *lua.LState) int {
 	L.Push(lua.LBool(argRemedy(L).pause.Get() != nil))
 	return 1
-}
-
-// listed returns the remedy as operators see it. Like a job, one without a name is shown by its file and line.
-func (c *remedyCall) listed() model.Remedy {
-	return model.Remedy{Name: cmp.Or(c.identity.Name, filepath.Base(c.at.String())), Pause: c.pause}
 }
 
 // isRegistered reports whether the remedy is itself a handler. Otherwise the policy calls it from its own code.

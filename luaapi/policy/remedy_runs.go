@@ -22,27 +22,27 @@ import (
 // A run of a remedy is a task on the director that is in charge of its case. Its outcome is logged under the title of the
 // remedy.
 
-// leadRemedy implements lead(REMEDY, VS, f) for a case that only one director may repair. It calls f if this
+// lead implements lead(REMEDY, VS, f) for a case that only one director may repair. It calls f if this
 // director is in charge of the virtual server VS, which may be nil.
 // Like leader.run, it returns true if f has run, and otherwise false and a reason.
-func (rt *runtime) leadRemedy(L *lua.LState) int {
+func (r *remedies) lead(L *lua.LState) int {
 	job := argRemedy(L).election()
 	f := L.CheckFunction(3)
 
 	// The other directors must learn of this run before it starts, so that it counts towards the limits of the remedy
 	// even if it brings down this director. If they cannot be reached in time, the run starts all the same.
-	if group := rt.Candidate.Group; group.IsDeclared() {
+	if group := r.rt.Candidate.Group; group.IsDeclared() {
 		vm.Wait(L, func(ctx context.Context) { group.Values.Sync(ctx) })
 	}
 
-	if rt.Elections().IsCluster() {
+	if r.rt.Elections().IsCluster() {
 		// The call continues as leader.run(NAME, f), which also cancels f if this director loses the leadership.
-		L.Replace(1, lua.LString(rt.electionName(job)))
+		L.Replace(1, lua.LString(r.rt.electionName(job)))
 		L.Replace(2, f)
-		return rt.leader().Run(L)
+		return r.rt.leader().Run(L)
 	}
 
-	answer := rt.elections(L, job).For(rt.optionalServiceKey(L, 2))
+	answer := r.rt.elections(L, job).For(r.optionalServiceKey(L, 2))
 	if answer.Location != leadership.Here {
 		reason := "this director is not the VRRP master"
 		if answer.Location == leadership.Unknown {
@@ -60,10 +60,10 @@ func (rt *runtime) leadRemedy(L *lua.LState) int {
 	return 1
 }
 
-// isRemedyLeaderless implements is_leaderless(REMEDY, VS), which reports whether no director is known to be in charge of
+// isLeaderless implements is_leaderless(REMEDY, VS), which reports whether no director is known to be in charge of
 // the virtual server VS, which may be nil.
-func (rt *runtime) isRemedyLeaderless(L *lua.LState) int {
-	answer := rt.elections(L, argRemedy(L).election()).For(rt.optionalServiceKey(L, 2))
+func (r *remedies) isLeaderless(L *lua.LState) int {
+	answer := r.rt.elections(L, argRemedy(L).election()).For(r.optionalServiceKey(L, 2))
 	L.Push(lua.LBool(answer.Location == leadership.Unknown))
 	return 1
 }
@@ -71,18 +71,18 @@ func (rt *runtime) isRemedyLeaderless(L *lua.LState) int {
 // spawnRepair implements repair(REMEDY, NAME, f, EV), which is like spawn(f, EV), but runs f as a [model.RunRepair].
 // NAME describes the task in the list of running work. It returns the task, and a function for the time after its end.
 // That reports whether an operator has cancelled the task, and returns the last failure that f has dropped, or nil.
-func (rt *runtime) spawnRepair(L *lua.LState) int {
+func (r *remedies) spawnRepair(L *lua.LState) int {
 	call, name := argRemedy(L), L.CheckString(2)
 	description := work.At(model.WorkRemedy, call.at, name)
-	description.Repairs = subjectOf(rt.objects.events.Argument(L, 4, "repair").event).server.Addr()
+	description.Repairs = subjectOf(r.rt.objects.events.Argument(L, 4, "repair").event).server.Addr()
 
 	var wasCancelled atomic.Bool
 	onExit := func(err error) { wasCancelled.Store(errors.As(err, new(work.Cancelled))) }
 	run := work.ParentOf(vm.Context(L)).PassOn(context.Background())
 	ctx := misuse.ReportDropped(run, misuse.ResultsIgnored, func(err error) {
-		rt.LogInRun(run, func() string { return call.title }, fmt.Errorf("%s: %w", name, err))
+		r.rt.LogInRun(run, func() string { return call.title }, fmt.Errorf("%s: %w", name, err))
 	})
-	rt.tasks.SpawnAs(L, 3, func() (context.Context, *work.Item) { return rt.Work.Start(ctx, description) }, onExit)
+	r.rt.tasks.SpawnAs(L, 3, func() (context.Context, *work.Item) { return r.rt.Work.Start(ctx, description) }, onExit)
 	L.Push(L.NewFunction(func(L *lua.LState) int {
 		L.Push(lua.LBool(wasCancelled.Load()))
 		failure := misuse.LastDropped(ctx)
@@ -97,9 +97,9 @@ func (rt *runtime) spawnRepair(L *lua.LState) int {
 
 // expires implements expires(NAME). It returns the Unix time, by the clock of this director, at which the stored value
 // NAME expires. It returns nil if that value has no expiry, or is not shared with other directors.
-func (rt *runtime) expires(L *lua.LState) int {
+func (r *remedies) expires(L *lua.LState) int {
 	name := L.CheckString(1)
-	_, expiry := rt.storedValues().Origin(name)
+	_, expiry := r.rt.storedValues().Origin(name)
 	if expiry.IsZero() {
 		return 0
 	}
@@ -107,26 +107,26 @@ func (rt *runtime) expires(L *lua.LState) int {
 	return 1
 }
 
-// remedyEnded implements ended(REMEDY, EVENT, NAME, ERROR), which logs the outcome of a run of a remedy.
+// ended implements ended(REMEDY, EVENT, NAME, ERROR), which logs the outcome of a run of a remedy.
 // ERROR is a message, which is logged after NAME, or nil if the run succeeded.
-func (rt *runtime) remedyEnded(L *lua.LState) int {
+func (r *remedies) ended(L *lua.LState) int {
 	what := func() string { return argRemedy(L).title }
 	if L.Get(4) == lua.LNil {
-		rt.LogRunResult(vm.Context(L), what, nil)
+		r.rt.LogRunResult(vm.Context(L), what, nil)
 		return 0
 	}
 
-	event := rt.objects.events.Argument(L, 2, "ended")
+	event := r.rt.objects.events.Argument(L, 2, "ended")
 	name := L.CheckString(3)
 	message := L.CheckString(4)
-	rt.LogRunResult(vm.Context(L), what, errors.New(name+": "+message+event.missingFieldsNote(message)))
+	r.rt.LogRunResult(vm.Context(L), what, errors.New(name+": "+message+event.missingFieldsNote(message)))
 	return 0
 }
 
-// remedyDutyEnded implements duty_ended(REMEDY, DUTY, ERROR), which logs the outcome of a part of the remedy's own work.
+// dutyEnded implements duty_ended(REMEDY, DUTY, ERROR), which logs the outcome of a part of the remedy's own work.
 // ERROR is nil after a success. Each duty has its own problem, so that it neither hides nor clears a failed repair.
-func (rt *runtime) remedyDutyEnded(L *lua.LState) int {
-	if rt.Work.IsReplaced() {
+func (r *remedies) dutyEnded(L *lua.LState) int {
+	if r.rt.Work.IsReplaced() {
 		// The reload has cancelled the duty, and the new version takes it over.
 		return 0
 	}
@@ -141,7 +141,7 @@ func (rt *runtime) remedyDutyEnded(L *lua.LState) int {
 	if L.Get(3) != lua.LNil {
 		err = errors.New(L.CheckString(3))
 	}
-	rt.LogResult(what, err)
+	r.rt.LogResult(what, err)
 	return 0
 }
 
@@ -152,33 +152,35 @@ func (rt *runtime) remedyDutyEnded(L *lua.LState) int {
 // a service that hangs.
 const repairTimeout = 5 * time.Minute
 
-// beginRemedyRun implements begin_run(REMEDY, CASE, f). It is like spawn(f), but the task may finish after a reload.
-func (rt *runtime) beginRemedyRun(L *lua.LState) int {
+// beginRun implements begin_run(REMEDY, CASE, f). It is like spawn(f), but the task may finish after a reload.
+func (r *remedies) beginRun(L *lua.LState) int {
 	key := remedyKey(L)
 	run := work.Run{Origin: model.WorkOrigin{ID: key.Of + key.Part}, Key: key, ProgramTimeout: repairTimeout}
-	register := func() (context.Context, *work.Item) { return rt.Work.Begin(context.Background(), run, work.Unlisted()) }
-	return rt.tasks.SpawnAs(L, 3, register, func(error) {})
+	register := func() (context.Context, *work.Item) {
+		return r.rt.Work.Begin(context.Background(), run, work.Unlisted())
+	}
+	return r.rt.tasks.SpawnAs(L, 3, register, func(error) {})
 }
 
-// oldRemedyRuns implements old_runs(REMEDY). It returns how many runs of a remedy old versions are finishing, without
+// oldRuns implements old_runs(REMEDY). It returns how many runs of a remedy old versions are finishing, without
 // those that are stuck.
-func (rt *runtime) oldRemedyRuns(L *lua.LState) int {
-	L.Push(lua.LNumber(rt.Work.CountOldRepairs(argRemedy(L).prefix())))
+func (r *remedies) oldRuns(L *lua.LState) int {
+	L.Push(lua.LNumber(r.rt.Work.CountOldRepairs(argRemedy(L).prefix())))
 	return 1
 }
 
-// isRemedyRunStuck implements is_stuck(REMEDY, CASE), which reports whether a case has a run that is stuck.
-func (rt *runtime) isRemedyRunStuck(L *lua.LState) int {
-	L.Push(lua.LBool(rt.Work.IsStuck(remedyKey(L))))
+// isStuck implements is_stuck(REMEDY, CASE), which reports whether a case has a run that is stuck.
+func (r *remedies) isStuck(L *lua.LState) int {
+	L.Push(lua.LBool(r.rt.Work.IsStuck(remedyKey(L))))
 	return 1
 }
 
-// hasOldRemedyRun implements has_old_run(CASE), which reports whether an old version is still repairing a case. That
+// hasOldRun implements has_old_run(CASE), which reports whether an old version is still repairing a case. That
 // includes all remedies, because an edit can replace one.
-func (rt *runtime) hasOldRemedyRun(L *lua.LState) int {
+func (r *remedies) hasOldRun(L *lua.LState) int {
 	name := L.CheckString(1)
 	isOfCase := func(key work.Key) bool { return key.Part == name }
-	L.Push(lua.LBool(slices.ContainsFunc(rt.Work.OldKeys(work.RemedyKey), isOfCase)))
+	L.Push(lua.LBool(slices.ContainsFunc(r.rt.Work.OldKeys(work.RemedyKey), isOfCase)))
 	return 1
 }
 
@@ -188,32 +190,32 @@ func remedyKey(L *lua.LState) work.Key {
 }
 
 // isStopping implements stopping(), which reports whether the daemon only waits for running work before it stops.
-func (rt *runtime) isStopping(L *lua.LState) int {
-	L.Push(lua.LBool(rt.Work.IsStopping()))
+func (r *remedies) isStopping(L *lua.LState) int {
+	L.Push(lua.LBool(r.rt.Work.IsStopping()))
 	return 1
 }
 
 // passOnAlarm implements pass_on(REMEDY, EVENT). If this version has been replaced, it gives the event to the remedy
 // that continues this one in the active version, if that may get it, and returns true.
-func (rt *runtime) passOnAlarm(L *lua.LState) int {
-	if !rt.Work.IsReplaced() {
+func (r *remedies) passOnAlarm(L *lua.LState) int {
+	if !r.rt.Work.IsReplaced() {
 		return 0
 	}
-	active := rt.activeVersion().rt
+	active := r.rt.activeVersion().rt.remedies
 	old := argRemedy(L)
-	e := rt.objects.events.Argument(L, 2, "remedy").event
-	successor := slices.IndexFunc(active.remedies.calls, func(c *remedyCall) bool {
-		return c.prefix() == old.prefix() && active.remedies.mayInherit(c, e, old.isRegistered())
+	e := r.rt.objects.events.Argument(L, 2, "remedy").event
+	successor := slices.IndexFunc(active.calls, func(c *remedyCall) bool {
+		return c.prefix() == old.prefix() && active.mayInherit(c, e, old.isRegistered())
 	})
-	if active != rt && successor >= 0 {
-		remedy := active.remedies.calls[successor]
+	if active != r && successor >= 0 {
+		remedy := active.calls[successor]
 		vm.Wait(L, func(ctx context.Context) {
-			err := active.VM.Do(ctx, func(L *lua.LState) error {
+			err := active.rt.VM.Do(ctx, func(L *lua.LState) error {
 				_, err := vm.Call(L, remedy.handler, active.eventValue(L, e))
 				return err
 			})
 			if err != nil {
-				active.LogResult(func() string { return remedy.title }, err)
+				active.rt.LogResult(func() string { return remedy.title }, err)
 			}
 		})
 	}
@@ -224,11 +226,11 @@ func (rt *runtime) passOnAlarm(L *lua.LState) int {
 // After a failover, a run of a remedy (lib/remedy.lua) for a shared case finishes on the former master, while the new
 // master decides on all further runs. These functions let the two see each other.
 
-// holdRemedyLease implements hold_lease(REMEDY, VS, CASE, f). It calls f, and meanwhile tells the other directors that
+// holdLease implements hold_lease(REMEDY, VS, CASE, f). It calls f, and meanwhile tells the other directors that
 // this one is repairing the case. VS may be nil.
-func (rt *runtime) holdRemedyLease(L *lua.LState) int {
+func (r *remedies) holdLease(L *lua.LState) int {
 	f := L.CheckFunction(4)
-	end := argRemedy(L).runs.Begin(L.CheckString(3), rt.optionalServiceKey(L, 2))
+	end := argRemedy(L).runs.Begin(L.CheckString(3), r.optionalServiceKey(L, 2))
 	defer end()
 	L.CallByParam(lua.P{Fn: f})
 	return 0
@@ -257,8 +259,8 @@ func inheritedRemedyRuns(L *lua.LState) int {
 
 // optionalServiceKey returns the key of the virtual server in an argument. For nil, it returns the zero key, which
 // stands for the policy as a whole.
-func (rt *runtime) optionalServiceKey(L *lua.LState, n int) ipvs.ServiceKey {
-	vs, isService := rt.objects.services.Value(L.Get(n))
+func (r *remedies) optionalServiceKey(L *lua.LState, n int) ipvs.ServiceKey {
+	vs, isService := r.rt.objects.services.Value(L.Get(n))
 	if !isService {
 		return ipvs.ServiceKey{}
 	}

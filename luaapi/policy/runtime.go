@@ -35,7 +35,7 @@ type runtime struct {
 	rolls          *rolllib.Rolls
 	storeReads     *host.StoreReads
 	objects        objects
-	remedies       remedyScope
+	remedies       *remedies
 	following      Following
 	raised         raisedProblems
 	overload       overload
