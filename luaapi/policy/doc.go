@@ -25,7 +25,6 @@
 //	follow*          data.follow, which rolls back the declarations of an invalid item (see internal/undo)
 //	library*         loads the parts of LuaVS that are written in Lua, from luaapi/lib
 //	remedy*          the type remedies, with the Go functions behind lib/remedy.lua
-//	api.go           a few types and helpers for the packages that load and test policies
 //
 // A feature that needs only a callback.Env has a package of its own in luaapi/modules. The tests of checks, of the
 // library and of running policies are in luaapi/tests.

@@ -15,8 +15,8 @@ import (
 	"luavs/luaapi/bind/args"
 	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/vm"
+	"luavs/luaapi/modules/sourcelib"
 	"luavs/luaapi/modules/stdlib"
-	"luavs/luaapi/policy"
 )
 
 // argReply reads an answer: a table, or "hangs" or "refuses".
@@ -165,7 +165,7 @@ func setList(L *lua.LState, t *test) int {
 		l.err = errors.New(object.TextOr(L, 4, what, "failure simulated by the test"))
 	} else {
 		var err error
-		l.members, err = policy.ReadMembers(L, L.CheckTable(3))
+		l.members, err = sourcelib.ReadMembers(L, L.CheckTable(3))
 		raise(L, what, err)
 		t.recorder.noteList(l, L.Get(3))
 	}

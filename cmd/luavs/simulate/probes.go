@@ -20,6 +20,7 @@ import (
 	"luavs/internal/feed"
 	"luavs/ipvs"
 	"luavs/luaapi/lua/vm"
+	"luavs/luaapi/modules/sourcelib"
 	"luavs/luaapi/policy"
 )
 
@@ -210,7 +211,7 @@ func (w *world) notAsked(source string) error {
 
 // simulateSource replaces a source. Watchers has the stand-ins so far, so that a shared watcher stays shared.
 func (p *process) simulateSource(s *model.Discovery, watchers map[model.Watcher]*simulatedWatcher) {
-	real, name, isScript := s.Source, s.ID, policy.IsScriptSource(s.Source)
+	real, name, isScript := s.Source, s.ID, sourcelib.IsScript(s.Source)
 	p.locked(func() { p.sources = appendNew(p.sources, name) })
 	if watcher, ok := real.(model.Watcher); ok {
 		if watchers[watcher] == nil {
