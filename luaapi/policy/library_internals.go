@@ -42,10 +42,9 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"problem":     ld.rt.setProblem,
 
 		// These are for the blocks of another syntax.
-		"word":      ld.defineWord,
-		"place":     placeEntries,
-		"positions": positionsOf,
-		"names":     namesOf,
+		"word":  ld.defineWord,
+		"place": placeEntries,
+		"names": namesOf,
 	})
 	L.SetFuncs(t, ld.rt.rolls.Functions())
 	return L.SetFuncs(t, ld.rt.remedies.functions())

@@ -1,13 +1,13 @@
 package policy
 
 import (
-	"math"
 	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/internal/undo"
 	"luavs/luaapi/bind/host"
+	"luavs/luaapi/bind/object"
 	"luavs/luaapi/lua/vm"
 )
 
@@ -105,37 +105,17 @@ func placeEntries(L *lua.LState) int {
 	return 1
 }
 
-// positionsOf implements positions(TABLE), which returns the positions at which a list has an item, in order.
-func positionsOf(L *lua.LState) int {
-	return pushSortedKeys(L, func(n lua.LNumber) bool { return n >= 1 && math.Mod(float64(n), 1) == 0 })
-}
-
 // namesOf implements names(TABLE), which returns the names of the fields of a table, in order.
 func namesOf(L *lua.LState) int {
-	return pushSortedKeys(L, func(lua.LString) bool { return true })
-}
-
-// An orderedKey is a key of a table that can be sorted.
-type orderedKey interface {
-	lua.LNumber | lua.LString
-	lua.LValue
-}
-
-// pushSortedKeys pushes a list of the wanted keys of the table in the first argument.
-func pushSortedKeys[K orderedKey](L *lua.LState, isWanted func(K) bool) int {
-	var keys []K
+	var names []string
 	L.CheckTable(1).ForEach(func(key, _ lua.LValue) {
-		if key, hasType := key.(K); hasType && isWanted(key) {
-			keys = append(keys, key)
+		if name, isName := key.(lua.LString); isName {
+			names = append(names, string(name))
 		}
 	})
-	slices.Sort(keys)
-	vm.Work(L, len(keys))
-	list := L.CreateTable(len(keys), 0)
-	for _, key := range keys {
-		list.Append(key)
-	}
-	L.Push(list)
+	slices.Sort(names)
+	vm.Work(L, len(names))
+	L.Push(object.TextList(L, names))
 	return 1
 }
 

@@ -2,6 +2,7 @@
 -- lb_algo "wrr". A word without a value is a flag. Blocks can contain blocks.
 -- Any other field is native: it is passed to the declaration of LuaVS that the block becomes, which validates it.
 local _, loader = ...
+local parts = require "policy.parts"
 local read = {}
 
 ---@class keepalived.Block a block as the policy has written it
@@ -193,7 +194,7 @@ end
 function read.contents(block, words)
   local contents = { block = block, words = words, values = {}, blocks = {}, native = {} }
   local fields = block.fields
-  local positions, names = loader.positions(fields), loader.names(fields)
+  local positions, names = parts.positions(fields), loader.names(fields)
   for i = 1, #positions do read_entry(contents, positions[i], fields[positions[i]]) end
   for i = 1, #names do read_field(contents, names[i], fields[names[i]]) end
   return contents
