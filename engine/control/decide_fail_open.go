@@ -28,11 +28,6 @@ func (s *service) recordReplaced(now time.Time) {
 	}
 }
 
-// servesWhileDown reports whether a server that is down is in rotation, and still responds.
-func (s *service) servesWhileDown(srv *server.Server) bool {
-	return srv.Responds() && s.getsClients(srv)
-}
-
 // failOpenWatchInterval is the usual interval of a health check.
 const failOpenWatchInterval = 2 * time.Second
 

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"luavs/engine/model"
+	"luavs/engine/rotation"
 	"luavs/ipvs"
 )
 
@@ -35,7 +36,7 @@ func (s *service) countSupply() *supply {
 	view := s.newView()
 	counted.suspects = view.RecentSuspects()
 	for _, srv := range s.roster.Listed() {
-		carriesClients := s.failingOpen && s.servesWhileDown(srv) && !srv.IsTakenOut()
+		carriesClients := s.failingOpen && rotation.ServesWhileDown(srv, s.members) && !srv.IsTakenOut()
 		if view.Assess(srv.Addr()).Dependable || carriesClients {
 			counted.dependable[srv.Addr()] = true
 		}

@@ -26,6 +26,7 @@
 //	control/mirror      what the kernel holds of each service, and when it is read
 //	control/operator    which servers an operator's command names, and what it sets on them
 //	control/forecast    what such a command would do
+//	control/readiness   what this director could serve as the master of a VIP
 //	model               types that policies and the engine share, and the assessment of a server
 //	pool/membership     which servers belong to a service
 //	pool/roster         the servers of a service, and the phases in which they leave
@@ -60,7 +61,7 @@
 //	admin_state*  drains and maintenance
 //	decide*       calls the policy function, runs the rules of rotation, and acts on their results
 //	kernel*       acts on the readings of the IPVS table, and changes it
-//	vrrp*         whether this director can serve a VIP, and the table of a backup director
+//	vrrp*         what VRRP and peers ask about the services, and the table of a backup director
 //	status*       what others can read: views, events, problems and hints
 //	preview*      "luavs plan"
 //

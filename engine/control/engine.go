@@ -14,6 +14,7 @@ import (
 
 	"luavs/checks/connect"
 	"luavs/checks/poller"
+	"luavs/engine/control/readiness"
 	"luavs/engine/control/request"
 	"luavs/engine/ha/cluster"
 	"luavs/engine/ha/vrrp"
@@ -44,10 +45,10 @@ type Engine struct {
 	pages   *sorrypage.Server
 	log     *slog.Logger
 	owners  serviceOwners
-	health  recentHealth
+	health  readiness.Recent
 
 	// firstLoad says whether every policy has been loaded since the start.
-	firstLoad firstLoad
+	firstLoad readiness.FirstLoad
 
 	// isSimulated is true if the engine must not touch this machine; see [Options.Simulated].
 	isSimulated bool

@@ -128,13 +128,13 @@ func (e *Engine) reapLoops(ctx context.Context, loops loopSet) error {
 // Hold makes services stay in the kernel when their policy no longer declares them, until [Engine.Release], so that
 // another policy can take them over with their state.
 func (e *Engine) Hold() {
-	e.firstLoad.begin()
+	e.firstLoad.Begin()
 	e.shared.isHolding.Store(true)
 }
 
 // ExpectNoMoreServices says that the policies which have not loaded declare no services, so that [Engine.Health] does
 // not miss them. [Engine.Release] implies it.
-func (e *Engine) ExpectNoMoreServices() { e.firstLoad.complete() }
+func (e *Engine) ExpectNoMoreServices() { e.firstLoad.Complete() }
 
 // Release removes the services that we own and that no policy declares any more: those of the
 // last run of the daemon, and those that [Engine.Hold] kept. Call it once all policies are
@@ -147,7 +147,7 @@ func (e *Engine) ReleaseExcept(ctx context.Context, policies []string) error {
 	return e.do(ctx, func(loops loopSet) error {
 		e.shared.isHolding.Store(false)
 		if len(policies) == 0 {
-			e.firstLoad.complete()
+			e.firstLoad.Complete()
 		}
 		if err := e.reapLoops(ctx, loops); err != nil {
 			return err

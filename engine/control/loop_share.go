@@ -89,7 +89,7 @@ func (e *Engine) wakeChanged() {
 
 // reportUndeclared reports all drains of a virtual server that this director lacks as finished, so that none waits for it.
 func (e *Engine) reportUndeclared(topic string) {
-	mayDeclareIt, _ := e.firstLoad.progress()
+	mayDeclareIt, _ := e.firstLoad.Progress()
 	if g := e.group.Load(); g != nil && !mayDeclareIt {
 		g.ReportDrained(topic, g.Overrides.Revisions(topic))
 	}

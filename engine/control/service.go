@@ -172,31 +172,3 @@ func (s *service) size() int { return 1 + len(s.roster.Listed()) }
 
 // isRemoved reports whether a server is no longer listed, but has yet to leave.
 func (s *service) isRemoved(addr netip.AddrPort) bool { return s.roster.FindRemoved(addr) != nil }
-
-// A presence says whether the kernel has a service and can serve its clients.
-type presence uint8
-
-const (
-	// presenceNeedless is for a monitor, which only runs checks and has no clients.
-	presenceNeedless presence = iota
-	// presenceAwaited means that the service has yet to be created.
-	presenceAwaited
-	// presenceRejected means that clients are refused because the kernel has rejected a change.
-	presenceRejected
-	// presenceAccepted means that the kernel has the service.
-	presenceAccepted
-)
-
-func (s *service) presence() presence {
-	switch {
-	case s.decl.Spec.IsMonitor():
-		return presenceNeedless
-	case s.phase == phaseForeign:
-		return presenceAccepted
-	case s.entry.Error != "" && rotation.RefusesClients(s.entry.Actual, s.members):
-		return presenceRejected
-	case s.entry.Actual == nil:
-		return presenceAwaited
-	}
-	return presenceAccepted
-}

@@ -84,6 +84,10 @@ func (e *Engine) stream(ctx context.Context, which selection) (status.Stream, er
 	return all, err
 }
 
+func (l policyLoop) declaresVirtualServer() bool {
+	return slices.ContainsFunc(l.declares, func(key ipvs.ServiceKey) bool { return !key.IsMonitor() })
+}
+
 // A listeningDataplane accepts the clients of each virtual server itself, as the proxy does.
 type listeningDataplane interface {
 	Addr(ipvs.ServiceKey) netip.AddrPort

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"luavs/engine/control/readiness"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/internal/testkit/ipvstest"
@@ -78,11 +79,12 @@ func BenchmarkHealth(b *testing.B) {
 
 			b.ReportAllocs()
 			for b.Loop() {
-				var t healthTally
+				t := readiness.NewTally(nil, nil, false)
 				for _, s := range l.services.declared {
-					t.add(s, l.monitors)
+					view := s.readiness(l.monitors)
+					t.Add(&view)
 				}
-				t.result()
+				t.Result()
 			}
 		})
 	}

@@ -177,8 +177,9 @@ func TestADirectorNeedsEvidenceThatItCanServe(t *testing.T) {
 
 	eligible := vrrp.Health{}
 	incomplete := vrrp.Health{Incomplete: true}
-	faulty := func(r readiness) vrrp.Health {
-		return vrrp.Health{NoneUp: true, Incomplete: true, Fault: directorFaults[r], FaultAt: &[]netip.Addr{ipvstest.VIP(1).Addr.Addr()}}
+	const lacksCheckResult, lacksServerList = "it cannot check its servers", "it cannot get the list of its servers"
+	faulty := func(fault string) vrrp.Health {
+		return vrrp.Health{NoneUp: true, Incomplete: true, Fault: fault, FaultAt: &[]netip.Addr{ipvstest.VIP(1).Addr.Addr()}}
 	}
 	tests := map[string]struct {
 		services                           []model.Service

@@ -3,7 +3,9 @@ package rotation
 import (
 	"slices"
 
+	"luavs/engine/health/server"
 	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
 
 // Problems, displays and VRRP all ask here whether a virtual server lacks servers for its clients, so that they agree.
@@ -76,4 +78,13 @@ func RefusesClients(actual *ipvs.Entry, members []ipvs.Destination) bool {
 // ForwardsClients reports whether an entry of the kernel has a destination with a weight. The entry may be nil.
 func ForwardsClients(e *ipvs.Entry) bool {
 	return e != nil && slices.ContainsFunc(e.Destinations, func(d ipvs.DestinationEntry) bool { return d.Weight > 0 })
+}
+
+// ServesWhileDown reports whether a server that is down has a weight among the members, and still responds.
+func ServesWhileDown(srv *server.Server, members []ipvs.Destination) bool {
+	if !srv.Responds() {
+		return false
+	}
+	member, _ := plan.Find(members, srv.Addr())
+	return member.Weight > 0
 }

@@ -1,11 +1,10 @@
-package control
+package readiness
 
 import (
 	"net/netip"
 	"slices"
-	"sync"
-	"time"
 
+	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/monitor"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
@@ -13,6 +12,36 @@ import (
 	"luavs/ipvs"
 	"luavs/ipvs/plan"
 )
+
+// A Service is a virtual server or a monitor as its loop has it at this moment. It refers to the state of that loop, so
+// only the loop's goroutine may use it. No function keeps it, so that a large site can be rated without allocations.
+type Service struct {
+	Decl *model.Service
+	// ID is [vrrp.NewServiceID] of its key.
+	ID vrrp.ServiceID
+	// Servers holds the listed servers, and Checks runs their checks.
+	Servers server.List
+	Checks  *monitor.Set
+	// Members holds the destinations that are in rotation, sorted by address.
+	Members []ipvs.Destination
+	// Actual is the entry in the kernel, or nil.
+	Actual *ipvs.Entry
+
+	// IsRejected is true while the kernel rejects a change, and IsForeign if the entry belongs to another program.
+	IsRejected, IsForeign bool
+	// IsSettled is true once the first decision was made.
+	IsSettled bool
+	// IsClosed is true while the service is closed or reopening.
+	IsClosed bool
+	// IsFailingOpen is [model.Decision.FailingOpen] of the decision that applies.
+	IsFailingOpen bool
+	// HasStandIn is true if a removed server still serves.
+	HasStandIn bool
+	// LacksList is true if a source has been asked for its servers, and has never responded.
+	LacksList bool
+}
+
+func (s *Service) key() ipvs.ServiceKey { return s.Decl.Spec.ServiceKey }
 
 // A readiness says whether this director could serve the clients of a virtual server, or what it lacks. Among several,
 // the highest counts. Drains and the choice of a policy function do not lower it, because they are intended.
@@ -37,15 +66,15 @@ var directorFaults = map[readiness]string{
 }
 
 // readiness returns the cause of the service's [rotation.Shortage], if it has one.
-func (s *service) readiness() readiness {
+func (s *Service) readiness() readiness {
 	presence := s.presence()
 	if presence == presenceNeedless {
 		return nothingToServe
 	}
 	best := s.bestServerReadiness()
 	pool := rotation.Pool{
-		IsRejected: presence == presenceRejected, IsEmpty: len(s.roster.Listed())+len(s.roster.StandIns()) == 0,
-		SomeUp: best == ready, SomeOut: best != ready, HasStandIn: len(s.roster.StandIns()) > 0,
+		IsRejected: presence == presenceRejected, IsEmpty: len(s.Servers) == 0 && !s.HasStandIn,
+		SomeUp: best == ready, SomeOut: best != ready, HasStandIn: s.HasStandIn,
 	}
 	shortage := pool.Shortage()
 	switch {
@@ -53,15 +82,15 @@ func (s *service) readiness() readiness {
 		return ready
 	case shortage == rotation.RejectedByKernel:
 		return lacksKernelEntry
-	case shortage == rotation.NoServer && s.listed.LacksResponse():
+	case shortage == rotation.NoServer && s.LacksList:
 		return lacksServerList
 	}
 	return best
 }
 
-func (s *service) bestServerReadiness() readiness {
+func (s *Service) bestServerReadiness() readiness {
 	best := nothingToServe
-	for _, srv := range s.roster.Listed() {
+	for _, srv := range s.Servers {
 		best = max(best, s.readinessOf(srv))
 		if best == ready {
 			break
@@ -71,7 +100,7 @@ func (s *service) bestServerReadiness() readiness {
 }
 
 // readinessOf does not take a force for health, because that says nothing about the path from this director to the server.
-func (s *service) readinessOf(srv *server.Server) readiness {
+func (s *Service) readinessOf(srv *server.Server) readiness {
 	switch {
 	case srv.UnforcedHealth() == model.StateUp && srv.RestsOnSavedState():
 		// A director that cannot check must not take the VIPs from one that can.
@@ -80,7 +109,7 @@ func (s *service) readinessOf(srv *server.Server) readiness {
 		return ready
 	case srv.UnforcedHealth() == model.StateDown:
 		return lacksHealthyServer
-	case plan.Has(s.members, srv.Addr()) && rotation.ForwardsClients(s.entry.Actual) && !srv.IsForced():
+	case plan.Has(s.Members, srv.Addr()) && rotation.ForwardsClients(s.Actual) && !srv.IsForced():
 		// A restart has found the server in the table, where it stays until a check fails.
 		return ready
 	case srv.Answered():
@@ -89,46 +118,32 @@ func (s *service) readinessOf(srv *server.Server) readiness {
 	return awaitsEvidence
 }
 
-// A firstLoad lasts from the first [Engine.Hold] until all policies have declared their services. A file that is
-// rejected later takes nothing away, and so must not move a VIP. Any goroutine may use a firstLoad.
-type firstLoad struct {
-	mu         sync.Mutex
-	began      time.Time
-	isComplete bool
+// A presence says whether the kernel has a service and can serve its clients.
+type presence uint8
 
-	// No loop changes the services of a missing policy, so one reading of the table is enough.
-	readTable       sync.Once
-	hasWorkingTable bool
-}
+const (
+	// presenceNeedless is for a monitor, which only runs checks and has no clients.
+	presenceNeedless presence = iota
+	// presenceAwaited means that the service has yet to be created.
+	presenceAwaited
+	// presenceRejected means that clients are refused because the kernel has rejected a change.
+	presenceRejected
+	// presenceAccepted means that the kernel has the service.
+	presenceAccepted
+)
 
-func (f *firstLoad) begin() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.began.IsZero() {
-		f.began = time.Now()
+func (s *Service) presence() presence {
+	switch {
+	case s.Decl.Spec.IsMonitor():
+		return presenceNeedless
+	case s.IsForeign:
+		return presenceAccepted
+	case s.IsRejected && rotation.RefusesClients(s.Actual, s.Members):
+		return presenceRejected
+	case s.Actual == nil:
+		return presenceAwaited
 	}
-}
-
-func (f *firstLoad) complete() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.isComplete = true
-}
-
-// progress reports whether a policy has yet to declare its services, and for how long that has been so.
-func (f *firstLoad) progress() (isUnfinished bool, age time.Duration) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return !f.began.IsZero() && !f.isComplete, time.Since(f.began)
-}
-
-// foundWorkingTable reports whether the kernel forwards the clients of any service. An unreadable table is no evidence.
-func (f *firstLoad) foundWorkingTable(kernel plan.Kernel) bool {
-	f.readTable.Do(func() {
-		table, _ := kernel.Table()
-		f.hasWorkingTable = slices.ContainsFunc(table, func(e ipvs.Entry) bool { return rotation.ForwardsClients(&e) })
-	})
-	return f.hasWorkingTable
+	return presenceAccepted
 }
 
 // An ability says what some services can do for clients.
@@ -148,22 +163,22 @@ type ability struct {
 	faultAt []netip.Addr
 }
 
-// abilityOf returns the ability of one service, whose checks are in monitors.
-func abilityOf(s *service, monitors *monitor.Set) ability {
+// abilityOf returns the ability of one service.
+func abilityOf(s *Service) ability {
 	r := s.readiness()
 	if directorFaults[r] != "" {
 		return ability{hasEvidence: true, fault: r, faultAt: []netip.Addr{s.key().Addr.Addr()}}
 	}
-	servers := s.roster.Listed()
+	servers := s.Servers
 	if !slices.ContainsFunc(servers, hasChecks) {
 		return ability{}
 	}
-	if monitors.IsIsolated() {
+	if s.Checks.IsIsolated() {
 		return ability{hasEvidence: true, someIsolated: true}
 	}
 
 	// The hold of an isolation leaves the silent servers up, and they need further failures to go down.
-	staysSilent := monitors.HasGivenUpIsolation() && !slices.ContainsFunc(servers, (*server.Server).Passes)
+	staysSilent := s.Checks.HasGivenUpIsolation() && !slices.ContainsFunc(servers, (*server.Server).Passes)
 	isProof := func(srv *server.Server) bool { return hasChecks(srv) && s.readinessOf(srv) == ready }
 	serves := !staysSilent && slices.ContainsFunc(servers, isProof)
 	return ability{hasEvidence: true, someServe: serves, someLast: serves && !servers.AreFalling()}
@@ -182,9 +197,9 @@ func (a *ability) hasFault() bool { return len(a.faultAt) > 0 }
 
 // takesClientsWhileDown reports whether fail_open or a force keeps a server that fails its checks, and it is not dead.
 // Refusals by other ports are disregarded, because a dead agent would make all directors ineligible.
-func (s *service) takesClientsWhileDown(srv *server.Server) bool {
+func (s *Service) takesClientsWhileDown(srv *server.Server) bool {
 	isForced := srv.IsForced() && srv.UnforcedHealth() == model.StateDown && !srv.MayRefuseClients()
-	return isForced || s.servesWhileDown(srv)
+	return isForced || rotation.ServesWhileDown(srv, s.Members)
 }
 
 func hasChecks(srv *server.Server) bool { return len(srv.Checks()) > 0 }

@@ -1,7 +1,6 @@
-package control
+package readiness
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"net/netip"
@@ -9,56 +8,36 @@ import (
 	"time"
 
 	"luavs/engine/ha/cluster"
-	"luavs/engine/ha/vrrp"
 	"luavs/engine/health/server"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
 	"luavs/engine/status/assess"
-	"luavs/ipvs"
+	"luavs/ipvs/plan"
 )
 
-// Offers returns what this director would serve as master, for the comparison with its peers.
-func (e *Engine) Offers(ctx context.Context, vips []vrrp.Status) (cluster.Offers, error) {
-	offers := cluster.Offers{Services: map[string]cluster.OfferedService{}}
-	holders := assess.VIPHoldersOf(vips)
-	err := e.readLoops(ctx, everyLoop, func(l policyLoop) {
-		offers.HasNotifier = offers.HasNotifier || len(l.config.notifiers) > 0
-		isOwn := addressTest(l.monitors.Machine)
-		isIsolated := l.monitors.IsIsolated()
-		for key, s := range l.services.declared {
-			if key.IsMonitor() {
-				continue
-			}
-			offered := s.offered(holders, isOwn)
-			if isIsolated {
-				offered.Ability = cluster.AbilityUndecided
-			}
-			offers.Services[key.String()] = offered
-		}
-	})
-	return offers, err
-}
-
-func (s *service) offered(holders assess.VIPHolders, isOwn func(netip.Addr) bool) cluster.OfferedService {
+// Offer returns what the director would serve of a virtual server as master. The test isOwn selects its own addresses.
+func (s *Service) Offer(holders assess.VIPHolders, isOwn func(netip.Addr) bool) cluster.OfferedService {
 	addr := s.key().Addr.Addr()
-	d := cluster.OfferedService{Name: s.decl.Name, Addr: addr, CheckLag: s.longestTimeToFall()}
-	d.Ability = s.ability()
+	d := cluster.OfferedService{Name: s.Decl.Name, Addr: addr, CheckLag: s.longestTimeToFall()}
+	d.Ability = s.offeredAbility()
 	d.Servers, d.ServersOrSelf = s.serverDigests(isOwn)
 	d.VIP = holders.VIPOf(addr)
 	d.IsLocal = d.VIP == "" && isOwn(addr)
 
 	// The sites that announce one address may well have their own servers.
 	neverFailsOver := holders.Announces(addr) || addr.IsLoopback()
-	d.IsExempt = neverFailsOver || slices.Contains(s.decl.Silence, problem.PeerDiffers)
+	d.IsExempt = neverFailsOver || slices.Contains(s.Decl.Silence, problem.PeerDiffers)
 	return d
 }
 
-func (s *service) ability() cluster.Ability {
+func (s *Service) offeredAbility() cluster.Ability {
 	r := s.readiness()
 	switch {
+	case s.Checks.IsIsolated():
+		return cluster.AbilityUndecided
 	case r == lacksServerList:
 		return cluster.AbilityFails
-	case r == awaitsEvidence, !s.isSettled():
+	case r == awaitsEvidence, !s.IsSettled:
 		return cluster.AbilityUndecided
 	case r == ready && s.hasNoWeight():
 		return cluster.AbilityFails
@@ -69,15 +48,16 @@ func (s *service) ability() cluster.Ability {
 }
 
 // hasNoWeight reports whether a service has servers, of which none is declared with a weight or has got one otherwise.
-func (s *service) hasNoWeight() bool {
-	servers := s.roster.Listed()
-	isDeclaredWithWeight := func(srv *server.Server) bool { return hasWeight(srv.Declared().Destination) }
-	isServing := func(d ipvs.Destination) bool { return hasWeight(d) && s.server(d.Addr) != nil }
-	return len(servers) > 0 && !slices.ContainsFunc(servers, isDeclaredWithWeight) && !slices.ContainsFunc(s.members, isServing)
+func (s *Service) hasNoWeight() bool {
+	hasWeight := func(srv *server.Server) bool {
+		member, _ := plan.Find(s.Members, srv.Addr())
+		return srv.Declared().Destination.Weight > 0 || member.Weight > 0
+	}
+	return len(s.Servers) > 0 && !slices.ContainsFunc(s.Servers, hasWeight)
 }
 
-func (s *service) longestTimeToFall() (longest time.Duration) {
-	for _, srv := range s.roster.Listed() {
+func (s *Service) longestTimeToFall() (longest time.Duration) {
+	for _, srv := range s.Servers {
 		for _, m := range srv.Checks() {
 			longest = max(longest, m.TimeToFall())
 		}
@@ -87,8 +67,8 @@ func (s *service) longestTimeToFall() (longest time.Duration) {
 
 // serverDigests returns [cluster.Offer.Servers] and [cluster.Offer.ServersOrSelf]. They cover the servers to which the
 // director's own files give a weight, because other sources may give each director a different list.
-func (s *service) serverDigests(isOwn func(netip.Addr) bool) (servers, serversOrSelf uint32) {
-	for _, srv := range s.roster.Listed() {
+func (s *Service) serverDigests(isOwn func(netip.Addr) bool) (servers, serversOrSelf uint32) {
+	for _, srv := range s.Servers {
 		if srv.Declared().Destination.Weight == 0 || !s.isFromFile(srv.Origin()) {
 			continue
 		}
@@ -104,9 +84,9 @@ func (s *service) serverDigests(isOwn func(netip.Addr) bool) (servers, serversOr
 }
 
 // isFromFile reports whether the origin of a server is the policy or a source.file.
-func (s *service) isFromFile(origin string) bool {
+func (s *Service) isFromFile(origin string) bool {
 	isItsFile := func(d model.Discovery) bool { return d.IsFile && d.ID == origin }
-	return origin == "" || slices.ContainsFunc(s.decl.Sources, isItsFile)
+	return origin == "" || slices.ContainsFunc(s.Decl.Sources, isItsFile)
 }
 
 // addressDigest must never change, because different releases compare sums of its results.

@@ -1,4 +1,4 @@
-package control
+package readiness
 
 import (
 	"cmp"
@@ -26,25 +26,19 @@ type ratingList struct {
 	lacking []string
 }
 
-// add adds a service with its ability. It must run in the service's loop.
-func (t *standingTally) add(s *service, a ability) {
-	// A large site is rated five times a second, so its keys are hashed only once.
-	if s.standingID == 0 {
-		s.standingID = vrrp.NewServiceID(s.key().String())
-	}
+// add adds a service with its ability.
+func (t *standingTally) add(s *Service, a ability) {
 	level := levelOf(s, a)
 	if t.isObstructed(s) {
 		level = vrrp.Lost
 	}
-	rating := vrrp.Rating{ID: s.standingID, Level: level, IsOnVIP: t.isVIP[s.key().Addr.Addr()]}
+	rating := vrrp.Rating{ID: s.ID, Level: level, IsOnVIP: t.isVIP[s.key().Addr.Addr()]}
 	if s.key().IsMonitor() {
 		t.monitors.add(s, rating)
 	} else {
 		t.sites.add(s, rating)
 	}
 }
-
-func (t *standingTally) isEmpty() bool { return len(t.sites.ratings)+len(t.monitors.ratings) == 0 }
 
 // storeIn sets the standings of h, with and without the monitors. Most of their cost lies in sorting the virtual
 // servers, so that is done only once.
@@ -64,17 +58,17 @@ func (t *standingTally) storeIn(h *vrrp.Health) {
 	h.SiteStanding, h.SiteLacks = t.sites.result()
 }
 
-func (t *standingTally) isObstructed(s *service) bool {
+func (t *standingTally) isObstructed(s *Service) bool {
 	if len(t.obstacles) == 0 {
 		return false
 	}
-	return t.obstacles[s.decl.Name] != "" || t.obstacles[s.key().String()] != ""
+	return t.obstacles[s.Decl.Name] != "" || t.obstacles[s.key().String()] != ""
 }
 
-func (l *ratingList) add(s *service, rating vrrp.Rating) {
+func (l *ratingList) add(s *Service, rating vrrp.Rating) {
 	l.ratings = append(l.ratings, rating)
 	if rating.Level <= vrrp.Makeshift {
-		l.lacking = append(l.lacking, cmp.Or(s.decl.Name, s.key().String()))
+		l.lacking = append(l.lacking, cmp.Or(s.Decl.Name, s.key().String()))
 	}
 }
 
@@ -85,11 +79,11 @@ func (l *ratingList) result() (standing vrrp.Standing, lacks string) {
 }
 
 // levelOf goes by the latest results, and not by rise and fall, in which directors differ for a while.
-func levelOf(s *service, a ability) vrrp.Level {
-	servers := s.roster.Listed()
+func levelOf(s *Service, a ability) vrrp.Level {
+	servers := s.Servers
 	mayWork := func(srv *server.Server) bool { return srv.Passes() || !srv.Answered() }
 	switch {
-	case !s.isSettled(), !a.hasEvidence, a.fault == awaitsEvidence:
+	case !s.IsSettled, !a.hasEvidence, a.fault == awaitsEvidence:
 		return vrrp.Unsure
 	case a.hasFault():
 		return vrrp.Lost
