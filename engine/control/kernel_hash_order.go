@@ -15,8 +15,7 @@ import (
 
 // sortDestinations restores the order of a service's destinations, or records why that has to wait.
 func (l *loop) sortDestinations(s *service) {
-	kernel, hasOrder := l.table.Raw.(plan.HashOrderKernel)
-	maySort := hasOrder && s.isManaged() && l.arrangement(s, localnode.Active).MaySort
+	maySort := l.table.HasOrder() && s.isManaged() && l.arrangement(s, localnode.Active).MaySort
 	if !maySort {
 		return
 	}
@@ -26,24 +25,9 @@ func (l *loop) sortDestinations(s *service) {
 		s.entry.HashOrder.Managed = s.entry.HashOrder.Managed || l.group != nil
 		l.changes.add(s, progressChanged)
 	}
-
-	// A VRRP backup that is pinned to its local server hashes nothing, and moving a destination would break the pin.
-	entry := s.entry.Actual
-	if l.table.PinnedTo(s.key()).IsValid() {
-		entry = nil
-	}
-	hintBefore := s.entry.HashOrder.Hint()
-	moved, err := s.entry.HashOrder.Sort(kernel, entry, s.hasDrain)
-	if err != nil {
-		if s.entry.HashOrder.Hint() != hintBefore {
-			l.log.Warn("cannot restore the hash order; will retry", "service", s.decl.Name, "err", err)
-		}
-		s.entry.FailSort(err)
+	ok := l.table.Sort(s.decl, &s.entry, s.hasDrain)
+	if !ok {
 		l.writer.retryRejected([]ipvs.ServiceKey{s.key()})
-		return
-	}
-	if moved > 0 {
-		l.log.Info("hash order restored", "service", s.decl.Name, "moved", moved)
 	}
 }
 
@@ -52,9 +36,8 @@ func (l *loop) sortDestinations(s *service) {
 // that no sorting is needed: a server waits for all lower addresses that may yet enter.
 func (l *loop) earlyServers(s *service) []ipvs.Destination {
 	early := s.roster.Listed().Early()
-	_, hasOrder := l.table.Raw.(plan.HashOrderKernel)
 	clientsPreventSorting := s.entry.Sysctls.ExpireFlows || s.decl.Spec.Persistence > 0
-	mustEnterInOrder := hasOrder && plan.NeedsHashOrder(s.decl.Spec) && clientsPreventSorting
+	mustEnterInOrder := l.table.HasOrder() && plan.NeedsHashOrder(s.decl.Spec) && clientsPreventSorting
 	if !mustEnterInOrder {
 		return early
 	}

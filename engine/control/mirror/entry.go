@@ -128,12 +128,6 @@ func (e *Entry) MayHaveAdded(test func(netip.AddrPort) bool) bool {
 	return false
 }
 
-// FailSort records that the kernel has rejected a step of sorting, which may have left a destination deleted.
-func (e *Entry) FailSort(err error) {
-	e.uncertain = true
-	e.Error = err.Error()
-}
-
 // IsCalm reports whether the entry is as desired, and no other program has changed it recently.
 func (e *Entry) IsCalm() bool { return e.Error == "" && e.interference == nil }
 

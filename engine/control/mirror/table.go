@@ -3,6 +3,7 @@ package mirror
 import (
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"slices"
 
 	"luavs/engine/model"
@@ -55,6 +56,36 @@ func (t *Table) ApplySteps(steps []plan.Step, placed map[ipvs.ServiceKey]*rotati
 	}
 	result.Apply(t, removals)
 	return result
+}
+
+// HasOrder reports whether the kernel keeps destinations in the order in which they were added, and tells that order.
+func (t *Table) HasOrder() bool {
+	_, hasOrder := t.Raw.(plan.HashOrderKernel)
+	return hasOrder
+}
+
+// Sort restores the order of a service's destinations, or records in its entry why that has to wait. It needs
+// [Table.HasOrder]. If it returns false, the kernel has rejected a step, and the service must be read again.
+func (t *Table) Sort(decl *model.Service, e *Entry, isDraining func(netip.AddrPort) bool) (ok bool) {
+	// A VRRP backup that is pinned to its local server hashes nothing, and moving a destination would break the pin.
+	actual := e.Actual
+	if t.PinnedTo(decl.Spec.ServiceKey).IsValid() {
+		actual = nil
+	}
+	hintBefore := e.HashOrder.Hint()
+	moved, err := e.HashOrder.Sort(t.Raw.(plan.HashOrderKernel), actual, isDraining)
+	if err != nil {
+		if e.HashOrder.Hint() != hintBefore {
+			t.log.Warn("cannot restore the hash order; will retry", "service", decl.Name, "err", err)
+		}
+		e.uncertain = true
+		e.Error = err.Error()
+		return false
+	}
+	if moved > 0 {
+		t.log.Info("hash order restored", "service", decl.Name, "moved", moved)
+	}
+	return true
 }
 
 // SetPin pins a service to the local server, or unpins it if local is the zero Destination. It reports whether it had to
