@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"luavs/engine/control/request"
+	"luavs/engine/control/survey"
 	"luavs/internal/testkit/ipvstest"
 	"luavs/ipvs"
 )
@@ -18,7 +19,7 @@ func TestAReplyCountsTheConnectionsThatWereCutOff(t *testing.T) {
 		kernel := ipvs.NewMemory()
 		withEngine(t, kernel, func(t *testing.T, e *Engine) {
 			mustLoad(t, e, farm(passes))
-			advance(surveyInterval)
+			advance(survey.Interval)
 			must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), 5, 0))
 			command.Server = "a"
 

@@ -27,6 +27,7 @@
 //	control/operator    which servers an operator's command names, and what it sets on them
 //	control/forecast    what such a command would do
 //	control/readiness   what this director could serve as the master of a VIP
+//	control/survey      when to look for problems, and which ones a status has
 //	model               types that policies and the engine share, and the assessment of a server
 //	pool/membership     which servers belong to a service
 //	pool/roster         the servers of a service, and the phases in which they leave

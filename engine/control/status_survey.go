@@ -3,37 +3,23 @@ package control
 import (
 	"cmp"
 	"context"
-	"maps"
 	"net/netip"
 	"time"
 
 	"luavs/engine/alert/tracker"
+	"luavs/engine/control/survey"
 	"luavs/engine/model"
 	"luavs/engine/model/problem"
-	"luavs/engine/status"
-	"luavs/engine/status/assess"
 	"luavs/ipvs"
 )
 
 // A survey collects all present problems of the director. The tracker compares it with the previous ones, and the
 // problems that have opened or closed go to the event history, the log and the policies.
 
-const (
-	// surveyInterval is the time between two surveys if nothing happens.
-	surveyInterval = 5 * time.Second
-
-	// surveyAfterEvent is the delay from an event to the next survey. It lets the survey see other events that have the
-	// same cause.
-	surveyAfterEvent = 400 * time.Millisecond
-
-	// surveyDelayFactor lengthens that delay on large sites, to this multiple of the time that the last survey took.
-	surveyDelayFactor = 20
-)
-
 // trackProblems surveys the director and reports what has changed, until ctx ends.
 func (e *Engine) trackProblems(ctx context.Context) {
-	delay := surveyAfterEvent
-	for e.awaitSurvey(ctx, delay) {
+	timer := survey.Timer{Events: e.shared.eventSignal}
+	for timer.Await(ctx) {
 		began := time.Now()
 		found, err := e.survey(ctx)
 		if err != nil {
@@ -46,32 +32,7 @@ func (e *Engine) trackProblems(ctx context.Context) {
 		// These too fail only when the engine is stopping.
 		e.do(ctx, func(loops loopSet) error { return e.shared.sourceless.report(ctx, loops) })
 		e.do(ctx, e.expireAbandonedRolls)
-
-		delay = max(surveyAfterEvent, surveyDelayFactor*time.Since(began))
-		delay = min(delay, surveyInterval)
-	}
-}
-
-// awaitSurvey waits until the next survey is due: after surveyInterval, or delay after the first event if that is
-// earlier. It returns false if ctx is cancelled first.
-func (e *Engine) awaitSurvey(ctx context.Context, delay time.Duration) bool {
-	periodic := time.NewTimer(surveyInterval)
-	defer periodic.Stop()
-	events := e.shared.eventSignal
-	var afterEvent <-chan time.Time
-	for {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-events:
-			// Further events are ignored, so that they cannot postpone the survey.
-			events = nil
-			afterEvent = time.After(delay)
-		case <-afterEvent:
-			return true
-		case <-periodic.C:
-			return true
-		}
+		timer.LastTook = time.Since(began)
 	}
 }
 
@@ -81,42 +42,7 @@ func (e *Engine) survey(ctx context.Context) (tracker.Survey, error) {
 	if err != nil {
 		return tracker.Survey{}, err
 	}
-	found := tracker.Survey{
-		Director:   all.Director,
-		Diagnosing: all.Diagnosing,
-		Present:    all.Open,
-		Policies:   map[string]bool{},
-		Starting:   map[string]bool{},
-		Startups:   map[problem.Key]model.Startup{},
-		Rows:       map[string]model.RowSummary{},
-		OnceJobs:   map[problem.Key]time.Time{},
-		PeerNames:  assess.PeerNamesOf(all.Status),
-	}
-	for _, p := range all.Policies {
-		found.Policies[p.Name] = true
-		found.Undecided = append(found.Undecided, p.Undecided...)
-		maps.Copy(found.OnceJobs, p.OnceJobs)
-	}
-	err = all.Each(func(_ *status.PolicyStatus, s status.ServiceStatus) {
-		found.Present = append(found.Present, s.Open...)
-		found.Undecided = append(found.Undecided, s.Undecided...)
-		// The message about the end of an outage names the primary, even if no problem is left.
-		if len(s.Open) > 0 || len(s.View.Primaries) > 0 {
-			found.Rows[s.Service] = assess.Brief(&s)
-		}
-		for _, srv := range s.View.Servers {
-			if srv.Startup != nil {
-				addr := srv.Destination.Addr.String()
-				down := problem.Key{Name: problem.ServerDown, Owner: s.Service, Addr: addr}
-				found.Startups[down] = *srv.Startup
-			}
-		}
-		if s.IsStarting() {
-			// A problem may refer to its service by name or by key, so both are recorded.
-			found.Starting[s.Name] = true
-			found.Starting[s.Service] = true
-		}
-	})
+	found, err := survey.Of(all)
 	if err != nil {
 		return found, err
 	}
