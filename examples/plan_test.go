@@ -176,7 +176,7 @@ func (d director) expectAgreementAfterCommands() {
 			{Do: request.DoMaintenance, Server: first.String(), Keep: "0"},
 		} {
 			o.Service = s.Spec.ServiceKey.String()
-			if _, err := d.engine.Command(d.Context(), o); err != nil {
+			if _, err := d.engine.Command(d.Context(), o.From("")); err != nil {
 				d.Fatal(err)
 			}
 			d.expectAgreement("after " + o.Do)

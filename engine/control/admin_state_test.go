@@ -101,7 +101,7 @@ func TestOnlyAnOperatorsWeightWaitsForAnAbsentServer(t *testing.T) {
 		p.list(p.members[1:])
 
 		if o := tt.meanwhile; o != nil {
-			run := newCommandRun(operator.Command{Command: *o})
+			run := newCommandRun(operator.Command{Submission: o.From("")})
 			run.Server = "web-0"
 			targets, err := run.Targets(t.Context(), absentServers{of: p.service})
 			must(t, err)
@@ -212,7 +212,7 @@ func TestAResumeOverridesTheListedMarkOfARemovedServer(t *testing.T) {
 		mustLoad(t, e, config())
 		advance(5 * time.Second)
 
-		resumed, err := e.Command(t.Context(), request.Command{Do: request.DoResume, Server: listed.Addr.String()})
+		resumed, err := e.Command(t.Context(), request.Command{Do: request.DoResume, Server: listed.Addr.String()}.From(""))
 
 		if err != nil || len(resumed) != 1 || !resumed[0].Removed {
 			t.Errorf("got %+v and the error %v, want the removed server", resumed, err)

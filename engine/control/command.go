@@ -26,8 +26,8 @@ import (
 //
 // If the engine saves its state, Command waits up to a second for the change to reach the disk. A slow or failing disk
 // is no error here, because the command is in effect anyway; the [model.Saver] reports such failures.
-func (e *Engine) Command(ctx context.Context, asked request.Command) (changed []request.Result, err error) {
-	c := operator.Command{Command: asked}
+func (e *Engine) Command(ctx context.Context, asked request.Submission) (changed []request.Result, err error) {
+	c := operator.Command{Submission: asked}
 	if c.IsLease() {
 		return nil, e.do(ctx, func(loops loopSet) error { return changeLease(ctx, loops, c) })
 	}

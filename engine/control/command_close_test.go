@@ -62,7 +62,7 @@ func TestAVirtualServerWithoutServersCanBeClosed(t *testing.T) {
 		mustLoad(t, e, config)
 		advance(time.Second)
 
-		changed, err := e.Command(t.Context(), closeWeb)
+		changed, err := e.Command(t.Context(), closeWeb.From(""))
 
 		must(t, err)
 		if len(changed) != 1 || !strings.Contains(changed[0].Warning, "will be refused") {
@@ -81,7 +81,7 @@ func TestKeepRefusesAClosureInAllPolicies(t *testing.T) {
 		advance(time.Second)
 		before := kernel.String()
 
-		_, err := e.Command(t.Context(), closeWeb)
+		_, err := e.Command(t.Context(), closeWeb.From(""))
 
 		if !errors.Is(err, model.ErrKeep) || kernel.String() != before {
 			t.Errorf("got the error %v and the table\n%v", err, kernel)
@@ -97,9 +97,10 @@ func webAndShop() (web, shop config.Config) {
 }
 
 func TestARefusedCommandForSeveralVirtualServersClosesNone(t *testing.T) {
+	limits := map[string][]string{`unknown virtual server "shop"`: {"web"}}
 	for want, o := range map[string]request.Command{
 		`unknown virtual server "shpo"`: {Do: request.DoClose, Services: []string{"web", "shpo"}},
-		`unknown virtual server "shop"`: {Do: request.DoClose, Services: []string{"web", "shop"}, Within: &[]string{"web"}},
+		`unknown virtual server "shop"`: {Do: request.DoClose, Services: []string{"web", "shop"}},
 		"keep is 1":                     {Do: request.DoClose, Services: []string{"web", "shop"}},
 		"services: want":                {Do: request.DoClose, Services: []string{"web", ""}},
 		"one or more names":             {Do: request.DoClose, Services: []string{}},
@@ -114,7 +115,7 @@ func TestARefusedCommandForSeveralVirtualServersClosesNone(t *testing.T) {
 			advance(time.Second)
 			before := kernel.String()
 
-			_, err := e.Command(t.Context(), o)
+			_, err := e.Command(t.Context(), request.Submission{Command: o, Within: limits[want]})
 			advance(time.Minute)
 
 			if !strings.Contains(errorText(err), want) || kernel.String() != before {
@@ -132,7 +133,7 @@ func TestReopenChangesNothingIfAWindowClosesOneOfItsNames(t *testing.T) {
 		advance(time.Minute)
 		mustCommand(t, e, closeWeb)
 
-		_, err := e.Command(t.Context(), request.Command{Do: request.DoReopen, Services: []string{"web", "shop"}})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoReopen, Services: []string{"web", "shop"}}.From(""))
 
 		if !strings.Contains(errorText(err), "closed by window night") || strings.Contains(closureEvents(e), "reopen") {
 			t.Errorf("got the error %v and the events %q", err, closureEvents(e))
@@ -149,7 +150,7 @@ func TestAClosureCountsTheConnectionsOfItsServers(t *testing.T) {
 			must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), 2, 0))
 			must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(2), 3, 0))
 
-			changed, err := e.Command(t.Context(), request.Command{Do: request.DoClose, Service: "web", Deadline: deadline})
+			changed, err := e.Command(t.Context(), request.Command{Do: request.DoClose, Service: "web", Deadline: deadline}.From(""))
 
 			must(t, err)
 			if got := changed[0]; got.Active != want.active || got.CutOff != want.cutOff {
@@ -243,7 +244,7 @@ func TestTheClosureOfAWindowIsNeverOverdue(t *testing.T) {
 		mustLoad(t, e, config)
 
 		advance(90 * time.Minute)
-		_, err := e.Command(t.Context(), reopenWeb)
+		_, err := e.Command(t.Context(), reopenWeb.From(""))
 
 		if got := conditionOf(t, e); got != assess.Hand {
 			t.Errorf("the condition is %s", got)
@@ -343,7 +344,7 @@ func TestAClosureWarnsOfServersThatThePolicyFunctionStillSelects(t *testing.T) {
 			mustLoad(t, e, config)
 			advance(time.Second)
 
-			changed, err := e.Command(t.Context(), closeWeb)
+			changed, err := e.Command(t.Context(), closeWeb.From(""))
 
 			must(t, err)
 			warns := strings.Contains(changed[0].Warning, "still selects "+ipvstest.RIP(9).String())

@@ -23,7 +23,7 @@ func TestAReplyCountsTheConnectionsThatWereCutOff(t *testing.T) {
 			must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(1), 5, 0))
 			command.Server = "a"
 
-			changed, err := e.Command(t.Context(), *command)
+			changed, err := e.Command(t.Context(), command.From(""))
 
 			must(t, err)
 			if got := changed[0]; got.CutOff != want || got.CutOff+got.Active != 5 {

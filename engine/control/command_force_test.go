@@ -36,7 +36,7 @@ var (
 // warningsOf gives a command, and returns all its warnings.
 func warningsOf(t *testing.T, e *Engine, o request.Command) string {
 	t.Helper()
-	results, err := e.Command(t.Context(), o)
+	results, err := e.Command(t.Context(), o.From(""))
 	must(t, err)
 	var all []string
 	for _, r := range results {
@@ -253,7 +253,7 @@ func TestKeepDoesNotCountAForcedServerThatIsDead(t *testing.T) {
 		mustCommand(t, e, request.Command{Do: request.DoForce, Server: "a", For: "1h"})
 		advance(time.Second)
 
-		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", Keep: "1"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", Keep: "1"}.From(""))
 
 		if !errors.Is(err, model.ErrKeep) {
 			t.Errorf("got the error %v, want %v", err, model.ErrKeep)

@@ -15,8 +15,8 @@ import (
 
 // Forecast says what a drain, maintenance, force, weight, resume, close or reopen would do, and changes nothing. The
 // targets, the limits and the warnings come from the code that [Engine.Command] runs.
-func (e *Engine) Forecast(ctx context.Context, asked request.Command) (request.Forecast, error) {
-	c := operator.Command{Command: asked}
+func (e *Engine) Forecast(ctx context.Context, asked request.Submission) (request.Forecast, error) {
+	c := operator.Command{Submission: asked}
 	// The reason changes nothing, and an operator types it after reading the forecast.
 	c.Why, c.By = "", e.signature(c.By)
 	var supposed []*forecast.Supposition

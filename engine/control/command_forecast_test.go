@@ -16,9 +16,9 @@ import (
 )
 
 // forecastText returns the refusal or the sentences of a forecast.
-func forecastText(t *testing.T, e *Engine, o request.Command) string {
+func forecastText(t *testing.T, e *Engine, o request.Command, within ...string) string {
 	t.Helper()
-	f, err := e.Forecast(t.Context(), o)
+	f, err := e.Forecast(t.Context(), request.Submission{Command: o, Within: within})
 	must(t, err)
 	text := f.Refusal
 	for _, effect := range f.Effects {
@@ -32,6 +32,7 @@ func TestAForecastChangesNothing(t *testing.T) {
 		mustLoad(t, e, farm(passes))
 		advance(time.Second)
 		before := firstServiceStatus(t, e)
+		limits := map[string][]string{"unknown server": {"other"}}
 
 		for want, o := range map[string]request.Command{
 			"may finish":              {Do: request.DoDrain, Server: "b"},
@@ -41,11 +42,11 @@ func TestAForecastChangesNothing(t *testing.T) {
 			"will be refused":         {Do: request.DoClose, Service: before.Service},
 			"but keep is 9":           {Do: request.DoDrain, Server: "b", Keep: "9"},
 			"is neither drained":      {Do: request.DoResume, Server: "b"},
-			"unknown server":          {Do: request.DoDrain, Server: "b", Within: &[]string{"other"}},
+			"unknown server":          {Do: request.DoDrain, Server: "b"},
 			"go to 1 of 2 servers: a": {Do: request.DoWeight, Server: "b", Weight: new(0)},
 			"no forecast for remove":  {Do: request.DoRemove, Server: "b"},
 		} {
-			if got := forecastText(t, e, o); !strings.Contains(got, want) {
+			if got := forecastText(t, e, o, limits[want]...); !strings.Contains(got, want) {
 				t.Errorf("the forecast of %+v is %q, want %q", o, got, want)
 			}
 		}
@@ -84,14 +85,14 @@ func TestTheFingerprintOfAForecastIgnoresTheTimeThatRemains(t *testing.T) {
 		mustLoad(t, e, farm(passes))
 		advance(time.Second)
 		must(t, kernel.SetConnections(ipvstest.VIP(1), ipvstest.RIP(2), 1, 0))
-		drain := request.Command{Do: request.DoDrain, Server: "b", By: "maria"}
+		drain := request.Command{Do: request.DoDrain, Server: "b"}.From("maria")
 		forecast := func() request.Forecast {
 			f, err := e.Forecast(t.Context(), drain)
 			must(t, err)
 			return f
 		}
 		alone := forecast()
-		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", By: "alice", For: "1h", Deadline: "1h"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "b", For: "1h", Deadline: "1h"}.From("alice"))
 		must(t, err)
 		first := forecast()
 
@@ -115,12 +116,12 @@ func TestWithoutAForecastOfTheClientsAnyOtherServerChangesTheFingerprint(t *test
 		mustLoad(t, e, config)
 		advance(time.Second)
 		drain := request.Command{Do: request.DoDrain, Server: "a"}
-		before, err := e.Forecast(t.Context(), drain)
+		before, err := e.Forecast(t.Context(), drain.From(""))
 		must(t, err)
 
-		_, err = e.Command(t.Context(), request.Command{Do: request.DoMaintenance, Server: "b"})
+		_, err = e.Command(t.Context(), request.Command{Do: request.DoMaintenance, Server: "b"}.From(""))
 		must(t, err)
-		after, err := e.Forecast(t.Context(), drain)
+		after, err := e.Forecast(t.Context(), drain.From(""))
 		must(t, err)
 
 		if after.Fingerprint == before.Fingerprint {
@@ -148,7 +149,7 @@ func TestAForecastKnowsWhenClientsGetTheSorryPage(t *testing.T) {
 			{request.Command{Do: request.DoResume, Server: "a"}, false},
 		} {
 			advance(3 * time.Second)
-			f, err := e.Forecast(t.Context(), step.command)
+			f, err := e.Forecast(t.Context(), step.command.From(""))
 			must(t, err)
 
 			mustCommand(t, e, step.command)

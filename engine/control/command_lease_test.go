@@ -23,7 +23,7 @@ func TestOnlyARollCanLeaseAndOnlyOneService(t *testing.T) {
 		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 			mustLoad(t, e, farms(1, 2))
 
-			_, err := e.Command(t.Context(), request.Command{Do: "claim", Owner: tt.owner, Service: tt.service})
+			_, err := e.Command(t.Context(), request.Command{Do: "claim", Owner: tt.owner, Service: tt.service}.From(""))
 
 			if isGranted := err == nil; isGranted != tt.want {
 				t.Errorf("%s claims %s: got %v, want granted = %v", tt.owner, tt.service, err, tt.want)

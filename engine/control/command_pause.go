@@ -21,7 +21,7 @@ import (
 // Pause carries out a request, and returns the pauses that it has set or ended. If a name is wrong, nothing changes.
 func (e *Engine) Pause(ctx context.Context, r request.Pause) (changed []status.PauseStatus, err error) {
 	if r.Resolve != nil {
-		return e.resolvePauses(ctx, operator.Command{Command: *r.Resolve})
+		return e.resolvePauses(ctx, operator.Command{Submission: *r.Resolve})
 	}
 
 	r.Why = textfmt.OneLine(r.Why)

@@ -105,8 +105,8 @@ func BenchmarkCommands(b *testing.B) {
 		}},
 		{"DrainAndResumeHalf", func(ctx context.Context, p runningPool) error {
 			half := map[string]string{"half": "0"}
-			_, drainErr := p.engine.Command(ctx, request.Command{Do: request.DoDrain, Tags: half})
-			_, resumeErr := p.engine.Command(ctx, request.Command{Do: request.DoResume, Tags: half})
+			_, drainErr := p.engine.Command(ctx, request.Command{Do: request.DoDrain, Tags: half}.From(""))
+			_, resumeErr := p.engine.Command(ctx, request.Command{Do: request.DoResume, Tags: half}.From(""))
 			return errors.Join(drainErr, resumeErr)
 		}},
 	}

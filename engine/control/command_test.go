@@ -90,7 +90,7 @@ func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 				server := loadFarmWithDrainedServer(t, e)
-				command := request.Command{Do: name, Server: server, By: sender}
+				command := request.Command{Do: name, Server: server}.From(sender)
 				if name == request.DoWeight {
 					command.Weight = new(7)
 				}
@@ -98,12 +98,12 @@ func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
 					mustCommand(t, e, request.Command{Do: request.DoResume, Server: server})
 					command.For = "1h"
 				}
-				if (operator.Command{Command: command}).IsForWholeService() {
+				if (operator.Command{Submission: command}).IsForWholeService() {
 					command.Server, command.Service = "", ipvstest.VIP(1).String()
 					mustCommand(t, e, request.Command{Do: request.DoClose, Service: command.Service})
 				}
 
-				mustCommand(t, e, command)
+				mustSubmit(t, e, command)
 
 				var kinds []history.Kind
 				for _, entry := range e.History().Find(history.Query{}).Entries {

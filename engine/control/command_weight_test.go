@@ -29,7 +29,7 @@ func TestAWeightMayReferToTheDeclaredOne(t *testing.T) {
 		} {
 			step.command.Do, step.command.Server = request.DoWeight, "b"
 
-			changed, err := e.Command(t.Context(), step.command)
+			changed, err := e.Command(t.Context(), step.command.From(""))
 
 			must(t, err)
 			shown := firstServiceStatus(t, e).Servers[1]
@@ -63,7 +63,7 @@ func TestAWeightShowsItsAuthorUntilItExpires(t *testing.T) {
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		expires := time.Now().Add(time.Minute)
-		mustCommand(t, e, request.Command{Do: request.DoWeight, Server: "a", Weight: new(7), For: "1m", By: "root", Why: "a trial"})
+		mustSubmit(t, e, request.Command{Do: request.DoWeight, Server: "a", Weight: new(7), For: "1m", Why: "a trial"}.From("root"))
 		mustCommand(t, e, request.Command{Do: request.DoWeight, Server: "b", Weight: new(9)})
 		mustLoad(t, e, farm(passes))
 
@@ -102,7 +102,7 @@ func TestTheHistorySaysOnceThatThePolicyHasReplacedAnOperatorsWeight(t *testing.
 	config := farm(passes)
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, config)
-		mustCommand(t, e, request.Command{Do: request.DoWeight, Server: "a", Weight: new(7), By: "root"})
+		mustSubmit(t, e, request.Command{Do: request.DoWeight, Server: "a", Weight: new(7)}.From("root"))
 
 		for _, weight := range []int{8, 9} {
 			advance(time.Minute)
@@ -125,7 +125,7 @@ func TestOnlyATimedWeightThatReplacesALastingOneWarns(t *testing.T) {
 			lasts string
 			warns bool
 		}{{"1m", false}, {"1m", false}, {"", false}, {"", false}, {"1m", true}} {
-			changed, err := e.Command(t.Context(), request.Command{Do: request.DoWeight, Server: "a", Weight: new(5), For: step.lasts})
+			changed, err := e.Command(t.Context(), request.Command{Do: request.DoWeight, Server: "a", Weight: new(5), For: step.lasts}.From(""))
 
 			must(t, err)
 			if warns := changed[0].Warning != ""; warns != step.warns {
@@ -139,7 +139,7 @@ func TestAPercentageThatIsRoundedAwayWarns(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 		mustLoad(t, e, farm(passes))
 		for percent, want := range map[float64]bool{0: false, 50: true, 100: false, 120: true, 200: false} {
-			changed, err := e.Command(t.Context(), request.Command{Do: request.DoWeight, Server: "a", Percent: &percent})
+			changed, err := e.Command(t.Context(), request.Command{Do: request.DoWeight, Server: "a", Percent: &percent}.From(""))
 
 			must(t, err)
 			if warns := changed[0].Warning != ""; warns != want {

@@ -60,7 +60,7 @@ func TestADrainWaitsForStickyClientsOnlyOnRequest(t *testing.T) {
 				advance(margin)
 
 				tt.order.Server = "a"
-				changed, err := e.Command(t.Context(), tt.order)
+				changed, err := e.Command(t.Context(), tt.order.From(""))
 
 				must(t, err)
 				if warns := strings.Contains(changed[0].Hint, "--sessions"); warns != (tt.waits == 0) {
@@ -89,7 +89,7 @@ func TestTheCommandThatRestoresADrainKeepsItsSessions(t *testing.T) {
 		mustLoad(t, e, farm(passes))
 		mustCommand(t, e, request.Command{Do: request.DoDrain, Server: "a", Owner: "deploy", Sessions: true})
 
-		changed, err := e.Command(t.Context(), request.Command{Do: request.DoResume, Server: "a"})
+		changed, err := e.Command(t.Context(), request.Command{Do: request.DoResume, Server: "a"}.From(""))
 
 		must(t, err)
 		if !strings.HasSuffix(changed[0].Warning, "--owner deploy --sessions") {
@@ -106,7 +106,7 @@ func TestTheStatusOfADrainHintsOnlyAtRefusedClients(t *testing.T) {
 		mustLoad(t, e, config)
 		advance(time.Minute)
 
-		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "a"})
+		_, err := e.Command(t.Context(), request.Command{Do: request.DoDrain, Server: "a"}.From(""))
 
 		must(t, err)
 		hint := firstServiceStatus(t, e).Hint

@@ -98,6 +98,12 @@ func mustLoad(t testing.TB, e *Engine, configs ...config.Config) {
 // mustCommand carries out an operator's command, and ends the test if that fails.
 func mustCommand(t testing.TB, e *Engine, command request.Command) {
 	t.Helper()
+	mustSubmit(t, e, command.From(""))
+}
+
+// mustSubmit is mustCommand for a command with a sender.
+func mustSubmit(t testing.TB, e *Engine, command request.Submission) {
+	t.Helper()
 	_, err := e.Command(t.Context(), command)
 	must(t, err)
 }

@@ -102,12 +102,12 @@ func (s *scenario) report(args []string) error {
 func (s *scenario) operate(args []string) error {
 	return wantOutcome(args, func(args []string) error {
 		o := request.Command{Do: args[0], For: optionalArg(args, 2)}
-		if (operator.Command{Command: o}).IsForWholeService() {
+		if (operator.Command{Submission: o.From("")}).IsForWholeService() {
 			o.Service = "s" + args[1]
 		} else {
 			o.Server = ipvstest.RIP(s.number(args[1])).String()
 		}
-		_, err := s.engine.Command(s.t.Context(), o)
+		_, err := s.engine.Command(s.t.Context(), o.From(""))
 		return err
 	})
 }

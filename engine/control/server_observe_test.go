@@ -474,17 +474,17 @@ func TestKeepDoesNotCountSuspects(t *testing.T) {
 		r.suspect(2)
 		r.expectWeights(200*time.Millisecond, "1 0 1 1")
 
-		_, err := r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "1", Keep: "3"})
+		_, err := r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "1", Keep: "3"}.From(""))
 		if !errors.Is(err, model.ErrKeepForNow) {
 			r.Errorf("maintenance that leaves two servers with clients: got %v, want %v", err, model.ErrKeepForNow)
 		}
 
-		_, err = r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "1", Keep: "4"})
+		_, err = r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "1", Keep: "4"}.From(""))
 		if !errors.Is(err, model.ErrKeep) || errors.Is(err, model.ErrKeepForNow) {
 			r.Errorf("maintenance that the suspect could not allow either: got %v, want only %v", err, model.ErrKeep)
 		}
 
-		_, err = r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "2", Keep: "4"})
+		_, err = r.engine.Command(r.Context(), request.Command{Do: request.DoMaintenance, Server: "2", Keep: "4"}.From(""))
 		if err != nil {
 			r.Errorf("maintenance of the suspect, which gets no clients anyway: got %v, want no error", err)
 		}

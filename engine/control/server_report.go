@@ -25,7 +25,7 @@ type reportTarget struct {
 
 // reportTargets returns the checks that wait for reports, for the servers that match a filter and that a report may
 // reach. A report that is restricted to some services cannot reach the checks that VRRP tracks.
-func (l *policyLoop) reportTargets(wanted operator.Filter, within *[]string) (all []reportTarget) {
+func (l *policyLoop) reportTargets(wanted operator.Filter, within []string) (all []reportTarget) {
 	for s := range l.services.inOrder() {
 		for _, srv := range s.roster.All() {
 			if !wanted(srv.Addr(), srv.Name()) {

@@ -32,8 +32,13 @@ func drainOf(servers ...int) request.Command {
 // expectRefusal gives a command, and checks that it fails with a text.
 func (d *director) expectRefusal(o request.Command, want string) {
 	d.Helper()
-	_, err := d.set.engine.Command(d.Context(), o)
+	_, err := d.set.engine.Command(d.Context(), o.From(""))
 	expectError(d, err, want)
+}
+
+// within limits a command to some virtual servers, as a key does.
+func within(services []string, o request.Command) request.Submission {
+	return request.Submission{Command: o, Within: services}
 }
 
 func numbered(servers ...int) []string {
@@ -103,7 +108,7 @@ func TestKeepHoldsForConcurrentCallers(t *testing.T) {
 		var callers sync.WaitGroup
 		for n := 1; n <= 6; n++ {
 			callers.Go(func() {
-				_, err := s.lb[0].set.engine.Command(s.Context(), drainOf(n))
+				_, err := s.lb[0].set.engine.Command(s.Context(), drainOf(n).From(""))
 				if err != nil && !errors.Is(err, model.ErrKeep) {
 					s.Errorf("got %v, want success or ErrKeep", err)
 				}
@@ -127,21 +132,22 @@ func TestARefusalInOnePolicyChangesNoOther(t *testing.T) {
 			s.expectTables(time.Second, "1 "+allSix)
 		}
 
-		api := &[]string{"api"}
+		api := []string{"api"}
 		rackA := map[string]string{"rack": "a"}
-		d.expectRefusal(request.Command{Do: request.DoDrain, Tags: rackA, Within: api}, "no server has the tags rack=a")
+		_, err := d.set.engine.Command(s.Context(), within(api, request.Command{Do: request.DoDrain, Tags: rackA}))
+		expectError(d, err, "no server has the tags rack=a")
 
 		revealsWeb := regexp.MustCompile(`web|10\.1\.0\.3`)
 		for _, o := range []request.Command{
-			{Do: request.DoDrain, Server: "10.1.0.2", Within: api},
-			{Do: request.DoAdd, Server: "10.1.0.8", Service: "web", Within: api},
+			{Do: request.DoDrain, Server: "10.1.0.2"},
+			{Do: request.DoAdd, Server: "10.1.0.8", Service: "web"},
 		} {
-			_, err := d.set.engine.Command(s.Context(), o)
+			_, err := d.set.engine.Command(s.Context(), within(api, o))
 			if err == nil || revealsWeb.MatchString(err.Error()) {
 				s.Errorf("%s: got %v, want an error that reveals nothing outside the restriction", o.Do, err)
 			}
 		}
-		d.command(request.Command{Do: request.DoDrain, Server: "10.1.0.1", Within: &[]string{"web"}})
+		d.submit(within([]string{"web"}, request.Command{Do: request.DoDrain, Server: "10.1.0.1"}))
 		s.expectTables(time.Second, allSix)
 	})
 }

@@ -15,7 +15,7 @@ var threeServices = setup{files: files{"m.lua": service(1, 1) + service(2, 1), "
 // command gives a command for the only server of a service.
 func (b *testbed) command(verb, vip string) {
 	b.t.Helper()
-	_, err := b.engine.Command(b.t.Context(), request.Command{Do: verb, Server: "192.168.0.1", Service: vip})
+	_, err := b.engine.Command(b.t.Context(), request.Command{Do: verb, Server: "192.168.0.1", Service: vip}.From(""))
 	must(b.t, err)
 }
 

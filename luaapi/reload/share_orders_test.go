@@ -15,7 +15,7 @@ func TestShareOrdersHoldEverywhere(t *testing.T) {
 		s.lb[0].drain(1)
 		s.lb[1].maintain(2)
 		s.lb[2].setWeight(3, 5)
-		s.lb[3].command(request.Command{Do: request.DoAdd, Server: address(7), Weight: new(2), By: operator})
+		s.lb[3].submit(request.Command{Do: request.DoAdd, Server: address(7), Weight: new(2)}.From(operator))
 		s.expectTables(2*time.Second, "3=5 4 5 6 7=2")
 		s.lb[4].expectReport("draining, by maria on 0")
 		s.lb[4].expectReport("maintenance, by maria on 1")

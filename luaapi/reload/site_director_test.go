@@ -149,6 +149,12 @@ func (d *director) deleteState() { must(d, os.RemoveAll(d.folder.path("state")))
 // command gives a command, which must succeed.
 func (d *director) command(o request.Command) []request.Result {
 	d.Helper()
+	return d.submit(o.From(""))
+}
+
+// submit is like command, with a sender.
+func (d *director) submit(o request.Submission) []request.Result {
+	d.Helper()
 	changed, err := d.set.engine.Command(d.Context(), o)
 	if err != nil {
 		d.Fatalf("director %s has refused %+v: %v", d.name, o, err)
@@ -156,18 +162,18 @@ func (d *director) command(o request.Command) []request.Result {
 	return changed
 }
 
-func commandFor(verb string, server int) request.Command {
-	return request.Command{Do: verb, Server: address(server), By: operator}
+func commandFor(verb string, server int) request.Submission {
+	return request.Command{Do: verb, Server: address(server)}.From(operator)
 }
 
-func (d *director) drain(server int)    { d.command(commandFor(request.DoDrain, server)) }
-func (d *director) maintain(server int) { d.command(commandFor(request.DoMaintenance, server)) }
-func (d *director) resume(server int)   { d.command(commandFor(request.DoResume, server)) }
-func (d *director) add(server int)      { d.command(commandFor(request.DoAdd, server)) }
-func (d *director) remove(server int)   { d.command(commandFor(request.DoRemove, server)) }
+func (d *director) drain(server int)    { d.submit(commandFor(request.DoDrain, server)) }
+func (d *director) maintain(server int) { d.submit(commandFor(request.DoMaintenance, server)) }
+func (d *director) resume(server int)   { d.submit(commandFor(request.DoResume, server)) }
+func (d *director) add(server int)      { d.submit(commandFor(request.DoAdd, server)) }
+func (d *director) remove(server int)   { d.submit(commandFor(request.DoRemove, server)) }
 
 func (d *director) setWeight(server, weight int) {
-	d.command(request.Command{Do: request.DoWeight, Server: address(server), Weight: &weight, By: operator})
+	d.submit(request.Command{Do: request.DoWeight, Server: address(server), Weight: &weight}.From(operator))
 }
 
 // probe returns what the function of a check does: whether it has passed, a reason, and a weight or a cause.

@@ -58,8 +58,8 @@ func newAPIBed(t *testing.T) *apiBed {
 			{Name: "web.lua", Failures: []string{"hidden"}, Services: []status.ServiceStatus{{Name: web.Name, Service: web.Service}}},
 		},
 	}
-	change := func(within *[]string) error {
-		if within != nil && !slices.Contains(*within, "web") {
+	change := func(within []string) error {
+		if within != nil && !slices.Contains(within, "web") {
 			return errors.New("unknown server")
 		}
 		b.changes++
@@ -72,7 +72,9 @@ func newAPIBed(t *testing.T) *apiBed {
 		Reload:  func(context.Context) error { return change(nil) },
 		RunJob:  func(context.Context, request.Job) (status.JobRun, error) { return status.JobRun{}, change(nil) },
 		Report:  func(_ context.Context, r request.Report) ([]string, error) { return nil, change(r.Within) },
-		Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) { return nil, change(cmd.Within) },
+		Command: func(_ context.Context, cmd request.Submission) ([]request.Result, error) {
+			return nil, change(cmd.Within)
+		},
 	}
 	b.handler = s.apiHandler()
 	return b

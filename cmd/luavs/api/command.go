@@ -35,17 +35,16 @@ type commandRequest struct {
 }
 
 func (s *Server) command(ctx context.Context, request commandRequest) (CommandReply, error) {
-	cmd := request.Command
+	cmd := request.From(peerName(ctx))
 	if request.Owner != nil {
 		cmd.Owner, cmd.OwnOnly = *request.Owner, true
 	}
-	cmd.By = peerName(ctx)
 	key, hasKey := keyOf(ctx)
 	if hasKey {
-		if err := key.permitCommand(cmd); err != nil {
+		if err := key.permitCommand(cmd.Command); err != nil {
 			return CommandReply{}, err
 		}
-		cmd.By, cmd.Within = key.Name, key.Services
+		cmd.By, cmd.Within = key.Name, key.Within()
 	}
 
 	// Only requests on the admin socket have no key, and only they may change pauses.
@@ -57,7 +56,7 @@ func (s *Server) command(ctx context.Context, request commandRequest) (CommandRe
 }
 
 // submit passes a command to the daemon.
-func (s *Server) submit(ctx context.Context, cmd request.Command) (CommandReply, error) {
+func (s *Server) submit(ctx context.Context, cmd request.Submission) (CommandReply, error) {
 	servers, err := s.Command(ctx, cmd)
 	reply := CommandReply{Servers: servers}
 	if len(servers) == 0 && s.Unsaved != nil {
@@ -80,18 +79,18 @@ func (c *Client) Submit(ctx context.Context, cmd request.Command) (CommandReply,
 }
 
 // mayNamePauses reports whether a command is a resume without any option that makes sense only for servers.
-func mayNamePauses(cmd request.Command) bool {
+func mayNamePauses(cmd request.Submission) bool {
 	plain := request.Command{
 		Do: request.DoResume, Server: cmd.Server, Servers: cmd.Servers, All: cmd.All,
-		Repeat: cmd.Repeat, Why: cmd.Why, By: cmd.By,
+		Repeat: cmd.Repeat, Why: cmd.Why,
 	}
-	return reflect.DeepEqual(cmd, plain)
+	return reflect.DeepEqual(cmd, plain.From(cmd.By))
 }
 
 // resume carries out a resume whose names can also stand for pauses. If one name is wrong, nothing changes.
 //
 // Servers come first, because a window that starts again would keep them from being resumed.
-func (s *Server) resume(ctx context.Context, cmd request.Command) (reply CommandReply, err error) {
+func (s *Server) resume(ctx context.Context, cmd request.Submission) (reply CommandReply, err error) {
 	paused, others, err := s.resolve(ctx, cmd)
 	if err != nil {
 		return reply, err
@@ -114,7 +113,7 @@ func (s *Server) resume(ctx context.Context, cmd request.Command) (reply Command
 }
 
 // resolve divides the names of a resume into those that stand for pauses, and all others.
-func (s *Server) resolve(ctx context.Context, cmd request.Command) (paused, others []string, err error) {
+func (s *Server) resolve(ctx context.Context, cmd request.Submission) (paused, others []string, err error) {
 	meant, err := s.Pause(ctx, request.Pause{Resolve: &cmd})
 	for _, p := range meant.Pauses {
 		paused = append(paused, p.Name)

@@ -13,7 +13,7 @@ import (
 
 func TestOnlyAPlainResumeOnTheSocketEndsAPause(t *testing.T) {
 	s := &Server{
-		Command: func(context.Context, request.Command) ([]request.Result, error) {
+		Command: func(context.Context, request.Submission) ([]request.Result, error) {
 			return nil, override.ErrUnknownServer
 		},
 		Pause: func(context.Context, request.Pause) (PauseReply, error) {
@@ -50,7 +50,7 @@ func TestOnlyAPlainResumeOnTheSocketEndsAPause(t *testing.T) {
 func TestTheNameOfAPauseIsNotPassedOnAsACommand(t *testing.T) {
 	var ended []string
 	s := &Server{
-		Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+		Command: func(_ context.Context, cmd request.Submission) ([]request.Result, error) {
 			t.Errorf("the daemon has got the command %+v", cmd)
 			return nil, nil
 		},

@@ -15,13 +15,13 @@ import (
 )
 
 func TestAnEmptyOwnerIsNotAMissingOne(t *testing.T) {
-	for body, want := range map[string]request.Command{
-		`{"do": "resume"}`:                    {Do: request.DoResume},
-		`{"do": "resume", "owner": ""}`:       {Do: request.DoResume, OwnOnly: true},
-		`{"do": "resume", "owner": "deploy"}`: {Do: request.DoResume, Owner: "deploy", OwnOnly: true},
+	for body, want := range map[string]request.Submission{
+		`{"do": "resume"}`:                    {Command: request.Command{Do: request.DoResume}},
+		`{"do": "resume", "owner": ""}`:       {Command: request.Command{Do: request.DoResume}, OwnOnly: true},
+		`{"do": "resume", "owner": "deploy"}`: {Command: request.Command{Do: request.DoResume, Owner: "deploy"}, OwnOnly: true},
 	} {
-		var got request.Command
-		s := &Server{Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+		var got request.Submission
+		s := &Server{Command: func(_ context.Context, cmd request.Submission) ([]request.Result, error) {
 			got = cmd
 			return nil, nil
 		}}
@@ -35,7 +35,7 @@ func TestAnEmptyOwnerIsNotAMissingOne(t *testing.T) {
 
 func TestAClientRecognisesARefusalDueToAnotherRoll(t *testing.T) {
 	refusal := fmt.Errorf("%w is running", override.ErrAnotherRoll)
-	client := serve(t, &Server{Command: func(context.Context, request.Command) ([]request.Result, error) { return nil, refusal }})
+	client := serve(t, &Server{Command: func(context.Context, request.Submission) ([]request.Result, error) { return nil, refusal }})
 
 	_, err := client.Command(t.Context(), request.Command{Do: string(override.DoAcquire)})
 
@@ -47,7 +47,7 @@ func TestAClientRecognisesARefusalDueToAnotherRoll(t *testing.T) {
 func TestTheReplyToAnUnsavedYieldHasAWarning(t *testing.T) {
 	const warning = "the disk is full"
 	s := &Server{
-		Command: func(context.Context, request.Command) ([]request.Result, error) { return nil, nil },
+		Command: func(context.Context, request.Submission) ([]request.Result, error) { return nil, nil },
 		Unsaved: func() string { return warning },
 	}
 

@@ -26,7 +26,7 @@ func TestAGroupMaySendOnlyTheRequestsOfItsPart(t *testing.T) {
 		Metrics: func(context.Context) ([]metrics.Family, error) { return nil, nil },
 		Reload:  func(context.Context) error { return nil },
 		Report:  func(context.Context, request.Report) ([]string, error) { return nil, nil },
-		Command: func(context.Context, request.Command) ([]request.Result, error) { return nil, nil },
+		Command: func(context.Context, request.Submission) ([]request.Result, error) { return nil, nil },
 	}
 	for part, allowed := range map[Part][]string{StatusPart: {"/v1/status", "/metrics"}, ReportPart: {"/v1/report"}} {
 		l, err := ListenGroup(admin, part, group.Name)

@@ -23,6 +23,15 @@ type Key struct {
 	Networks *[]netip.Prefix `json:"networks,omitempty"` // in which it may add servers, and remove added ones; nil: none
 }
 
+// Within returns the virtual servers to which the key limits a command or a report, or nil if it has no such limit.
+func (k Key) Within() []string {
+	if k.Services == nil {
+		return nil
+	}
+	// The result is never nil, so that an empty list allows nothing.
+	return append([]string{}, *k.Services...)
+}
+
 // roles are those of keys. Each includes the ones before it.
 var roles = []Role{RoleRead, RoleReport, RoleOperate}
 

@@ -20,14 +20,14 @@ import (
 )
 
 func TestCommand(t *testing.T) {
-	want := request.Command{Do: "drain", Server: "192.168.0.1:80", Service: "web", Why: "disks", Deadline: "5m"}
+	want := request.Command{Do: "drain", Server: "192.168.0.1:80", Service: "web", Why: "disks", Deadline: "5m"}.From("")
 	results := []request.Result{{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: model.StateDraining, Active: 7, Until: time.Unix(1000, 0).UTC()}}
-	var got request.Command
-	c := serve(t, &Server{Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+	var got request.Submission
+	c := serve(t, &Server{Command: func(_ context.Context, cmd request.Submission) ([]request.Result, error) {
 		got = cmd
 		return results, nil
 	}})
-	servers, err := c.Command(t.Context(), want)
+	servers, err := c.Command(t.Context(), want.Command)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestReport(t *testing.T) {
 // failing returns a server whose handlers of commands and reports fail with err.
 func failing(err error) *Server {
 	return &Server{
-		Command: func(context.Context, request.Command) ([]request.Result, error) { return nil, err },
+		Command: func(context.Context, request.Submission) ([]request.Result, error) { return nil, err },
 		Report:  func(context.Context, request.Report) ([]string, error) { return nil, err },
 	}
 }

@@ -14,7 +14,7 @@ type reportReply struct {
 
 func (s *Server) report(ctx context.Context, r request.Report) (reportReply, error) {
 	if key, has := keyOf(ctx); has {
-		r.By, r.Within = key.Name, key.Services
+		r.By, r.Within = key.Name, key.Within()
 	}
 	reached, err := s.Report(ctx, r)
 	return reportReply{reached}, err

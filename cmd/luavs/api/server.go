@@ -47,7 +47,7 @@ type Server struct {
 	Report func(context.Context, request.Report) ([]string, error)
 
 	// Command drains or resumes servers, or puts them in maintenance, and returns them.
-	Command func(context.Context, request.Command) ([]request.Result, error)
+	Command func(context.Context, request.Submission) ([]request.Result, error)
 
 	// Unsaved returns a warning if a restart would undo the commands that were given so far. It may be nil.
 	Unsaved func() string

@@ -11,7 +11,7 @@ import (
 
 func TestTheWeightOfAnAddedServerIsNotOctal(t *testing.T) {
 	weights := make(chan int, 1)
-	socket := serveAdmin(t, &api.Server{Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+	socket := serveAdmin(t, &api.Server{Command: func(_ context.Context, cmd request.Submission) ([]request.Result, error) {
 		weights <- *cmd.Weight
 		return nil, nil
 	}})

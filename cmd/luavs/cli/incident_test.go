@@ -80,7 +80,7 @@ func serveIncident(t *testing.T) (socket string) {
 	running.Go(func() { run(t.Context()) })
 
 	time.Sleep(3 * time.Minute)
-	command := request.Command{Do: request.DoMaintenance, Server: "images-cache-production-02", By: "root", Why: "bad disk"}
+	command := request.Command{Do: request.DoMaintenance, Server: "images-cache-production-02", Why: "bad disk"}.From("root")
 	_, err = server.Command(t.Context(), command)
 	if err != nil {
 		t.Fatal(err)

@@ -95,7 +95,7 @@ func (s *sampleSite) start(kernel *ipvs.Memory) {
 
 	// The output must not depend on who runs the test.
 	give := server.Command
-	server.Command = func(ctx context.Context, command request.Command) ([]request.Result, error) {
+	server.Command = func(ctx context.Context, command request.Submission) ([]request.Result, error) {
 		command.By = "root"
 		return give(ctx, command)
 	}

@@ -105,7 +105,7 @@ func TestOnlyADrainThatWaitsOutlastsASuspect(t *testing.T) {
 		t.Fatal(err)
 	}
 	var calls atomic.Int32
-	refusesTwice := func(context.Context, request.Command) ([]request.Result, error) {
+	refusesTwice := func(context.Context, request.Submission) ([]request.Result, error) {
 		if calls.Add(1) <= 2 {
 			return nil, model.ErrKeepForNow
 		}

@@ -365,7 +365,7 @@ func commanding(commands ...request.Command) func(*stagedDirector) error {
 	return func(d *stagedDirector) error {
 		for _, command := range commands {
 			command.Server = "web1"
-			_, err := d.server.Command(d.ctx, command)
+			_, err := d.server.Command(d.ctx, command.From(""))
 			if err != nil {
 				return err
 			}
@@ -377,7 +377,7 @@ func commanding(commands ...request.Command) func(*stagedDirector) error {
 // forcing returns an act that forces a server up for the rest of the test.
 func forcing(server string) func(*stagedDirector) error {
 	return func(d *stagedDirector) error {
-		_, err := d.server.Command(d.ctx, request.Command{Do: request.DoForce, Server: server, For: "1h"})
+		_, err := d.server.Command(d.ctx, request.Command{Do: request.DoForce, Server: server, For: "1h"}.From(""))
 		return err
 	}
 }

@@ -29,13 +29,13 @@ const goneForGood = "gone for good"
 
 // runCommand executes an operator's command and saves it. A command that cannot be saved stays in effect, and opens the
 // problem command-unsaved. The result for each real server then has a warning too.
-func (p *process) runCommand(ctx context.Context, o request.Command) ([]request.Result, error) {
+func (p *process) runCommand(ctx context.Context, o request.Submission) ([]request.Result, error) {
 	servers, err := p.execute(ctx, o)
 	// A command can fail after it has changed some servers, and those changes must be saved too.
 	if err != nil && len(servers) == 0 {
 		return nil, err
 	}
-	p.unsaved.save(ctx, p.store, o)
+	p.unsaved.save(ctx, p.store, o.Command)
 	warning := p.unsavedWarning()
 	for i := range servers {
 		servers[i].Warning = phrase.JoinNonEmpty("\n", servers[i].Warning, warning)
@@ -48,7 +48,7 @@ func (p *process) unsavedWarning() string { return cmp.Or(p.unsaved.warning(p.st
 
 // execute passes a command to its target, which is a virtual IP (VIP), a missing director or real servers. It returns
 // results only for real servers.
-func (p *process) execute(ctx context.Context, o request.Command) ([]request.Result, error) {
+func (p *process) execute(ctx context.Context, o request.Submission) ([]request.Result, error) {
 	switch {
 	case isOnlyForServers(o):
 		// This includes a yield with such options, which the engine refuses as it does any invalid command.
@@ -63,12 +63,12 @@ func (p *process) execute(ctx context.Context, o request.Command) ([]request.Res
 
 // isOnlyForServers reports whether a command has options that make no sense for a VIP or a director: a list of names,
 // tags, the owner of a drain, or the restriction of an API key to some virtual servers.
-func isOnlyForServers(o request.Command) bool {
+func isOnlyForServers(o request.Submission) bool {
 	return o.Servers != nil || o.Services != nil || o.Tags != nil || o.Owner != "" || o.Within != nil
 }
 
 // commandServers passes a command for real servers to the engine. The results say if other directors have not got it.
-func (p *process) commandServers(ctx context.Context, o request.Command) ([]request.Result, error) {
+func (p *process) commandServers(ctx context.Context, o request.Submission) ([]request.Result, error) {
 	servers, err := p.engine.Command(ctx, o)
 	if len(servers) == 0 {
 		return servers, err
@@ -84,7 +84,7 @@ func (p *process) commandServers(ctx context.Context, o request.Command) ([]requ
 // resume executes a resume whose name can stand for several kinds of target. It acts on the first of these that has
 // something to resume: a VIP that has yielded, real servers, a missing director, a VIP with missing peers, or a VIP
 // that no longer repeats master. That comes last, because its handlers may restart a service.
-func (p *process) resume(ctx context.Context, o request.Command) ([]request.Result, error) {
+func (p *process) resume(ctx context.Context, o request.Submission) ([]request.Result, error) {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	if p.endsYield(o) {
 		return nil, p.resumeVIP(vip, o)
@@ -114,7 +114,7 @@ func (p *process) resume(ctx context.Context, o request.Command) ([]request.Resu
 }
 
 // endsYield reports whether a resume stands for a VIP that has yielded.
-func (p *process) endsYield(o request.Command) bool {
+func (p *process) endsYield(o request.Submission) bool {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	hasYielded := isVIP && !vip.Yield.Since.IsZero()
 	// A resume that names a virtual server is meant for a real server in it, and must not cause a failover.
@@ -128,7 +128,7 @@ func wasInterrupted(ctx context.Context, err error) bool {
 }
 
 // yieldVIP makes this director give up the VIP that a command names, so that another director takes it over.
-func (p *process) yieldVIP(o request.Command) error {
+func (p *process) yieldVIP(o request.Submission) error {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	if isVIP {
 		p.recordVIPCommand(vip, history.Yield, o)
@@ -139,7 +139,7 @@ func (p *process) yieldVIP(o request.Command) error {
 }
 
 // resumeVIP allows this director to become the master of a VIP again, and to repeat the event master.
-func (p *process) resumeVIP(vip vrrp.Status, o request.Command) error {
+func (p *process) resumeVIP(vip vrrp.Status, o request.Submission) error {
 	p.recordVIPCommand(vip, history.Resume, o)
 
 	var noYield vrrp.Yield
@@ -148,7 +148,7 @@ func (p *process) resumeVIP(vip vrrp.Status, o request.Command) error {
 
 // recordVIPCommand adds a command for a VIP to the event history. Call it before the command takes effect, so that the
 // history has the command ahead of the failover that it causes.
-func (p *process) recordVIPCommand(vip vrrp.Status, kind history.Kind, o request.Command) {
+func (p *process) recordVIPCommand(vip vrrp.Status, kind history.Kind, o request.Submission) {
 	subject := history.Subject{Service: vip.Name, Name: vip.String()}
 	p.engine.History().Add(vip.Policy, subject, kind, textfmt.OneLine(o.Why), o.By)
 }
@@ -159,7 +159,7 @@ func awaitedPeers(vip vrrp.Status) []netip.Addr {
 }
 
 // forgetPeers ends the wait for the missing VRRP peers of a VIP.
-func (p *process) forgetPeers(vip vrrp.Status, o request.Command) {
+func (p *process) forgetPeers(vip vrrp.Status, o request.Submission) {
 	awaited := awaitedPeers(vip)
 	peers := textfmt.ShortList(awaited, len(awaited), ", ")
 	o.Why = cmp.Or(o.Why, goneForGood+": "+peers)
@@ -169,7 +169,7 @@ func (p *process) forgetPeers(vip vrrp.Status, o request.Command) {
 
 // forgetDirector ends the wait for the director that a command names. It returns false if no such director of the
 // cluster is missing.
-func (p *process) forgetDirector(o request.Command) bool {
+func (p *process) forgetDirector(o request.Submission) bool {
 	wasMissing := p.group.ForgetDirector(o.Server)
 	if !wasMissing {
 		return false

@@ -24,7 +24,7 @@ func TestACancelledResumeDoesNotForgetAMissingPeer(t *testing.T) {
 		ctx, cancel := context.WithCancel(r.Context())
 		cancel()
 
-		_, err := r.runCommand(ctx, request.Command{Do: request.DoResume, Server: "web"})
+		_, err := r.runCommand(ctx, request.Command{Do: request.DoResume, Server: "web"}.From(""))
 		advance(time.Minute)
 
 		if !errors.Is(err, context.Canceled) {
@@ -37,7 +37,7 @@ func TestACancelledResumeDoesNotForgetAMissingPeer(t *testing.T) {
 // Release 0.4.0 accepts this command, so scripts may rely on it.
 func TestAResumeThatNamesAServiceStillForgetsAMissingPeer(t *testing.T) {
 	withMissingPeer(t, func(r *rig) {
-		_, err := r.runCommand(r.Context(), request.Command{Do: request.DoResume, Server: "web", Service: "shop"})
+		_, err := r.runCommand(r.Context(), request.Command{Do: request.DoResume, Server: "web", Service: "shop"}.From(""))
 		advance(time.Minute)
 
 		if err != nil {

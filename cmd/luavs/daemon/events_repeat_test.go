@@ -61,7 +61,7 @@ func TestEventsRepeatMasterWithinALimit(t *testing.T) {
 				case "restart":
 					r.restart()
 				case request.DoYield, request.DoResume:
-					_, err := r.admin.Command(r.Context(), request.Command{Do: step, Server: "web"})
+					_, err := r.admin.Command(r.Context(), request.Command{Do: step, Server: "web"}.From(""))
 					must(r.T, err)
 				default:
 					pause, err := time.ParseDuration(step)
@@ -135,7 +135,7 @@ func TestResumeRepeatsMasterOnlyIfItHasNoOtherMeaning(t *testing.T) {
 			{name: "resuming a server that is not drained", service: "10.0.0.1:80", isRefused: true},
 			{name: "repeating master", starts: 1},
 		} {
-			_, err := r.admin.Command(t.Context(), request.Command{Do: request.DoResume, Server: "web", Service: step.service})
+			_, err := r.admin.Command(t.Context(), request.Command{Do: request.DoResume, Server: "web", Service: step.service}.From(""))
 			advance(10 * time.Second)
 			starts := len(r.news())
 			if starts != step.starts || (err != nil) != step.isRefused {

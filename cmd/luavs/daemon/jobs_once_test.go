@@ -65,7 +65,7 @@ func (s *pagingSite) play(steps string) {
 			_, err := d.admin.Pause(s.Context(), request.Pause{Names: []string{"nightly"}, For: "1m"})
 			must(s.T, err)
 		default:
-			_, err := d.admin.Command(s.Context(), request.Command{Do: verb, Server: "pair"})
+			_, err := d.admin.Command(s.Context(), request.Command{Do: verb, Server: "pair"}.From(""))
 			must(s.T, err)
 		}
 	}

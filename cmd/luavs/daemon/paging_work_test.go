@@ -45,7 +45,7 @@ func (s *pagingSite) breakWork(isBroken bool) {
 
 func (d *pagingDirector) order(o request.Command) {
 	d.site.Helper()
-	_, err := d.admin.Command(d.site.Context(), o)
+	_, err := d.admin.Command(d.site.Context(), o.From(""))
 	must(d.site.T, err)
 }
 

@@ -103,7 +103,7 @@ func (in *inboxes) forgetRefreshes(site string) {
 
 func (d *pausingDirector) command(verb string, servers ...string) {
 	d.Helper()
-	_, err := d.admin.Command(d.Context(), request.Command{Do: verb, Servers: servers})
+	_, err := d.admin.Command(d.Context(), request.Command{Do: verb, Servers: servers}.From(""))
 	must(d.T, err)
 }
 

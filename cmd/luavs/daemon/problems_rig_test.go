@@ -213,7 +213,7 @@ func (r *rig) setBroken(isBroken bool) {
 // command carries out an operator's command, and returns its result for each server.
 func (r *rig) command(o request.Command) []request.Result {
 	r.Helper()
-	servers, err := r.runCommand(r.Context(), o)
+	servers, err := r.runCommand(r.Context(), o.From(""))
 	r.must(err)
 	return servers
 }

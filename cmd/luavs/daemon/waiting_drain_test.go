@@ -147,6 +147,11 @@ func (d *pausingDirector) setConnections(active uint32) {
 
 func (d *pausingDirector) order(o request.Command) {
 	d.Helper()
+	d.submit(o.From(""))
+}
+
+func (d *pausingDirector) submit(o request.Submission) {
+	d.Helper()
 	_, err := d.admin.Command(d.Context(), o)
 	must(d.T, err)
 }
@@ -258,7 +263,7 @@ func playBackup(t *testing.T, at backupMoment, intervene func(*backupSite), want
 
 func TestAWaitingDrainSaysWhoHasResumedItsServerOnAnotherDirector(t *testing.T) {
 	resume := func(s *backupSite) {
-		s.backup.order(request.Command{Do: request.DoResume, Server: "web1", By: "maria"})
+		s.backup.submit(request.Command{Do: request.DoResume, Server: "web1"}.From("maria"))
 		advance(10 * time.Second)
 		current, err := s.master.admin.Stream(s.master.Context())
 		must(s.master.T, err)

@@ -28,42 +28,45 @@ var withoutFlags = strings.NewReplacer(
 	"--sessions needs", "waiting for sticky clients needs",
 )
 
-// A command is a [request.Command] with what the operator saw before confirming it.
-type command struct {
+// commandRequest is the body of a request for a command or its forecast.
+type commandRequest struct {
 	request.Command
 
-	// Changes is [request.Command.Amends], which only the dashboard offers.
+	// Changes is [request.Submission.Amends], which only the dashboard offers.
 	Changes *request.Amendment `json:"changes"`
 
-	// Forecast is a [request.Forecast.Fingerprint].
+	// Forecast is the [request.Forecast.Fingerprint] that the operator saw before confirming the command.
 	Forecast string `json:"forecast"`
 }
 
-// readCommand returns the command in a request, limited to what a key may see. If there is none, it responds with an
-// error.
-func readCommand(w http.ResponseWriter, r *http.Request, key api.Key) (cmd command, ok bool) {
+// submission returns the command, limited to what a key may see.
+func (c commandRequest) submission(key api.Key) request.Submission {
+	return request.Submission{Command: c.Command, By: key.Name, Within: key.Within(), Amends: c.Changes}
+}
+
+// readCommand returns the command in a request. If there is none, it responds with an error.
+func readCommand(w http.ResponseWriter, r *http.Request) (cmd commandRequest, ok bool) {
 	if r.Header.Get("Content-Type") != "application/json" {
 		http.Error(w, "the Content-Type must be application/json", http.StatusUnsupportedMediaType)
-		return command{}, false
+		return commandRequest{}, false
 	}
 	err := json.NewDecoder(r.Body).Decode(&cmd)
 	lacksTarget := cmd.Service == "" && cmd.Servers == nil
 	if err != nil || lacksTarget || !slices.Contains(offeredVerbs, cmd.Do) {
 		http.Error(w, "expected JSON with the keys do (drain, maintenance, force, weight, resume, close or reopen), and servers or service",
 			http.StatusBadRequest)
-		return command{}, false
+		return commandRequest{}, false
 	}
-	cmd.By, cmd.Within, cmd.Amends = key.Name, key.Services, cmd.Changes
 	return cmd, true
 }
 
 // forecast responds to a read-only key too, because it changes nothing, and tells only of what the key may see.
 func (s *Server) forecast(w http.ResponseWriter, r *http.Request, key api.Key) {
-	cmd, ok := readCommand(w, r, key)
+	cmd, ok := readCommand(w, r)
 	if !ok {
 		return
 	}
-	f, err := s.Forecast(r.Context(), cmd.Command)
+	f, err := s.Forecast(r.Context(), cmd.submission(key))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -78,35 +81,36 @@ func (s *Server) command(w http.ResponseWriter, r *http.Request, key api.Key) {
 		http.Error(w, "this key is read-only", http.StatusForbidden)
 		return
 	}
-	cmd, ok := readCommand(w, r, key)
+	cmd, ok := readCommand(w, r)
 	if !ok {
 		return
 	}
-	keepsReason := cmd.TakesOut() && cmd.Amends != nil && !cmd.Amends.Why
+	keepsReason := cmd.TakesOut() && cmd.Changes != nil && !cmd.Changes.Why
 	lacksReason := !keepsReason && strings.TrimSpace(cmd.Why) == ""
 	if cmd.Forecast == "" || lacksReason {
 		http.Error(w, "expected a reason in why, and the fingerprint from /v1/forecast in forecast", http.StatusBadRequest)
 		return
 	}
-	s.carryOut(r.Context(), w, cmd)
+	s.carryOut(r.Context(), w, cmd.submission(key), cmd.Forecast)
 }
 
-// carryOut responds with the warnings of the command, one in each line.
-func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, cmd command) {
+// carryOut requires that the forecast still matches the fingerprint that was shown. It responds with the warnings of the
+// command, one in each line.
+func (s *Server) carryOut(ctx context.Context, w http.ResponseWriter, cmd request.Submission, shown string) {
 	s.commands <- struct{}{}
 	defer func() { <-s.commands }()
 	defer s.views.clear()
-	current, err := s.Forecast(ctx, cmd.Command)
+	current, err := s.Forecast(ctx, cmd)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	if !current.Matches(cmd.Forecast) {
+	if !current.Matches(shown) {
 		http.Error(w, "the forecast has changed in the meantime; read it, and confirm again", http.StatusConflict)
 		return
 	}
 
-	servers, err := s.Command(ctx, cmd.Command)
+	servers, err := s.Command(ctx, cmd)
 	switch {
 	case errors.Is(err, model.ErrKeep):
 		http.Error(w, withoutFlags.Replace(err.Error()), http.StatusConflict)

@@ -26,8 +26,8 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 // A Server serves the dashboard.
 type Server struct {
 	View     func(context.Context, summary.Query) (summary.View, error)
-	Forecast func(context.Context, request.Command) (request.Forecast, error)
-	Command  func(context.Context, request.Command) ([]request.Result, error)
+	Forecast func(context.Context, request.Submission) (request.Forecast, error)
+	Command  func(context.Context, request.Submission) ([]request.Result, error)
 	Keys     *api.Keys
 	Names    []string // by which a proxy in front of it is reached
 

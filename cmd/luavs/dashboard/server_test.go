@@ -18,7 +18,7 @@ import (
 type testbed struct {
 	*Server
 	http                http.Handler
-	commands, forecasts []request.Command
+	commands, forecasts []request.Submission
 	views               int
 }
 
@@ -30,11 +30,11 @@ func newTestbed() *testbed {
 			b.views++
 			return summary.View{Seen: "now"}, nil
 		},
-		Forecast: func(_ context.Context, cmd request.Command) (request.Forecast, error) {
+		Forecast: func(_ context.Context, cmd request.Submission) (request.Forecast, error) {
 			b.forecasts = append(b.forecasts, cmd)
 			return request.Forecast{Fingerprint: "now"}, nil
 		},
-		Command: func(_ context.Context, cmd request.Command) ([]request.Result, error) {
+		Command: func(_ context.Context, cmd request.Submission) ([]request.Result, error) {
 			b.commands = append(b.commands, cmd)
 			return nil, nil
 		},
@@ -100,7 +100,7 @@ func TestOnlyADeliberateCommandIsObeyed(t *testing.T) {
 
 func TestACommandReturnsEachWarningOnce(t *testing.T) {
 	b := newTestbed()
-	b.Command = func(context.Context, request.Command) ([]request.Result, error) {
+	b.Command = func(context.Context, request.Submission) ([]request.Result, error) {
 		return []request.Result{{Warning: "no quorum"}, {Warning: "no quorum\nit replaces a drain", Hint: "lb2 has not got it"}}, nil
 	}
 	const drain = `{"do": "drain", "servers": ["web1", "web2"], "why": "rack 4", "forecast": "now"}`

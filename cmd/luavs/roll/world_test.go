@@ -281,7 +281,7 @@ func (d *director) Status(ctx context.Context) (status.Status, error) {
 
 func (d *director) Command(ctx context.Context, cmd request.Command) ([]request.Result, error) {
 	e, _ := d.parts()
-	return e.Command(ctx, cmd)
+	return e.Command(ctx, cmd.From(""))
 }
 
 func (d *director) mustCommand(cmd request.Command) {

@@ -144,7 +144,7 @@ func yield(L *lua.LState, t *test) int {
 			return err
 		}
 		if name != "" {
-			return p.command(request.Command{Do: request.DoYield, Server: name, By: operator})
+			return p.command(request.Command{Do: request.DoYield, Server: name}.From(operator))
 		}
 		if len(p.VIPs.Status()) == 0 {
 			return errors.New("the policy has no vrrp")
@@ -181,7 +181,7 @@ func (d *director) mustRun() (*process, error) {
 }
 
 // command does what an operator would with luavs.
-func (p *process) command(o request.Command) error {
+func (p *process) command(o request.Submission) error {
 	_, err := p.admin.Command(p.ctx, o)
 	return err
 }
@@ -189,7 +189,7 @@ func (p *process) command(o request.Command) error {
 func (p *process) commandVIPs(verb string, isMeant func(vrrp.Status) bool) (err error) {
 	for _, vip := range p.VIPs.Status() {
 		if isMeant(vip) {
-			err = errors.Join(err, p.command(request.Command{Do: verb, Server: vip.Name, By: operator}))
+			err = errors.Join(err, p.command(request.Command{Do: verb, Server: vip.Name}.From(operator)))
 		}
 	}
 	return err

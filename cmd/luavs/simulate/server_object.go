@@ -174,7 +174,7 @@ func (t *test) command(L *lua.LState, what string, send func(*process) error) in
 
 // order sends an operator command to a daemon.
 func (t *test) order(L *lua.LState, what string, o request.Command) int {
-	return t.command(L, what, func(p *process) error { return p.command(o) })
+	return t.command(L, what, func(p *process) error { return p.command(request.Submission{Command: o}) })
 }
 
 // addServer implements t:add(SERVICE, ADDR [, options]), which is luavs add.

@@ -182,7 +182,7 @@ func (d *director) activate(p *policy.Policy) {
 }
 
 // order carries out the command of an operator.
-func (d *director) order(o request.Command) {
+func (d *director) order(o request.Submission) {
 	d.t.Helper()
 	if _, err := d.engine.Command(d.t.Context(), o); err != nil {
 		d.t.Fatal(err)

@@ -101,10 +101,10 @@ func TestAServerThatWasAddedOrResumedHasAGracePeriod(t *testing.T) {
 	// A rolling restart says with its drain how long it will wait for the server.
 	drainAndResume := func(rollWaits string) func(*director) {
 		return func(d *director) {
-			d.order(request.Command{Do: request.DoDrain, Server: "web1", Grace: rollWaits})
+			d.order(request.Command{Do: request.DoDrain, Server: "web1", Grace: rollWaits}.From(""))
 			d.fail("web1")
 			advance(time.Minute)
-			d.order(request.Command{Do: request.DoResume, Server: "web1"})
+			d.order(request.Command{Do: request.DoResume, Server: "web1"}.From(""))
 		}
 	}
 	tests := []struct {

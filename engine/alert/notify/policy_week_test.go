@@ -60,10 +60,10 @@ var week = []struct {
 		day: "Monday: a deploy, in which each server is resumed while it is still starting",
 		events: func(s site) {
 			for _, server := range []string{"web1", "web2", "web3"} {
-				s.order(request.Command{Do: request.DoDrain, Server: server, By: "maria", Why: "deploy"})
+				s.order(request.Command{Do: request.DoDrain, Server: server, Why: "deploy"}.From("maria"))
 				s.fail(server)
 				advance(20 * time.Second)
-				s.order(request.Command{Do: request.DoResume, Server: server})
+				s.order(request.Command{Do: request.DoResume, Server: server}.From(""))
 				advance(40 * time.Second)
 				s.repair(server)
 				advance(20 * time.Second)
@@ -80,7 +80,7 @@ var week = []struct {
 			s.repair("web4")
 			advance(2 * time.Minute)
 			s.reload(sitePolicy(3))
-			s.order(request.Command{Do: request.DoMaintenance, Server: "wiki1", By: "maria", Why: "new disk", For: "2m"})
+			s.order(request.Command{Do: request.DoMaintenance, Server: "wiki1", Why: "new disk", For: "2m"}.From("maria"))
 		},
 		want: `
 2m55s chat: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME):

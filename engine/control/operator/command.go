@@ -13,8 +13,8 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// A Command is a [request.Command] with the methods that interpret it. Most of them need a valid one.
-type Command struct{ request.Command }
+// A Command is a [request.Submission] with the methods that interpret it. Most of them need a valid one.
+type Command struct{ request.Submission }
 
 // A handling says which servers a verb is for, and which of their settings it changes.
 type handling struct {

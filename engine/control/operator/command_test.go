@@ -59,7 +59,7 @@ func TestACommandSelectsServersByAddressNameAndService(t *testing.T) {
 		{request.Command{Do: "resume", Server: "192.168.0.1"}, "api 192.168.0.1:81"},
 	}
 	for _, tt := range tests {
-		targets, err := Command{tt.command}.resolve(threeServices)
+		targets, err := Command{tt.command.From("")}.resolve(threeServices)
 		if err != nil {
 			t.Errorf("%+v: %v", tt.command, err)
 			continue
@@ -81,7 +81,7 @@ func TestADrainSelectsAllAddressesWithItsName(t *testing.T) {
 		"tcp_10.0.0.1:443 tls a 192.168.0.1:443 up",
 	)
 
-	targets, err := Command{request.Command{Do: "drain", Server: "a"}}.resolve(candidates)
+	targets, err := Command{request.Command{Do: "drain", Server: "a"}.From("")}.resolve(candidates)
 
 	if len(targets) != 2 {
 		t.Errorf("got %d servers and the error %v, want 2 servers", len(targets), err)
@@ -129,7 +129,7 @@ func TestACommandSaysWhyItSelectsNoServer(t *testing.T) {
 		{request.Command{Server: "x"}, nil, `unknown server "x": no policy declares any servers`},
 	}
 	for _, tt := range tests {
-		_, err := Command{tt.command}.resolve(tt.candidates)
+		_, err := Command{tt.command.From("")}.resolve(tt.candidates)
 
 		var got string
 		if err != nil {
@@ -162,7 +162,7 @@ func TestACommandBecomesAMarkOfTheOperator(t *testing.T) {
 		if err := tt.command.Validate(); err != nil {
 			t.Errorf("%+v: got the error %v, want none", tt.command, err)
 		}
-		if got := (Command{tt.command}).AdminState(now); got != want {
+		if got := (Command{tt.command.From("")}).AdminState(now); got != want {
 			t.Errorf("%+v: got %+v, want %+v", tt.command, got, want)
 		}
 	}

@@ -120,7 +120,7 @@ func (c Command) tagsText() string {
 	return phrase.ListNames(pairs, textfmt.OneLine)
 }
 
-// visible returns the targets that the command may see: those in the services of [request.Command.Within], and absent
+// visible returns the targets that the command may see: those in the services of [request.Submission.Within], and absent
 // servers only if it can change them.
 func (c Command) visible(all []Target) []Target {
 	return filter(all, func(t Target) bool {

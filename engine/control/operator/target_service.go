@@ -126,7 +126,7 @@ func (c Command) LeaseTarget(ctx context.Context, d Directory) (Target, error) {
 }
 
 // ExplainUnknownServer replaces the error for a name that matches no server, if it is that of a virtual server.
-func ExplainUnknownServer(ctx context.Context, d Directory, name string, within *[]string, unknown error) error {
+func ExplainUnknownServer(ctx context.Context, d Directory, name string, within []string, unknown error) error {
 	services := describeServicesNamed(ctx, d, name, within)
 	if services == "" {
 		return unknown
@@ -152,7 +152,7 @@ func (c Command) monitorOnlyWarning(ctx context.Context, d Directory, targets []
 
 // describeServicesNamed describes the virtual servers with a name, an address or a VIP, together with their servers. It
 // is empty if there is none among those that the sender may see, or if the policies do not respond.
-func describeServicesNamed(ctx context.Context, d Directory, name string, within *[]string) string {
+func describeServicesNamed(ctx context.Context, d Directory, name string, within []string) string {
 	// Without the description, the caller's own error or result is still right.
 	named, _ := d.ServicesNamed(ctx, name)
 	visible := filter(named, func(t Target) bool { return t.IsWithin(within) })

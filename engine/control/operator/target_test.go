@@ -36,7 +36,7 @@ func TestANameMeansTheListedServer(t *testing.T) {
 		"resume":                    {request.DoResume, "web4", servers{drained, absent}, []string{newAddr}},
 		"resume after a rebuild":    {request.DoResume, "web4", servers{listed, absent}, []string{oldAddr}},
 	} {
-		targets, err := Command{request.Command{Do: test.verb, Server: test.server}}.resolve(test.candidates)
+		targets, err := Command{request.Command{Do: test.verb, Server: test.server}.From("")}.resolve(test.candidates)
 
 		var got []string
 		for _, target := range targets {

@@ -26,7 +26,7 @@ type Pause struct {
 
 	// Resolve replaces all other fields, and changes nothing. It asks for the pauses that the names of a resume stand
 	// for. Each result has its name as the resume gives it.
-	Resolve *Command `json:"-"`
+	Resolve *Submission `json:"-"`
 }
 
 // Wanted validates the request, and returns the pause that it sets, which is nil for a resume.

@@ -28,7 +28,7 @@ type Report struct {
 	By string `json:"-"`
 	// Within restricts the report to some services, and hides the checks of all others, also from error messages. If it
 	// is nil, there is no restriction. An empty list allows no service.
-	Within *[]string `json:"-"`
+	Within []string `json:"-"`
 }
 
 // CheckResult returns the report as the result of a check.

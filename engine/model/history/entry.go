@@ -83,8 +83,8 @@ func (s Subject) IsService(name string) bool {
 }
 
 // IsWithin reports whether the service is among the named ones. A nil list allows all services.
-func (s Subject) IsWithin(services *[]string) bool {
-	return services == nil || slices.ContainsFunc(*services, s.IsService)
+func (s Subject) IsWithin(services []string) bool {
+	return services == nil || slices.ContainsFunc(services, s.IsService)
 }
 
 // ServerLabel returns the address of the server for a message, followed by its name if it has one.

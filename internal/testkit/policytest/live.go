@@ -249,6 +249,12 @@ func (l *Live) PassChecks(servers ...string) {
 // Order sends an operator's command, such as a drain, to the engine. An error ends the test.
 func (l *Live) Order(o request.Command) {
 	l.Helper()
+	l.Submit(request.Submission{Command: o})
+}
+
+// Submit is [Live.Order] for a command with a sender.
+func (l *Live) Submit(o request.Submission) {
+	l.Helper()
 	_, err := l.Engine.Command(l.Context(), o)
 	if err != nil {
 		l.Fatal(err)

@@ -272,7 +272,7 @@ func (s *site) step(verb string, args []string) {
 }
 
 func (s *site) order(o request.Command) error {
-	_, err := s.engine.Command(s.Context(), o)
+	_, err := s.engine.Command(s.Context(), o.From(""))
 	return err
 }
 

@@ -193,7 +193,7 @@ func TestEvalIsCancelledByAReload(t *testing.T) {
 // an operator who runs it.
 func TestAPlainResumeInEvalEndsTheDrainOfAnOperator(t *testing.T) {
 	policytest.WithActivePolicy(t, evalPolicy, func(l *policytest.Live) {
-		l.Order(request.Command{Do: request.DoDrain, Server: "a", By: "maria"})
+		l.Submit(request.Command{Do: request.DoDrain, Server: "a"}.From("maria"))
 
 		eval(l, l.Context(), `services.web:find("a"):resume()`)
 

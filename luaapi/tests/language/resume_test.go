@@ -28,10 +28,10 @@ a = false on("start", function() a = web:find "a" end)
 }
 
 // maintenanceByAlice is the command of an operator who takes server a out of rotation.
-var maintenanceByAlice = request.Command{Do: request.DoMaintenance, Server: "a", Why: "bad disk", By: "alice"}
+var maintenanceByAlice = request.Command{Do: request.DoMaintenance, Server: "a", Why: "bad disk"}.From("alice")
 
 // orderWarning sends an operator's command for server a, and returns the warning that the operator gets.
-func orderWarning(l *policytest.Live, order request.Command) string {
+func orderWarning(l *policytest.Live, order request.Submission) string {
 	l.Helper()
 	order.Server = "a"
 	changed, err := l.Engine.Command(l.Context(), order)
@@ -75,7 +75,7 @@ func TestCodeThatDoesNotReactToAServerLeavesTheMaintenanceOfAnOperator(t *testin
 	for name, job := range jobs {
 		t.Run(name, func(t *testing.T) {
 			withServerA(t, job, func(l *policytest.Live) {
-				l.Order(maintenanceByAlice)
+				l.Submit(maintenanceByAlice)
 
 				l.Advance(70 * time.Second)
 
@@ -115,7 +115,7 @@ const endedForeignAdminState = "the policy has ended another owner's drain or ma
 
 func TestEvalEndsTheMaintenanceOfAnOperatorAndTheLogSaysWhose(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
-		l.Order(maintenanceByAlice)
+		l.Submit(maintenanceByAlice)
 
 		eval(l, l.Context(), `a:resume()`)
 
@@ -139,7 +139,7 @@ func TestResumeReturnsWhoStillKeepsTheServerOut(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.code, func(t *testing.T) {
 			withServerA(t, "", func(l *policytest.Live) {
-				l.Order(maintenanceByAlice)
+				l.Submit(maintenanceByAlice)
 
 				l.ExpectLua("results", tt.code, tt.want)
 			})
@@ -149,7 +149,7 @@ func TestResumeReturnsWhoStillKeepsTheServerOut(t *testing.T) {
 
 func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
 	withServerA(t, `every("1s", function() a:resume { all = true } end)`, func(l *policytest.Live) {
-		l.Order(maintenanceByAlice)
+		l.Submit(maintenanceByAlice)
 
 		l.Advance(time.Minute)
 
@@ -164,7 +164,7 @@ func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
 func TestTheHistoryHasTheReasonOfAResume(t *testing.T) {
 	for _, call := range []string{`a:resume { why = "repaired", all = true }`, `a:resume("repaired", { all = true })`} {
 		withServerA(t, `every("1s", function() `+call+` end)`, func(l *policytest.Live) {
-			l.Order(maintenanceByAlice)
+			l.Submit(maintenanceByAlice)
 
 			l.Advance(time.Minute)
 
@@ -190,7 +190,7 @@ func TestARepeatedDrainDoesNotHideALaterMaintenance(t *testing.T) {
 	withServerA(t, `every("1s", function() a:drain "backup" end)`, func(l *policytest.Live) {
 		l.Advance(5 * time.Second)
 
-		l.Order(maintenanceByAlice)
+		l.Submit(maintenanceByAlice)
 		l.Advance(5 * time.Second)
 
 		l.ExpectLua("state and reason", `return a.state, a.reason`, "maintenance bad disk")
@@ -206,21 +206,21 @@ func TestACommandWarnsWhenItUndoesTheMaintenanceOfAnotherOperator(t *testing.T) 
 	)
 	tests := []struct {
 		name        string
-		order       request.Command
+		order       request.Submission
 		wantWarning string
 	}{
-		{"a colleague's drain", request.Command{Do: request.DoDrain, By: "bob"}, replaces},
-		{"a colleague's resume", request.Command{Do: request.DoResume, By: "bob"}, ends},
-		{"her own timed drain", request.Command{Do: request.DoDrain, By: "alice", For: "3s"}, replaces},
-		{"her own drain", request.Command{Do: request.DoDrain, By: "alice"}, ""},
-		{"her own resume", request.Command{Do: request.DoResume, By: "alice"}, ""},
-		{"a drain with an owner", request.Command{Do: request.DoDrain, By: "bob", Owner: "deploy", For: "3s"}, ""},
-		{"the same command again", request.Command{Do: request.DoMaintenance, By: "bob", Why: "bad disk"}, ""},
+		{"a colleague's drain", request.Command{Do: request.DoDrain}.From("bob"), replaces},
+		{"a colleague's resume", request.Command{Do: request.DoResume}.From("bob"), ends},
+		{"her own timed drain", request.Command{Do: request.DoDrain, For: "3s"}.From("alice"), replaces},
+		{"her own drain", request.Command{Do: request.DoDrain}.From("alice"), ""},
+		{"her own resume", request.Command{Do: request.DoResume}.From("alice"), ""},
+		{"a drain with an owner", request.Command{Do: request.DoDrain, Owner: "deploy", For: "3s"}.From("bob"), ""},
+		{"the same command again", request.Command{Do: request.DoMaintenance, Why: "bad disk"}.From("bob"), ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withServerA(t, "", func(l *policytest.Live) {
-				l.Order(maintenanceByAlice)
+				l.Submit(maintenanceByAlice)
 
 				warning := orderWarning(l, tt.order)
 
@@ -242,10 +242,10 @@ func TestTheCommandThatRestoresAResumedDrainHasItsDeadline(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withServerA(t, "", func(l *policytest.Live) {
-				l.Order(request.Command{Do: request.DoDrain, Server: "a", By: "alice", Deadline: "10s"})
+				l.Submit(request.Command{Do: request.DoDrain, Server: "a", Deadline: "10s"}.From("alice"))
 				l.Advance(tt.elapsed)
 
-				warning := orderWarning(l, request.Command{Do: request.DoResume, By: "bob"})
+				warning := orderWarning(l, request.Command{Do: request.DoResume}.From("bob"))
 
 				_, command, _ := strings.Cut(warning, "run: ")
 				want := "luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --deadline " + tt.wantDeadline
@@ -259,7 +259,7 @@ func TestAResumeWarnsThatNoCommandRestoresADrainOfThePolicy(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
 		l.RunLua(`a:drain("backup")`)
 
-		warning := orderWarning(l, request.Command{Do: request.DoResume, By: "bob"})
+		warning := orderWarning(l, request.Command{Do: request.DoResume}.From("bob"))
 
 		const want = "this ends the drain by the policy (backup) on 192.168.0.1:80 (a); " +
 			"only its owner can restore it; " +
@@ -270,10 +270,10 @@ func TestAResumeWarnsThatNoCommandRestoresADrainOfThePolicy(t *testing.T) {
 
 func TestAResumeThatLeavesAServerOutSaysWhoKeepsIt(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
-		l.Order(maintenanceByAlice)
+		l.Submit(maintenanceByAlice)
 		l.Order(request.Command{Do: request.DoDrain, Server: "a", Owner: "deploy"})
 
-		warning := orderWarning(l, request.Command{Do: request.DoResume, Owner: "deploy"})
+		warning := orderWarning(l, request.Command{Do: request.DoResume, Owner: "deploy"}.From(""))
 
 		const want = "192.168.0.1:80 (a) stays out of rotation because of the maintenance by alice (bad disk)"
 		l.Expect("warning", warning, want)
@@ -282,7 +282,7 @@ func TestAResumeThatLeavesAServerOutSaysWhoKeepsIt(t *testing.T) {
 
 func TestTheHistorySaysWhoKeepsAResumedServerOut(t *testing.T) {
 	withServerA(t, "", func(l *policytest.Live) {
-		l.Order(maintenanceByAlice)
+		l.Submit(maintenanceByAlice)
 		l.Order(request.Command{Do: request.DoDrain, Server: "a", Owner: "deploy"})
 
 		l.Order(request.Command{Do: request.DoResume, Server: "a", Owner: "deploy", Why: "done"})

@@ -154,7 +154,7 @@ on("down", function() events = events + 1 end)
 		l.ExpectLua("server events", "return events", "0")
 		l.ExpectCount("virtual servers in the status", len(l.PolicyStatus().Services), 0)
 
-		_, err := l.Engine.Command(l.Context(), request.Command{Do: request.DoDrain, Server: "127.0.0.1"})
+		_, err := l.Engine.Command(l.Context(), request.Command{Do: request.DoDrain, Server: "127.0.0.1"}.From(""))
 		l.ExpectIn("the error of an operator's drain", fmt.Sprint(err), `unknown server "127.0.0.1"`)
 
 		health, err := l.Engine.Health(l.Context(), "policy.lua")

@@ -54,11 +54,7 @@ func takeSteps(l *policytest.Live, by, steps string) {
 		case "renew":
 			l.RunLua("renew()")
 		default:
-			c := commandIn(step)
-			c.By = by
-			if _, err := l.Engine.Command(l.Context(), c); err != nil {
-				l.Fatal(err)
-			}
+			l.Submit(commandIn(step).From(by))
 		}
 		l.Advance(3 * time.Second)
 	}
@@ -66,9 +62,7 @@ func takeSteps(l *policytest.Live, by, steps string) {
 
 func forecastOf(l *policytest.Live, words string) (f request.Forecast, text string) {
 	l.Helper()
-	c := commandIn(words)
-	c.By = "maria"
-	f, err := l.Engine.Forecast(l.Context(), c)
+	f, err := l.Engine.Forecast(l.Context(), commandIn(words).From("maria"))
 	if err != nil {
 		l.Fatal(err)
 	}
@@ -223,8 +217,8 @@ func TestAnAmendmentChangesOnlyWhatItNames(t *testing.T) {
 		l.Advance(3 * time.Second)
 		takeSteps(l, "alice", "drain web1 for=3h owner=ansible, maintenance web2")
 		before := l.PolicyStatus().Services[0].Servers
-		c := request.Command{Do: request.DoDrain, Servers: []string{"web1", "web2"}, Deadline: "10m", By: "maria", Amends: &request.Amendment{}}
-		c.Amends.Owners = []model.Owner{model.OwnerOperator, model.OwnerOperator.Named("ansible")}
+		c := request.Command{Do: request.DoDrain, Servers: []string{"web1", "web2"}, Deadline: "10m"}.From("maria")
+		c.Amends = &request.Amendment{Owners: []model.Owner{model.OwnerOperator, model.OwnerOperator.Named("ansible")}}
 
 		changed, err := l.Engine.Command(l.Context(), c)
 

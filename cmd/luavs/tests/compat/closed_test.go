@@ -52,7 +52,7 @@ func recordClosures(t *testing.T, dir string) {
 	write(t, filepath.Join(dir, "site.lua"), closedSite)
 
 	d := startInVirtualTime(t, dir, folder)
-	_, err := d.admin.Command(t.Context(), request.Command{Do: request.DoClose, Service: "shop", For: "10m", Why: "stocktaking"})
+	_, err := d.admin.Command(t.Context(), request.Command{Do: request.DoClose, Service: "shop", For: "10m", Why: "stocktaking"}.From(""))
 	time.Sleep(3 * time.Minute)
 	d.stop()
 	if err != nil {

@@ -74,7 +74,7 @@ func recordDeparted(t *testing.T, dir string) {
 
 	d.eval(`assert(web:add("192.168.0.3:80", { name = "spare", tags = { rack = "east" } }))
 		assert(deleted:add("192.168.0.9:80", { name = "resting", state = "maintenance" }))`)
-	_, forceErr := d.admin.Command(t.Context(), request.Command{Do: request.DoForce, Server: "192.168.0.1", For: "1h"})
+	_, forceErr := d.admin.Command(t.Context(), request.Command{Do: request.DoForce, Server: "192.168.0.1", For: "1h"}.From(""))
 	time.Sleep(time.Minute)
 
 	write(t, policy, departedSite)

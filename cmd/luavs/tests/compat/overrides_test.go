@@ -57,7 +57,7 @@ func recordOverrides(t *testing.T, dir string) {
 	write(t, filepath.Join(dir, "site.lua"), overriddenSite)
 
 	d := startInVirtualTime(t, dir, folder)
-	_, forceErr := d.admin.Command(t.Context(), request.Command{Do: request.DoForce, Server: "broken", For: "10m", Why: "only its page"})
+	_, forceErr := d.admin.Command(t.Context(), request.Command{Do: request.DoForce, Server: "broken", For: "10m", Why: "only its page"}.From(""))
 	_, pauseErr := d.admin.Pause(t.Context(), request.Pause{Names: pausedNames, For: "10m", Why: "incident 42"})
 	d.stop()
 	if forceErr != nil || pauseErr != nil {

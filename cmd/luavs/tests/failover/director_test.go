@@ -101,7 +101,7 @@ func (d *director) start() {
 }
 
 func (d *director) order(o request.Command) {
-	_, err := d.admin.Command(d.t.Context(), o)
+	_, err := d.admin.Command(d.t.Context(), o.From(""))
 	must(d.t, err)
 }
 

@@ -63,13 +63,12 @@ func (w *world) giveCommand(s step, d *director) {
 
 // complete fills in an order, and returns the servers that it is for.
 func (w *world) complete(o *request.Command, s setting, options []option) []server {
-	o.Server, o.Service, o.By = w.site.addr(s.server).String(), w.site.key().String(), "operator"
+	o.Server, o.Service = w.site.addr(s.server).String(), w.site.key().String()
 	o.Why = fmt.Sprintf("ticket %d.", w.edits)
 	w.edits++
 	if s.holder == deployTool {
 		o.Owner = "deploy"
 	}
-	o.OwnOnly = s.holder == operator && o.Do == request.DoResume
 
 	targets := []server{s.server}
 	for _, option := range options {
@@ -101,6 +100,8 @@ func (w *world) complete(o *request.Command, s setting, options []option) []serv
 // order sends a command to a director, and records it if that acknowledges it.
 func (w *world) order(d *director, s setting, o request.Command, options ...option) {
 	targets := w.complete(&o, s, options)
+	submitted := o.From("operator")
+	submitted.OwnOnly = s.holder == operator && o.Do == request.DoResume
 	var steady []server
 	w.locked(func() {
 		steady = those(d.serving(), func(n server) bool { return !w.isTouched[n] })
@@ -110,7 +111,7 @@ func (w *world) order(d *director, s setting, o request.Command, options ...opti
 		}
 	})
 	before, given := d.serving(), time.Now()
-	_, err := client{d}.Command(w.ctx, o)
+	_, err := client{d}.submit(w.ctx, submitted)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -123,7 +124,7 @@ func (w *world) order(d *director, s setting, o request.Command, options ...opti
 		return
 	}
 	w.judgeReserve(d, o, before, targets)
-	w.outcome.reached.addOptions(o)
+	w.outcome.reached.addOptions(submitted)
 	for _, n := range targets {
 		c := &command{Command: o, given: given}
 		w.commands.record(d, setting{n, s.holder}, c)

@@ -359,6 +359,10 @@ func (c client) Status(ctx context.Context) (status.Status, error) {
 }
 
 func (c client) Command(ctx context.Context, o request.Command) ([]request.Result, error) {
+	return c.submit(ctx, o.From(""))
+}
+
+func (c client) submit(ctx context.Context, o request.Submission) ([]request.Result, error) {
 	server, err := c.server()
 	if err != nil {
 		return nil, err

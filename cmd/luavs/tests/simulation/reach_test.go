@@ -153,7 +153,7 @@ func allGoals(t *testing.T) (all []goal) {
 		add(field, fieldsOf(name, parameter[0], stubs)...)
 	}
 	add(commandVerb, append(request.Verbs(), request.DoYield)...)
-	for f := range reflect.TypeFor[request.Command]().Fields() {
+	for _, f := range commandOptions() {
 		add(commandOption, f.Name)
 	}
 	// The package of the rules is private to the engine.
@@ -213,10 +213,16 @@ func (t tally) addFields(policy string) {
 	}
 }
 
-func (t tally) addOptions(o request.Command) {
+// commandOptions returns the fields of a command and of its submission.
+func commandOptions() []reflect.StructField {
+	all := reflect.VisibleFields(reflect.TypeFor[request.Submission]())
+	return slices.DeleteFunc(all, func(f reflect.StructField) bool { return f.Anonymous })
+}
+
+func (t tally) addOptions(o request.Submission) {
 	t.add(commandVerb, o.Do)
-	for f, value := range reflect.ValueOf(o).Fields() {
-		if !value.IsZero() {
+	for _, f := range commandOptions() {
+		if !reflect.ValueOf(o).FieldByIndex(f.Index).IsZero() {
 			t.add(commandOption, f.Name)
 		}
 	}
