@@ -3,7 +3,6 @@ package notify
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 )
@@ -13,14 +12,12 @@ func (n *Notifier) deliver(ctx context.Context, r *report) *delivery {
 	n.recoveries = n.recoveries.after(r)
 	d := n.newDelivery(r)
 	changes := d.unsettled()
-	n.rejections.keepOnly(changes)
-	n.refusals = n.refusals.only(changes)
-	n.overloads = n.overloads.only(changes)
+	n.attempts = n.attempts.only(r.changes, changes)
 
 	batchSize := cmp.Or(n.settings.BatchSize, max(1, len(changes)))
 	// Probes will probably be rejected again, so they go last, and in messages of their own.
-	probes, others := n.rejections.splitProbes(changes)
-	if n.settings.BatchSize == 1 {
+	probes, others := n.attempts.splitProbes(changes)
+	if d.sendsSingly() {
 		d.sendSingly(ctx, others)
 	} else {
 		for batch := range slices.Chunk(others, batchSize) {
@@ -31,8 +28,6 @@ func (n *Notifier) deliver(ctx context.Context, r *report) *delivery {
 	for batch := range slices.Chunk(probes, batchSize) {
 		d.sendOrSplit(ctx, batch)
 	}
-	d.failure = cmp.Or(d.failure, d.refusal)
-	n.rejections.scheduleProbe(d.unsettled())
 	r.markUnconfirmed(d.unconfirmed)
 	return d
 }
@@ -58,12 +53,8 @@ type delivery struct {
 	// running, or a new urgent problem must go first.
 	stoppedEarly bool
 
-	// failure is an error that would hit any message, such as a timeout. It stops the delivery.
+	// failure is the error of the last message that has failed for another reason than its content.
 	failure error
-
-	// refusal is the error of the last message that has failed without stopping the delivery; see [refusals]. It becomes
-	// the failure once all messages were tried.
-	refusal error
 
 	// admitsNews is true if the failure concerns only some messages, so that new ones need not wait for its backoff.
 	admitsNews bool
@@ -74,6 +65,9 @@ type delivery struct {
 	// rejection is the receiver's answer to the last change that it rejected even on its own.
 	rejection error
 
+	// resendAt is when the rejected changes are due again. It is zero if none has an attempt left.
+	resendAt time.Time
+
 	// withheldCritical is true if a critical problem was withheld, which shortens the backoff.
 	withheldCritical bool
 
@@ -83,53 +77,21 @@ type delivery struct {
 	// rejectedInARow counts the messages that the receiver has rejected since it last accepted one.
 	rejectedInARow int
 
-	// isProbing is true once only probes are left to send; see [rejections.isProbe].
+	// isProbing is true once only probes are left to send; see [attempts.isProbe].
 	isProbing bool
 }
 
 // newDelivery returns a delivery that has sent nothing yet.
 func (n *Notifier) newDelivery(r *report) *delivery {
 	d := &delivery{notifier: n, report: r, stoppedEarly: n.retries.isWaiting(), withheldKeys: map[string]bool{}}
-	n.refreshed = n.refreshed.only(r.changes)
-	d.changes = d.inSendingOrder(n.refreshed.remaining(r.changes, n.settings.RefreshInterval))
+	due := n.attempts.withoutRefreshed(r.changes, n.settings.RefreshInterval)
+	d.changes = n.attempts.inSendingOrder(due)
 	d.settled = map[changeID]bool{}
 	d.skipped = map[changeID]bool{}
 	for _, c := range d.changes {
 		d.settled[c.id()] = c.Kind == kindResolved && !n.settings.SendsResolved
 	}
 	return d
-}
-
-// inSendingOrder puts what the receiver lacks before what it has, or has rejected too often. Only a refresh sends those.
-func (d *delivery) inSendingOrder(changes []change) []change {
-	n := d.notifier
-	var news, repeats []change
-	inTurn := n.overloads.inTurn(sortedChanges(changes))
-	for _, c := range criticalFirst(inTurn) {
-		isRejectedWarning := n.rejections.isDropped(c) && !n.rejections.isProbe(c)
-		if c.isRepeat || isRejectedWarning {
-			repeats = append(repeats, c)
-		} else {
-			news = append(news, c)
-		}
-	}
-	return append(news, n.refreshed.inTurn(repeats)...)
-}
-
-// criticalFirst keeps a page from waiting for other messages, and its end from waiting for those about warnings.
-func criticalFirst(changes []change) []change {
-	var pages, ends, rest []change
-	for _, c := range changes {
-		switch {
-		case c.isCriticalProblem():
-			pages = append(pages, c)
-		case c.Severity == critical:
-			ends = append(ends, c)
-		default:
-			rest = append(rest, c)
-		}
-	}
-	return slices.Concat(pages, ends, rest)
 }
 
 func (d *delivery) settledChanges() []change {
@@ -165,6 +127,24 @@ func (d *delivery) sendOrRequestRelay(ctx context.Context, changes []change) err
 	return err
 }
 
+// sendSingly sends each change in a message of its own. Until one has arrived, they take turns by their last refusal, so
+// that a round begins with the message that is most likely to get through. The others then follow in the given order.
+func (d *delivery) sendSingly(ctx context.Context, changes []change) {
+	tried := map[changeID]bool{}
+	for _, c := range d.notifier.attempts.inTurn(changes, func(a attempt) time.Time { return a.refusedAt }) {
+		if d.delivered {
+			break
+		}
+		tried[c.id()] = true
+		d.sendOrSplit(ctx, []change{c})
+	}
+	for _, c := range changes {
+		if !tried[c.id()] {
+			d.sendOrSplit(ctx, []change{c})
+		}
+	}
+}
+
 // sendOrSplit sends changes in one message. If the receiver rejects the content, it tries each half separately.
 func (d *delivery) sendOrSplit(ctx context.Context, changes []change) {
 	changes = d.withholdBlocked(changes)
@@ -172,30 +152,24 @@ func (d *delivery) sendOrSplit(ctx context.Context, changes []change) {
 		return
 	}
 
-	err := d.sendOnce(ctx, changes)
-	if err == nil {
-		return
-	}
-	if !d.isRejection(err) {
+	v, err := d.sendOnce(ctx, changes)
+	switch {
+	case v == accepted:
+	case v != rejected:
 		d.withhold(d.unsettledAmong(changes)...)
-		return
-	}
-	if len(changes) == 1 {
+	case len(changes) == 1:
 		d.sendShortened(ctx, changes[0], err)
-		return
+	default:
+		half := len(changes) / 2
+		d.sendOrSplit(ctx, changes[:half])
+		d.sendOrSplit(ctx, changes[half:])
 	}
-	half := len(changes) / 2
-	d.sendOrSplit(ctx, changes[:half])
-	d.sendOrSplit(ctx, changes[half:])
 }
-
-// isRejection reports whether an error of [delivery.sendOnce] calls for a smaller message.
-func (d *delivery) isRejection(err error) bool { return d.failure == nil && isContentRejection(err) }
 
 // withholdBlocked withholds the changes that must not be sent now, and returns the others. Between two messages it
 // stops the delivery if the start or end of a critical problem is urgent, so that the next report can put that first.
 func (d *delivery) withholdBlocked(changes []change) (admitted []change) {
-	hasSent := d.delivered || d.rejectedInARow > 0 || d.refusal != nil
+	hasSent := d.delivered || d.rejectedInARow > 0 || d.failure != nil
 	if hasSent && !d.stoppedEarly {
 		hasRecovery := d.notifier.pollRecoveries()
 		yieldsToRecovery := hasRecovery && !slices.ContainsFunc(changes, change.isCriticalNews)
@@ -220,64 +194,15 @@ func (d *delivery) withholdBlocked(changes []change) (admitted []change) {
 
 // staysDropped reports whether this delivery leaves out a change because the receiver has rejected it too often.
 func (d *delivery) staysDropped(c change) bool {
-	rejections := &d.notifier.rejections
 	switch {
 	case d.report.isRefresh:
 		// A refresh sends every open problem again.
 		return false
-	case rejections.isProbe(c):
+	case d.notifier.attempts.isProbe(c):
 		// Probes end at the first rejection. Many would exceed maxRejectionsInARow, and the backoff would delay others.
 		return d.rejection != nil
 	}
-	return rejections.isDropped(c)
-}
-
-// sendOnce sends one message. An error stops the delivery, unless it concerns only this message.
-func (d *delivery) sendOnce(ctx context.Context, changes []change) error {
-	n := d.notifier
-	err := d.sendOrRequestRelay(ctx, changes)
-	if err == nil {
-		d.delivered = true
-		d.rejectedInARow = 0
-	}
-	isSkipped := errors.Is(err, ErrSkipped)
-	// A rate limit says nothing about these changes, so they keep their turn.
-	if d.report.isRefresh && !isRateLimit(err) {
-		n.refreshed.record(changes, err == nil || isSkipped)
-	}
-	if err == nil || isSkipped {
-		for _, c := range changes {
-			d.skipped[c.id()] = isSkipped
-			d.settled[c.id()] = true
-			delete(n.rejections.attempts, c.id())
-		}
-		return nil
-	}
-
-	if isContentRejection(err) && d.rejectedInARow < maxRejectionsInARow {
-		d.rejectedInARow++
-		return err
-	}
-	if mayBeUnknownIncident(err) {
-		d.skipPrecautions(changes)
-	}
-	if mayHaveArrived(err) {
-		d.unconfirmed = append(d.unconfirmed, d.unsettledAmong(changes)...)
-	}
-	d.admitsNews = false
-	continues := false
-	if n.settings.BatchSize == 1 && mayBeRefusal(err) {
-		continues = d.noteRefusal(changes[0], err)
-	}
-	if n.settings.BatchSize == 1 && isTransient(err) {
-		n.overloads[changes[0].id()] = time.Now()
-	}
-	if continues {
-		d.refusal = err
-	} else {
-		d.failure, d.stoppedEarly = err, true
-	}
-	return err
+	return d.notifier.attempts.isDropped(c)
 }
 
 // notificationFor returns the message for some changes. A notifier with batches lists each alert, because its receiver
@@ -297,35 +222,34 @@ func (d *delivery) sendShortened(ctx context.Context, c change, rejection error)
 		return
 	}
 
-	err := d.sendOnce(ctx, []change{short})
-	if err == nil {
+	v, err := d.sendOnce(ctx, []change{short})
+	switch v {
+	case accepted:
 		log := d.notifier.env.Log()
 		log.Warn("notification rejected; sent it shortened", "in", d.notifier.String(),
 			"text", c.Summary, "err", rejection, "fix", "adapt the message or the notifier's body function")
-		return
-	}
-	if !d.isRejection(err) {
+	case rejected:
+		d.reject(c, err)
+	default:
 		d.withhold(c)
-		return
 	}
-	d.reject(c, err)
 }
 
 // reject schedules another attempt for a change, or drops it after the last one.
 func (d *delivery) reject(c change, err error) {
 	d.rejection = err
-	rejections := &d.notifier.rejections
-	rejections.attempts[c.id()]++
-	attempts := rejections.attempts[c.id()]
-	if attempts < maxAttempts {
-		rejections.retryAt = time.Now().Add(rejectionDelay)
+	table := d.notifier.attempts
+	table.update(c.id(), func(a *attempt) { a.rejections++ })
+	rejections := table[c.id()].rejections
+	if rejections < maxAttempts {
+		d.resendAt = time.Now().Add(rejectionDelay)
 		d.withhold(c)
 		return
 	}
 
-	if attempts == maxAttempts {
+	if rejections == maxAttempts {
 		log := d.notifier.env.Log()
-		if rejections.isProbe(c) {
+		if table.isProbe(c) {
 			log = log.With("retry", "until the problem ends")
 		}
 		log.Warn("notification rejected; dropped it", "in", d.notifier.String(), "text", c.Summary, "err", err,
@@ -333,11 +257,11 @@ func (d *delivery) reject(c change, err error) {
 	}
 	if c.isOpen {
 		// The problem stays unreported, so that the receiver gets no resolution for a problem that it does not know.
-		// The count of attempts is kept, so that later reports know that it was dropped; see staysDropped.
+		// The count of rejections is kept, so that later reports know that it was dropped; see staysDropped.
 		d.withhold(c)
 	} else {
 		d.settled[c.id()] = true
-		delete(rejections.attempts, c.id())
+		table.update(c.id(), func(a *attempt) { a.rejections = 0 })
 	}
 }
 

@@ -94,6 +94,25 @@ func mayBeUnknownIncident(err error) bool {
 	return isFunction && !policyWasReplaced(err)
 }
 
+// mayBeRefusal reports whether other messages may get through although one has failed with an error.
+func mayBeRefusal(err error) bool {
+	if response, ok := errors.AsType[*statusError](err); ok {
+		isClientError := response.status/100 == 4
+		return isClientError && response.retryAfter == 0 && !isRateLimit(err) && !isContentRejection(err)
+	}
+	_, isFunction := errors.AsType[FunctionError](err)
+	return isFunction && !policyWasReplaced(err)
+}
+
+// isClearRefusal reports whether a refusal shows that the receiver is not down: it has responded that something does not
+// exist, or the function body has failed before anything was sent.
+func isClearRefusal(err error) bool {
+	if response, ok := errors.AsType[*statusError](err); ok {
+		return response.status == http.StatusNotFound || response.status == http.StatusGone
+	}
+	return isUnsent(err)
+}
+
 // ErrCanceled says that a round or a message was interrupted because its policy was replaced or stopped. That is no
 // failure of the receiver.
 var ErrCanceled = errors.New("canceled")

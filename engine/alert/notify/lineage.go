@@ -32,12 +32,8 @@ type lineage struct {
 	// retries delays the next attempt after a failure that would hit any message, such as a timeout.
 	retries backoff
 
-	// refusals lets the messages that the receiver refuses take turns.
-	refusals refusals
-
-	// overloads does the same for those that get 5xx or 429. That may be a rate limit, whose next slot belongs to a page,
-	// so they take turns only within the classes of [criticalFirst].
-	overloads refusals
+	// attempts has what has become of single changes.
+	attempts attempts
 
 	// relievedAt says for each outage when this director was last relieved of it; see [Notifier.withoutRelieved].
 	relievedAt map[problem.Key]time.Time
@@ -54,16 +50,13 @@ type lineage struct {
 	// responsibility decides which problems this director reports, and which it leaves to another director.
 	responsibility responsibility
 
-	// refreshed says how far an unfinished refresh has got.
-	refreshed refreshProgress
-
 	// offline has the pages that may be due to this director's link, and tenures the evidence for those of the others.
 	offline offlinePages
 	tenures tenures
 }
 
 func newLineage(first *Notifier) *lineage {
-	l := &lineage{turn: make(chan struct{}, 1), offline: newOfflinePages()}
+	l := &lineage{turn: make(chan struct{}, 1), attempts: attempts{}, offline: newOfflinePages()}
 	l.newest.Store(first)
 	return l
 }
@@ -105,12 +98,13 @@ func (n *Notifier) awaitTurn(ctx context.Context) bool {
 		n.lastSettings = n.settings.Hash
 		n.retries.notBefore = time.Time{}
 		// The receiver has even the refreshed alerts with the former settings.
-		n.refreshed = nil
+		n.attempts.forgetRefresh()
 	}
 	if !n.hasRun {
 		// The edit may have corrected the notifier, or shortened its pause.
 		n.hasRun = true
 		n.retries.expedite()
+		n.attempts.forgetRejections()
 		n.nextMessageAt = time.Now().Add(min(time.Until(n.nextMessageAt), n.settings.MinInterval))
 		n.restoreRefresh()
 	}

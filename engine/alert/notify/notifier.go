@@ -103,8 +103,8 @@ type runState struct {
 	// nextRenewal is when the saved values are written again, so that they do not expire.
 	nextRenewal time.Time
 
-	// rejections limits the attempts for single alerts whose content the receiver has rejected.
-	rejections rejections
+	// resends has the times of the next attempts for the changes whose content the receiver has rejected.
+	resends resends
 }
 
 // New returns a notifier that sends the covered problems to a receiver. It does nothing until [Notifier.Run] is called.

@@ -122,7 +122,7 @@ func (n *Notifier) failure() error {
 	if last == "" {
 		return nil
 	}
-	if n.rejections.willRetry() {
+	if n.resends != (resends{}) {
 		return fmt.Errorf("%s; will retry", last)
 	}
 	return fmt.Errorf("%s; this remains a problem until a message or a test is delivered", last)

@@ -3,6 +3,7 @@ package notify
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"luavs/internal/feed"
@@ -19,6 +20,11 @@ const (
 
 	// maxRetryAfter limits how long a receiver can postpone messages with a Retry-After header.
 	maxRetryAfter = time.Hour
+
+	// A change that the receiver rejects even on its own and shortened is tried maxAttempts times, at intervals of
+	// rejectionDelay.
+	maxAttempts    = 3
+	rejectionDelay = 30 * time.Second
 )
 
 // retry is the stage that decides when the next message may follow a delivery. It sends nothing itself: a later round
@@ -30,6 +36,11 @@ func (n *Notifier) retry(d *delivery) {
 	}
 	if d.delivered {
 		n.nextMessageAt = time.Now().Add(n.settings.MinInterval)
+	}
+
+	n.resends = resends{rejectedAt: d.resendAt}
+	if slices.ContainsFunc(d.unsettled(), n.attempts.isProbe) {
+		n.resends.probesAt = time.Now().Add(rejectionDelay)
 	}
 
 	hasFailed := d.failure != nil
@@ -62,6 +73,12 @@ func (n *Notifier) longestDelay() time.Duration {
 	}
 	return maxRetryDelay
 }
+
+// resends says when the rejected changes that have attempts left are due, and when the probes; see [attempts.isProbe].
+// Each time is zero if no such change waits.
+type resends struct{ rejectedAt, probesAt time.Time }
+
+func hasCome(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
 
 // A backoff spaces out the attempts to deliver something. Its zero value means that nothing has failed.
 type backoff struct {

@@ -51,14 +51,14 @@ func (n *Notifier) isDue() bool {
 		needsRelay := hasChanges && n.peers != nil
 		return needsRelay || !n.retries.isWaiting()
 	}
-	return hasChanges || n.isRefreshDue() || n.rejections.isDue()
+	return hasChanges || n.isRefreshDue() || hasCome(n.resends.rejectedAt)
 }
 
 // hasDueChanges reports whether something new has waited for both the gather period and the pause.
 func (n *Notifier) hasDueChanges() bool {
 	hasDueRelay, _ := n.relay.newlyDue()
 	// The report for a probe includes all other changes, so it must cut short neither a gather period nor a pause.
-	hasDueProbe := n.rejections.isProbeDue() && !n.gathering.hasStarted()
+	hasDueProbe := hasCome(n.resends.probesAt) && !n.gathering.hasStarted()
 	hasNews := n.gathering.isOver(n.settings.GatherPeriod) || hasDueRelay || hasDueProbe
 	return hasNews && !time.Now().Before(n.nextMessageAt)
 }
@@ -188,7 +188,7 @@ func (n *Notifier) isRefreshDue() bool {
 func (n *Notifier) scheduleRefresh() {
 	now := time.Now()
 	n.nextRefresh = now.Add(n.settings.RefreshInterval)
-	n.refreshed = nil
+	n.attempts.forgetRefresh()
 	if n.settings.RefreshInterval > longRefresh {
 		// If the store is full, the next version of the policy only refreshes early.
 		_ = n.save(n.ownKey(refreshName), savedRefresh{At: now, Settings: n.settings.Hash})
