@@ -79,7 +79,7 @@ func (g *Group) finishBatch(b *batch, done []bool, revision int64) {
 	g.deliver()
 }
 
-// encode returns a value as JSON, which cannot fail for the types of this package.
+// encode returns a value as JSON, which cannot fail for the types of this package, nor for those on a [Board].
 func encode(value any) []byte {
 	text, _ := json.Marshal(value)
 	return text

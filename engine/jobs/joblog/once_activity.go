@@ -1,8 +1,6 @@
 package joblog
 
 import (
-	"encoding/json"
-	"iter"
 	"strings"
 	"time"
 
@@ -20,44 +18,21 @@ type activity struct {
 
 	// Succeeded is when the last successful run began, which may be a manual one.
 	Succeeded time.Time `json:"succeeded,omitzero"`
-
-	// at is when the record was written, by the clock of the reader.
-	at time.Time
 }
 
-// activityOf returns false if a director has not said what it does with the job that has an ID.
-func activityOf(group *cluster.Group, job, director string) (a activity, isKnown bool) {
-	record, _ := group.Values.Get(cluster.Key{Topic: job, Name: director})
-	if err := json.Unmarshal(record.Value, &a); err != nil {
-		return activity{}, false
-	}
-	a.at = record.At
-	return a, true
-}
-
-// others returns the activities of the other directors, by name.
-func (d *JobClaim) others() iter.Seq2[string, activity] {
-	return func(yield func(string, activity) bool) {
-		if !d.group.IsDeclared() {
-			return
-		}
-		for _, director := range d.group.Values.Names(d.ID()) {
-			a, isKnown := activityOf(d.group, d.ID(), director)
-			if isKnown && director != d.group.Name && !yield(director, a) {
-				return
-			}
-		}
-	}
+// activitiesOf returns what the directors do with the job that has an ID, by their names.
+func activitiesOf(group *cluster.Group, job string) cluster.Board[activity] {
+	return cluster.Board[activity]{Group: group, Topic: job, TTL: claimTTL}
 }
 
 // announce changes the activity of this director. Any goroutine may call it.
 func (d *JobClaim) announce(change func(*activity)) {
 	d.announcing.Lock()
 	defer d.announcing.Unlock()
-	a, _ := activityOf(d.group, d.ID(), d.group.Name)
-	change(&a)
-	text, _ := json.Marshal(a) // it cannot fail for times of this era
-	d.group.Values.Put(cluster.Key{Topic: d.ID(), Name: d.group.Name}, text, claimTTL)
+	board := activitiesOf(d.group, d.ID())
+	own, _ := board.Get(d.group.Name)
+	change(&own.Value)
+	board.Put(d.group.Name, own.Value)
 }
 
 // HasGroup reports whether the job has the option, and the director shares its state. The receiver may be nil.
@@ -71,8 +46,8 @@ func (d *JobClaim) BusyDirector() string {
 	if !d.IsShared() {
 		return ""
 	}
-	for director, a := range d.others() {
-		if a.IsBusy && cluster.IsLeaseHeld(a.at) {
+	for director, a := range activitiesOf(d.group, d.ID()).All() {
+		if director != d.group.Name && a.Value.IsBusy && cluster.IsLeaseHeld(a.At) {
 			return director
 		}
 	}
@@ -85,9 +60,9 @@ func (d *JobClaim) LastSuccessElsewhere() (begun time.Time) {
 	if !d.IsShared() {
 		return begun
 	}
-	for _, a := range d.others() {
-		if a.Succeeded.Before(time.Now()) {
-			begun = schedule.Latest(begun, a.Succeeded)
+	for director, a := range activitiesOf(d.group, d.ID()).All() {
+		if director != d.group.Name && a.Value.Succeeded.Before(time.Now()) {
+			begun = schedule.Latest(begun, a.Value.Succeeded)
 		}
 	}
 	return begun
@@ -123,6 +98,6 @@ func MayInherit(group *cluster.Group, job string, mark *model.OverrideRecord) bo
 		return false
 	}
 	director := strings.TrimPrefix(mark.By, model.ByPolicyOn)
-	a, isKnown := activityOf(group, job, director)
-	return isKnown && director != group.Name && !a.IsBusy && !a.HasTasks
+	a, isKnown := activitiesOf(group, job).Get(director)
+	return isKnown && director != group.Name && !a.Value.IsBusy && !a.Value.HasTasks
 }

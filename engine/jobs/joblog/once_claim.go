@@ -2,7 +2,6 @@ package joblog
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
@@ -223,17 +222,17 @@ type claim struct {
 
 // lastClaim returns the zero claim if there is none, or if it cannot be read.
 func (d *JobClaim) lastClaim() (last claim, isOwn bool) {
-	record, _ := d.group.Values.Get(d.claimKey())
-	err := json.Unmarshal(record.Value, &last)
-	if err != nil || time.Until(last.Until) > maxSkew {
+	board, name := d.claims()
+	entry, _ := board.Get(name)
+	if time.Until(entry.Value.Until) > maxSkew {
 		return claim{}, false
 	}
-	return last, record.By == d.group.Name
+	return entry.Value, entry.By == d.group.Name
 }
 
 func (d *JobClaim) publish(c claim) {
-	text, _ := json.Marshal(c) // it cannot fail for times of this era
-	d.group.Values.Put(d.claimKey(), text, claimTTL)
+	board, name := d.claims()
+	board.Put(name, c)
 }
 
 // ClaimRun tells the other directors that this one begins the run that is due, and reports whether it may. It waits
@@ -289,8 +288,8 @@ func (d *JobClaim) ClaimSkipped(due, now time.Time) {
 	}
 }
 
-// claimKey names the shared record of the job's last claimed run.
-func (d *JobClaim) claimKey() cluster.Key {
+// claims returns where the job's last claimed run is. Every director writes the same entry.
+func (d *JobClaim) claims() (board cluster.Board[claim], name string) {
 	topic, name := d.Key()
-	return cluster.Key{Topic: topic, Name: name}
+	return cluster.Board[claim]{Group: d.group, Topic: topic, TTL: claimTTL}, name
 }

@@ -2,7 +2,6 @@ package override
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -53,7 +52,9 @@ type SharedRuns struct {
 
 func (s SharedRuns) isShared() bool { return s.Commands != nil && s.Group != nil }
 
-func (s SharedRuns) topic() string { return runsTopic + s.Commands.service }
+func (s SharedRuns) board() cluster.Board[sharedRun] {
+	return cluster.Board[sharedRun]{Group: s.Group, Topic: runsTopic + s.Commands.service, TTL: runTTL}
+}
 
 // directorOf returns the director whose policy has set an admin state, or "" for any other record.
 func directorOf(r *Record) string {
@@ -64,8 +65,8 @@ func directorOf(r *Record) string {
 	return director
 }
 
-func (s SharedRuns) keyOf(r *Record) cluster.Key {
-	return cluster.Key{Topic: s.topic(), Name: directorOf(r) + "/" + r.Server.String() + "/" + string(r.Owner)}
+func sharedRunName(r *Record) string {
+	return directorOf(r) + "/" + r.Server.String() + "/" + string(r.Owner)
 }
 
 // read returns the published run of an admin state, and false if there is none.
@@ -73,18 +74,11 @@ func (s SharedRuns) read(r *Record) (run sharedRun, exists bool) {
 	if directorOf(r) == "" {
 		return sharedRun{}, false
 	}
-	value, _ := s.Group.Values.Get(s.keyOf(r))
-	err := json.Unmarshal(value.Value, &run)
-	if err != nil || run.Stamp != r.Stamp {
+	entry, exists := s.board().Get(sharedRunName(r))
+	if !exists || entry.Value.Stamp != r.Stamp {
 		return sharedRun{}, false
 	}
-	return run, true
-}
-
-func (s SharedRuns) write(r *Record, run sharedRun) {
-	// Marshal cannot fail for strings, numbers and booleans.
-	text, _ := json.Marshal(run)
-	s.Group.Values.Put(s.keyOf(r), text, runTTL)
+	return entry.Value, true
 }
 
 // Publish tells the other directors which runs of this one have not finished. It leaves out rolls, whose drains
@@ -93,26 +87,20 @@ func (s SharedRuns) Publish() {
 	if !s.isShared() {
 		return
 	}
-	unfinished := map[cluster.Key]bool{}
+	unfinished := map[string]bool{}
 	for _, r := range s.Commands.records {
 		isUnfinished := hasRun(r) || hasWarning(r)
 		if !isUnfinished || r.Run.Kind == model.RunRoll || directorOf(r) != s.Group.Name {
 			continue
 		}
-		unfinished[s.keyOf(r)] = true
+		unfinished[sharedRunName(r)] = true
 		before, _ := s.read(r)
 		now := sharedRun{Stamp: r.Stamp, Title: r.Run.Title, Warning: r.Run.Warning, IsDismissed: before.IsDismissed}
 		if now != before {
-			s.write(r, now)
+			s.board().Put(sharedRunName(r), now)
 		}
 	}
-	for _, name := range s.Group.Values.Names(s.topic()) {
-		key := cluster.Key{Topic: s.topic(), Name: name}
-		value, _ := s.Group.Values.Get(key)
-		if strings.HasPrefix(name, s.Group.Name+"/") && value.Value != nil && !unfinished[key] {
-			s.Group.Values.Put(key, nil, 0)
-		}
-	}
+	s.board().DeleteFunc(func(name string) bool { return strings.HasPrefix(name, s.Group.Name+"/") && !unfinished[name] })
 }
 
 // Warnings is like [Service.Warnings], but also has the admin states that other directors have left behind, and lacks
@@ -212,7 +200,7 @@ func (s SharedRuns) Dismiss() []string {
 		if evidence := s.evidence(r, run); evidence != "" {
 			dismissed = append(dismissed, dismissalOf(leftOut(r, evidence)))
 			run.IsDismissed = true
-			s.write(r, run)
+			s.board().Put(sharedRunName(r), run)
 		}
 	}
 	return dismissed

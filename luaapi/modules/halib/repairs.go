@@ -2,7 +2,6 @@ package halib
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 	"time"
 
@@ -70,16 +69,12 @@ func (r *Repairs) Begin(name string, service ipvs.ServiceKey) (end func()) {
 	if !r.isShared() || r.masterOf(service).Basis != leadership.VRRP {
 		return func() {}
 	}
-	group := r.host.Candidate.Group
-	key := cluster.Key{Topic: r.topic(), Name: name + separator + group.Name}
-	publish := func(rec record) {
-		text, _ := json.Marshal(rec) // it cannot fail for a boolean and a string
-		group.Values.Put(key, text, recordTTL)
-	}
-	stop := cluster.KeepLease(func() { publish(record{IsBusy: true, Service: service.String()}) })
+	board := r.board()
+	own := name + separator + board.Group.Name
+	stop := cluster.KeepLease(func() { board.Put(own, record{IsBusy: true, Service: service.String()}) })
 	return func() {
 		stop()
-		publish(record{})
+		board.Put(own, record{})
 	}
 }
 
@@ -113,35 +108,25 @@ func (r *Repairs) read() {
 	if !r.isShared() {
 		return
 	}
-	group, topic := r.host.Candidate.Group, r.topic()
-	for _, recordName := range group.Values.Names(topic) {
-		name, director, _ := strings.Cut(recordName, separator)
-		if director != group.Name {
-			stored, _ := group.Values.Get(cluster.Key{Topic: topic, Name: recordName})
-			r.add(name, director, stored)
+	board := r.board()
+	for entryName, entry := range board.All() {
+		name, director, _ := strings.Cut(entryName, separator)
+		switch {
+		case director == board.Group.Name:
+		case entry.Value.IsBusy && cluster.IsLeaseHeld(entry.At):
+			// A case without a virtual server yields the zero key, which stands for the policy as a whole.
+			service, _ := ipvs.ParseServiceKey(entry.Value.Service)
+			r.running[name] = run{director: director, service: service}
+		case !entry.Value.IsBusy && entry.At.After(r.ended[name]):
+			r.ended[name] = entry.At
 		}
 	}
 }
 
-// add takes in what another director has said about a case.
-func (r *Repairs) add(name, director string, stored cluster.Record) {
-	var rec record
-	err := json.Unmarshal(stored.Value, &rec)
-	switch {
-	case err != nil:
-		// The record has expired.
-	case rec.IsBusy && cluster.IsLeaseHeld(stored.At):
-		// A case without a virtual server yields the zero key, which stands for the policy as a whole.
-		service, _ := ipvs.ParseServiceKey(rec.Service)
-		r.running[name] = run{director: director, service: service}
-	case !rec.IsBusy && stored.At.After(r.ended[name]):
-		r.ended[name] = stored.At
-	}
-}
-
-// topic names the policy as its store does, which has the attempts of the remedy and tells files of one name apart.
-func (r *Repairs) topic() string {
-	return topicPrefix + r.host.PolicyName() + "/" + r.remedy()
+// board names the policy as its store does, which has the attempts of the remedy and tells files of one name apart.
+func (r *Repairs) board() cluster.Board[record] {
+	topic := topicPrefix + r.host.PolicyName() + "/" + r.remedy()
+	return cluster.Board[record]{Group: r.host.Candidate.Group, Topic: topic, TTL: recordTTL}
 }
 
 func (r *Repairs) isShared() bool {
