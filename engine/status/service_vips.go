@@ -71,6 +71,7 @@ func (s *ServiceStatus) ShowVIP(v ServiceVIPs) {
 	}
 	s.BackupOf = backup
 	if !s.Monitor && !s.Leaving {
+		// Only the problem of a vrrp can be certain, so it goes first.
 		s.VIPProblem = cmp.Or(v.problemOfAddress[addr], v.problemOfService[s.Name], v.problemOfService[s.Service])
 	}
 }

@@ -14,7 +14,8 @@ type changeID struct{ kind, key string }
 
 func (a Alert) id() changeID { return changeID{kind: a.Kind, key: a.Key} }
 
-// attempts is that table. It outlasts a reload, but is not saved.
+// attempts is that table. It is not saved. It outlasts a reload except for the rejections, because the edit may have
+// corrected the notifier.
 type attempts map[changeID]attempt
 
 // An attempt is what has become of one change so far. The zero value stands for one of which nothing is known.
@@ -68,7 +69,7 @@ func (t attempts) only(all, unsettled []change) attempts {
 	kept := attempts{}
 	for _, c := range all {
 		if a, exists := t[c.id()]; exists {
-			kept[c.id()] = attempt{refresh: a.refresh}
+			kept.update(c.id(), func(row *attempt) { row.refresh = a.refresh })
 		}
 	}
 	for _, c := range unsettled {

@@ -70,7 +70,7 @@ func (d *delivery) verdictOnRefusal(c change, err error) verdict {
 		// A message that was never sent has not used up the receiver's attempt in this round.
 		return passedOver
 	case !isRetry && isClearRefusal(err) && c.Kind != kindNote:
-		// A note is left out, because it gets a second attempt before a later one may overtake it.
+		// A note gets a second attempt before a later one may overtake it.
 		return passedOver
 	}
 	return postponed

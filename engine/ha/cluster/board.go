@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A Board is a topic of [Group.Values] in which directors tell each other what they do. An entry whose name includes its
-// director has one author, so a partition causes no conflict. Other versions read the JSON form of T, so its fields are
+// A Board is a topic of [Group.Values] in which directors tell each other what they do. An entry that only one director
+// writes causes no conflict in a partition. Other versions read the JSON form of T, so its fields are
 // never renamed. Encoding it must not fail. Any goroutine may use a board.
 type Board[T any] struct {
 	Group *Group

@@ -191,7 +191,7 @@ func BackupOf(all []Status, addr netip.Addr) (Status, bool) {
 // InFrontOf returns the VIPs through which the clients of an address may arrive. An address that no VIP has, such
 // as the zero address of an fwmark service, may be behind any vrrp.
 func InFrontOf(all []Status, addr netip.Addr) []Status {
-	var withAddress []Status
+	var withAddress, withVRRP []Status
 	for _, s := range all {
 		if s.Has(addr) {
 			withAddress = append(withAddress, s)
@@ -200,7 +200,12 @@ func InFrontOf(all []Status, addr netip.Addr) []Status {
 	if len(withAddress) > 0 {
 		return withAddress
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(s Status) bool { return s.ID == 0 })
+	for _, s := range all {
+		if s.ID != 0 {
+			withVRRP = append(withVRRP, s)
+		}
+	}
+	return withVRRP
 }
 
 // ByAddress returns the VIPs that have each address, in their order. It spares a search for each of many addresses.
