@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"sync"
 )
 
 // An nftObject is a chain, set or rule; see libnftables-json(5).
@@ -12,7 +13,8 @@ type nftObject struct {
 	Family, Table, Name, Chain, Policy string
 	Hook                               Hook
 	Handle, Prio                       int
-	Type, Dev, Elem                    nftValue
+	Type, Dev                          nftValue
+	Elem                               json.RawMessage
 	Expr                               []map[string]json.RawMessage
 }
 
@@ -25,9 +27,20 @@ func (o *nftObject) sibling(name string) nftName {
 	return nftName{table{program: "nft", family: o.Family, name: o.Table}, name}
 }
 
+// asSet returns a named set in the form of a literal one, whose elements are alternatives.
+func (o *nftObject) asSet() nftValue {
+	elements := decodeOrNil[nftValue](o.Elem)
+	if elements == nil {
+		return nftValue{}
+	}
+	return nftValue{object: &nftCompound{Set: *elements}}
+}
+
 type nftParser struct {
 	chains map[nftName]*Chain
-	sets   map[nftName]nftValue
+
+	// sets decodes the elements of each set at its first use, because a large one may occur in no comparison.
+	sets map[nftName]func() nftValue
 }
 
 // parseNftables parses what nft --json list ruleset prints.
@@ -38,12 +51,12 @@ func parseNftables(text []byte) (Ruleset, error) {
 	if err := json.Unmarshal(text, &listing); err != nil {
 		return nil, fmt.Errorf("parsing the output of nft: %w", err)
 	}
-	p := nftParser{chains: map[nftName]*Chain{}, sets: map[nftName]nftValue{}}
+	p := nftParser{chains: map[nftName]*Chain{}, sets: map[nftName]func() nftValue{}}
 	var hooked Ruleset
 	for _, item := range listing.Nftables {
 		switch {
 		case item.Set != nil:
-			p.sets[item.Set.sibling("@"+item.Set.Name)] = item.Set.Elem
+			p.sets[item.Set.sibling("@"+item.Set.Name)] = sync.OnceValue(item.Set.asSet)
 		case item.Chain != nil:
 			c := p.addChain(item.Chain)
 			if c.hook != "" {
@@ -180,9 +193,9 @@ func (p nftParser) match(o *nftObject, body json.RawMessage) []condition {
 	if m == nil {
 		return []condition{{}}
 	}
-	elements, isNamed := p.sets[o.sibling(m.Right.text())]
+	set, isNamed := p.sets[o.sibling(m.Right.text())]
 	if isNamed {
-		m.Right = elements
+		m.Right = set()
 	}
 	all := m.conditions()
 	for i, c := range all {

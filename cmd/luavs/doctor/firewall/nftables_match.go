@@ -214,15 +214,15 @@ func (v nftValue) flatten() (all []string, ok bool) {
 
 var tcpFlagNames = []string{"fin", "syn", "rst", "psh", "ack", "urg", "ecn", "cwr"}
 
-// flagNames returns the TCP flags that a value combines. Versions of nft list them as an array or with "|". A literal set
-// has alternatives instead, and so no names.
+// flagNames returns the TCP flags that a value combines. Versions of nft list them as an array or with "|". A set has
+// alternatives instead, and so no names.
 func (v nftValue) flagNames() (names []string) {
 	if slices.Contains(tcpFlagNames, v.text()) {
 		return []string{v.text()}
 	}
 	parts := v.list
 	if o := v.object; o != nil {
-		parts = slices.Concat(o.Or, o.Range, []nftValue{o.Elem.Val})
+		parts = o.Or
 	}
 	for _, part := range parts {
 		names = append(names, part.flagNames()...)

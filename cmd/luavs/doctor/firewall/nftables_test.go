@@ -30,11 +30,12 @@ func portMap(port int, verdict string) string {
 	return fmt.Sprintf(`{"vmap": {"key": %s, "data": {"set": [[%d, %s]]}}}`, nftPort, port, verdict)
 }
 
-// nativeRules returns a table whose input chain calls a chain with some rules. It also has the set web with port 80,
+// nativeRules returns a table whose input chain calls a chain with some rules. It also has the sets web and handshake,
 // and the chain closed, which drops everything.
 func nativeRules(t *testing.T, rules ...string) Ruleset {
 	t.Helper()
 	listing := `{"set": {"family": "ip", "name": "web", "elem": [80]}},
+		{"set": {"family": "ip", "name": "handshake", "elem": ["syn", "ack"]}},
 		{"chain": {"family": "ip", "name": "INPUT", "hook": "input"}},
 		{"chain": {"family": "ip", "name": "sub"}},
 		{"chain": {"family": "ip", "name": "closed"}},
@@ -78,6 +79,7 @@ func TestComparisonsOfNftables(t *testing.T) {
 		{nftHandshake, "==", `2`, Some},
 		{nftHandshake, ">", `"syn"`, Some},
 		{nftHandshake, "==", `{"set": ["syn", "ack"]}`, Some},
+		{nftHandshake, "==", `"@handshake"`, Some},
 		{nftFlags, "!", `"syn"`, passes},
 		{nftFlags, "!", `"ack"`, All},
 	} {
