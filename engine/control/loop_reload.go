@@ -105,8 +105,8 @@ func (l *loop) inBackground(work func(ctx context.Context) (done func())) {
 	})
 }
 
-// probe runs a check once in the background, without a monitor, and then calls done in the loop. A run that a reload
-// has cancelled says nothing about the server.
+// probe runs a check once in the background, without a monitor, and then calls done in the loop. done learns whether a
+// reload has cancelled the run.
 func (l *loop) probe(c *model.Check, target check.Target, done func(result check.Result, wasCancelled bool)) {
 	l.inBackground(func(ctx context.Context) func() {
 		result := monitor.RunCheck(ctx, c, target)

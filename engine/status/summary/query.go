@@ -73,8 +73,8 @@ func (q Query) selectsRow(r *ServiceSummary, s *status.ServiceStatus) bool {
 	return q.Selects(s) || r.shows(s, q.typed())
 }
 
-// finds reports whether a virtual server has Find, as it was typed or as a canonical address. An outline may stand in for
-// its servers. That of the status is not searched, since a virtual server has one only if it was searched already.
+// finds reports whether a virtual server has Find, as it was typed or as a canonical address. The outline may stand in for
+// its servers. A status keeps its own outline only after it has passed this search, so that one is not read.
 func (q Query) finds(s *status.ServiceStatus, outline []status.ServerOutline) bool {
 	typed := q.typed()
 	if typed == "" || mentions(s, outline, typed) {
