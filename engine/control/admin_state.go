@@ -72,3 +72,46 @@ func (s *service) resumedAdminStates(addr netip.AddrPort, rule func(model.AdminS
 	}
 	return after
 }
+
+// takeOutServer replaces the admin states of a server and updates its state. The rotation follows in applyAdminStates.
+func (o *overrides) takeOutServer(s *service, srv *server.Server, all model.AdminStateSet) {
+	s.storeAdminStates(srv.Addr(), all)
+	before := srv.AdminState()
+	if s.isManaged() {
+		o.updateServer(srv, s, time.Now())
+	}
+
+	// A resumed server may have to pass a check before it gets clients, and should not wait for the next interval.
+	wasResumed := before.Kind != "" && !srv.IsTakenOut()
+	needsConfirmation := wasResumed && srv.IsUnconfirmed()
+	if srv.IsResuming() || needsConfirmation {
+		for _, m := range srv.Checks() {
+			m.RunNow()
+		}
+	}
+	if wasResumed {
+		s.awaitResumedServers()
+	}
+	if wasResumed && before.Grace > 0 {
+		awaitReplicas(s, o.services.declared, time.Now().Add(before.Grace))
+	}
+
+	o.env.changes.add(s, adminStatesChanged)
+	if srv.AdminState().Kind != before.Kind {
+		o.env.changes.add(s, inputChanged)
+		return
+	}
+	if !srv.AdminState().SameEffect(before) && !isPrecaution(all) {
+		o.env.log.Info("drain deadline changed", "service", s.decl.Name, "server", srv.Name(),
+			"deadline", s.deadlineText(srv))
+	}
+}
+
+// applyAdminStates takes the servers with an admin state out of rotation, without waiting for the policy function. It goes
+// through the whole pool, so it is a step of the cycle, which runs once however many admin states have changed.
+func (s *service) applyAdminStates() {
+	if s.pending.has(stepAdminStates) && s.isManaged() {
+		s.setMembers(s.members)
+	}
+	s.pending.clear(stepAdminStates)
+}

@@ -242,6 +242,8 @@ func (r *commandRun) apply(t *commandTarget) error {
 		r.close(s, t)
 	case request.DoReopen:
 		r.reopen(s, t)
+	default:
+		return fmt.Errorf("the command %q is not implemented for a server; please report this bug", r.Do)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 // meanwhile still leaves the rotation.
 
 // decisionWaits holds everything that a decision of a service can wait for. A wait is nil until it begins, and again once
-// a decision has applied.
+// it has been stopped.
 type decisionWaits struct {
 	// firstResults is the wait of the first decision; see awaitFirstResults.
 	firstResults *serverWait

@@ -137,7 +137,7 @@ func (l *loop) createComponents() {
 		Queue:      &l.queue,
 		Log:        l.log,
 		Background: l.inBackground,
-		Changed:    l.overrides.windowsChanged,
+		Changed:    l.overrides.windowsChanged, // The method is bound to the field, which is filled in below.
 	}}
 	l.pauses = jobs.NewPauseHistory(&l.shared.events)
 	l.sources = &membership.Sources{Env: membership.Env{

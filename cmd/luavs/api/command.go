@@ -34,10 +34,10 @@ type commandRequest struct {
 	Owner *string `json:"owner"`
 }
 
-func (s *Server) command(ctx context.Context, request commandRequest) (CommandReply, error) {
-	cmd := request.From(peerName(ctx))
-	if request.Owner != nil {
-		cmd.Owner, cmd.OwnOnly = *request.Owner, true
+func (s *Server) command(ctx context.Context, body commandRequest) (CommandReply, error) {
+	cmd := body.From(peerName(ctx))
+	if body.Owner != nil {
+		cmd.Owner, cmd.OwnOnly = *body.Owner, true
 	}
 	key, hasKey := keyOf(ctx)
 	if hasKey {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/model/history"
 	"luavs/engine/store"
 )
 
@@ -76,5 +77,16 @@ func TestOnAFullDiskKeysWorkAndARevocationIsReportedAsUnsaved(t *testing.T) {
 	}
 	if _, valid := keys.Find(secret); valid {
 		t.Error("the revoked key is still valid")
+	}
+}
+
+func TestAKeyWithAnEmptyListOfServicesAllowsNone(t *testing.T) {
+	web := history.Subject{Name: "web"}
+
+	if web.IsWithin(Key{Services: &[]string{}}.Within()) {
+		t.Error("a key with an empty list may use web")
+	}
+	if !web.IsWithin(Key{}.Within()) {
+		t.Error("a key without a list may not use web")
 	}
 }

@@ -106,7 +106,8 @@ func (e *Entry) Doubt(step plan.Step) {
 	e.maybeAdded[step.Destination.Addr] = true
 }
 
-// EndDoubts records that a reading has shown which steps the kernel took, so that rejected ones can be tried again.
+// EndDoubts records that a reading has shown which steps the kernel took. It clears Error, so that rejected ones
+// can be tried again.
 func (e *Entry) EndDoubts() {
 	e.Error = ""
 	e.uncertain = false

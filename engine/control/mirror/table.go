@@ -78,6 +78,7 @@ func (t *Table) Sort(decl *model.Service, e *Entry, isDraining func(netip.AddrPo
 		if e.HashOrder.Hint() != hintBefore {
 			t.log.Warn("cannot restore the hash order; will retry", "service", decl.Name, "err", err)
 		}
+		// A rejected step of sorting may have left a destination deleted.
 		e.uncertain = true
 		e.Error = err.Error()
 		return false

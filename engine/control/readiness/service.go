@@ -27,7 +27,8 @@ type Service struct {
 	// Actual is the entry in the kernel, or nil.
 	Actual *ipvs.Entry
 
-	// IsRejected is true while the kernel rejects a change, and IsForeign if the entry belongs to another program.
+	// IsRejected is true while the kernel rejects a change, cannot be read or has a foreign entry. IsForeign is true for
+	// the last of these, when the entry belongs to another program.
 	IsRejected, IsForeign bool
 	// IsSettled is true once the first decision was made.
 	IsSettled bool

@@ -95,7 +95,7 @@ type Submission struct {
 	Amends *Amendment
 }
 
-// An Amendment says which parts of a drain or maintenance a [Command] replaces. The others stay as each server has them.
+// An Amendment says which parts of a drain or maintenance a [Submission] replaces. The others stay as each server has them.
 type Amendment struct {
 	// Owners says whose drain or maintenance changes. Each server must have that of exactly one of them.
 	Owners []model.Owner `json:"owners"`
