@@ -11,7 +11,7 @@ import (
 )
 
 // An admin state is a drain or a maintenance of one server, set by an owner such as an operator or the policy. The
-// admin states of a server follow from its commands (command_store.go), its source and the active windows
+// admin states of a server follow from its commands (command_overrides.go), its source and the active windows
 // (admin_state_derived.go).
 
 // A serverKey identifies a server. Unlike a pointer to the server, it stays valid across reloads.

@@ -44,7 +44,7 @@ type failOpenWatch struct {
 }
 
 // watchFailOpen is called after each decision.
-func (s *service) watchFailOpen(l *loop, notKept reason.ByServer, now time.Time) {
+func (l *loop) watchFailOpen(s *service, notKept reason.ByServer, now time.Time) {
 	if !s.mayUseFailedServers() {
 		return
 	}

@@ -99,7 +99,7 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	s.cutOffUnusable(d.Members)
 	s.failingOpen = d.FailingOpen && !r.Waits()
 	s.recordReplaced(time.Now())
-	s.watchFailOpen(l, d.NotKept, time.Now())
+	l.watchFailOpen(s, d.NotKept, time.Now())
 	if r.Waits() {
 		s.roster.Wait(r.StandIns)
 		s.beginReplacement()

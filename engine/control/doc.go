@@ -19,11 +19,11 @@
 //	                                ▼
 //	      read the kernel ▶ update servers ▶ apply admin states ▶ decide ▶ save ▶ reconcile ▶ send events
 //
-// Each policy has one loop. Its goroutine alone uses the parts below it, which are plain structs without locks.
+// Each policy has one loop. Its goroutine alone uses its own parts, which are plain structs without locks.
 // A feature that can be separated is a package that owns its state, and sees the loop only through a small Env
 // or interface. These are the main ones, by their paths below engine:
 //
-//	control/mirror      what the kernel holds of each service, and when it is read
+//	control/mirror      the kernel's table: what it holds of each service, when it is read, and how steps reach it
 //	control/operator    which servers an operator's command names, and what it sets on them
 //	control/forecast    what such a command would do
 //	control/readiness   what this director could serve as the master of a VIP
@@ -35,7 +35,7 @@
 //	health/monitor      runs checks, counts results, detects isolation
 //	health/server       state and weight of a server
 //	health/passive      which servers are suspect, by their traffic and checks on demand
-//	health/datapath     private services for checks
+//	health/datapath     private services for checks, which all loops share
 //	rotation            the rules between a decision and the kernel, in their order
 //	rotation/drain      destinations that are being removed
 //	rotation/localnode  the table of a backup director that is also a real server
@@ -59,7 +59,7 @@
 //	service*      one virtual server, what it may use of its loop, and how it comes and goes
 //	server*       servers come, go and change their state
 //	command*      what operators and the policy's code request
-//	admin_state*  drains and maintenance
+//	admin_state*  what a drain or a maintenance does to a server, whoever has set it
 //	decide*       calls the policy function, runs the rules of rotation, and acts on their results
 //	kernel*       acts on the readings of the IPVS table, and changes it
 //	vrrp*         what VRRP and peers ask about the services, and the table of a backup director

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/checks/credential"
+	"luavs/cmd/luavs/api"
 	"luavs/engine/model/problem"
 )
 
@@ -94,4 +95,29 @@ func (a apiPort) problems(now time.Time) (all []problem.Problem) {
 		all = append(all, expiry...)
 	}
 	return all
+}
+
+// newAdminServer connects the routes of the admin socket and the API to the parts of the daemon.
+func (p *process) newAdminServer(collector metricsSource) *api.Server {
+	return &api.Server{
+		Stream:           p.status,
+		Command:          p.runCommand,
+		Unsaved:          p.unsavedWarning,
+		Keys:             p.keys,
+		Metrics:          collector.collect,
+		ServiceMetrics:   collector.ofServices,
+		Reload:           p.policies.Reload,
+		ReloadNow:        p.policies.ReloadNow,
+		Postponed:        p.policies.Postponed,
+		NoteNotifierTest: p.policies.NoteNotifierTest,
+		History:          p.engine.History(),
+		Report:           p.engine.Report,
+		Pause:            p.pause,
+		RunJob:           p.engine.RunJob,
+		CancelWork:       p.engine.CancelWork,
+		DismissWarnings:  p.engine.DismissWarnings,
+		Eval:             p.engine.Eval,
+		Complete:         p.engine.Complete,
+		Profiles:         profiles(),
+	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"luavs/cmd/luavs/api"
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 )
@@ -194,31 +193,6 @@ func (p *process) runPolicies(ctx context.Context, group *errgroup.Group) error 
 	})
 	startTasks(ctx, group, p.activeTasks()...)
 	return p.policies.Run(ctx)
-}
-
-// newAdminServer connects the routes of the admin socket and the API to the parts of the daemon.
-func (p *process) newAdminServer(collector metricsSource) *api.Server {
-	return &api.Server{
-		Stream:           p.status,
-		Command:          p.runCommand,
-		Unsaved:          p.unsavedWarning,
-		Keys:             p.keys,
-		Metrics:          collector.collect,
-		ServiceMetrics:   collector.ofServices,
-		Reload:           p.policies.Reload,
-		ReloadNow:        p.policies.ReloadNow,
-		Postponed:        p.policies.Postponed,
-		NoteNotifierTest: p.policies.NoteNotifierTest,
-		History:          p.engine.History(),
-		Report:           p.engine.Report,
-		Pause:            p.pause,
-		RunJob:           p.engine.RunJob,
-		CancelWork:       p.engine.CancelWork,
-		DismissWarnings:  p.engine.DismissWarnings,
-		Eval:             p.engine.Eval,
-		Complete:         p.engine.Complete,
-		Profiles:         profiles(),
-	}
 }
 
 // finishWork waits for the runs that may finish before a stage of the stop, or until a further signal

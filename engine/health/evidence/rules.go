@@ -64,7 +64,7 @@ func Explain(r Run) reason.Reason {
 	return reason.None
 }
 
-// Between the two tables, three things can still outweigh a check that is down. They act on states, not on a result:
+// Between these rules and the next, three things can still outweigh a check that is down. They act on states, not on a result:
 //
 //   - When isolation begins or ends, the failures since the last reply are reverted (monitor/isolation.go).
 //   - In a cluster, the verdict of all directors replaces the state that this one has counted (monitor/votes.go).
