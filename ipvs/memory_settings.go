@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Beside its table, a [Memory] has the timeouts, variables and sync daemons of Linux, with the same checks and defaults.
+// Besides its table, a [Memory] has the timeouts, variables and sync daemons of Linux, with the same checks and defaults.
 
 // Info returns the values of Linux with its defaults.
 func (m *Memory) Info() (Info, error) {

@@ -18,8 +18,8 @@ import (
 	"luavs/ipvs"
 )
 
-// An operator's command changes all its targets or none. Package operator says what it means, and this file checks its
-// limits and writes it to the store of each loop.
+// A command that breaks a limit for one target changes none. Package operator says what a command means, and this file
+// checks its limits and writes it to the store of each loop.
 
 // Command carries out an operator's command, in all services that have the server unless the command names one, and
 // returns the servers that it has changed. An error that matches [model.ErrKeep] means that nothing has changed.

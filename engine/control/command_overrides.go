@@ -17,7 +17,7 @@ import (
 	"luavs/ipvs"
 )
 
-// What operators and policies ask for is written to the store of commands, and the servers change only by following that.
+// What operators and policies ask for is written to the store of commands, and the servers follow that store.
 // So a command has the same effect whether it comes from this director, from another one or from the disk.
 
 // overrides is the part of the loop that writes commands, and gives the servers what commands, sources and windows have

@@ -16,7 +16,7 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// A pause stops a job, a remedy, a window or a notifier for a time. A request sets or ends all that it names, or none.
+// A pause stops a job, a remedy, a window or a notifier for a time.
 
 // Pause carries out a request, and returns the pauses that it has set or ended. If a name is wrong, nothing changes.
 func (e *Engine) Pause(ctx context.Context, r request.Pause) (changed []status.PauseStatus, err error) {

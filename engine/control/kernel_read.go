@@ -12,8 +12,8 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// A [mirror.Reader] decides when the kernel is read. Each reading replaces what the loop knew of an entry, and what has
-// changed in it is either a new service to adopt, the work of another program, or the progress of a drain.
+// A [mirror.Reader] decides when the kernel is read. Each reading replaces what the loop knew of an entry, and may reveal a
+// new service to adopt, the work of another program, or the progress of a drain.
 
 // newReader returns the reader of the loop's services.
 func (l *loop) newReader() mirror.Reader {

@@ -9,7 +9,7 @@ import (
 	"luavs/internal/clock/stall"
 )
 
-// Whatever wakes the loop only notes which services have changed, and how. The cycle that follows takes the steps that
+// Whatever wakes the loop notes which services have changed, and how. The cycle that follows takes the steps that
 // those changes need, once for all of them.
 
 // run runs the policy until the loop's context is cancelled, and returns when everything that it started has stopped.

@@ -19,7 +19,7 @@ import (
 )
 
 // A reload replaces the loop's config in one piece. What the new config declares again keeps its state, and the late
-// results of the old one are ignored.
+// results of the old one's code are ignored.
 
 // activeConfig is the version of its policy that a loop currently runs.
 type activeConfig struct {

@@ -19,7 +19,7 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// An event goes to the event history at once, and to the policy's handlers when its service has reacted to it.
+// An event goes to the event history immediately, and to the policy's handlers when its service has reacted to it.
 
 // An event is a [model.Event] that has not been delivered yet. It refers to the live service and server, because their
 // views are only made on delivery, when the loop has applied all related changes.

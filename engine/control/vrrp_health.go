@@ -13,7 +13,7 @@ import (
 	"luavs/ipvs"
 )
 
-// The engine shows each service to package readiness, in the loop of that service. It judges nothing itself.
+// The engine shows each service to package readiness, in the loop of that service. It evaluates nothing itself.
 
 // Health tells VRRP what this director can serve behind the VIPs of a policy. All that the policy declares counts, and so
 // does any other virtual server that uses those VIPs. If that is nothing, all virtual servers count.

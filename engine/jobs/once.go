@@ -8,7 +8,8 @@ import (
 	"luavs/engine/model/problem"
 )
 
-// A job with once begins a run only after this director has claimed it; [joblog.JobClaim] decides whose turn it is.
+// If there is an election, a job with once begins a run only after this director has claimed it; [joblog.JobClaim] decides
+// whose turn it is.
 
 // fireOnce handles the due run of a job that only the director in charge runs.
 func (j *Job) fireOnce(now time.Time) {

@@ -10,7 +10,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A policy function decides which servers get clients. While it fails, the record of its last decision stands in for it.
+// A policy function decides which servers get clients. While it fails, its last successful decision is used.
 
 // A Decider is a policy function: it selects the destinations of a service that get clients.
 type Decider interface {

@@ -11,8 +11,8 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// A server that does not get clients as its policy chose has a reason. It comes from the rules themselves, each of which
-// can tell from a view whether it has overridden the choice.
+// If a server is not treated as its policy chose, the rules supply the reason. Each rule that can override the choice
+// detects from a view whether it has.
 
 // Notes are what the engine knows of a virtual server that its view does not show. They are never modified.
 type Notes struct {

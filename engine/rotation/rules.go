@@ -16,7 +16,7 @@ import (
 )
 
 // Each rule reads a [Service], and passes a [Rotation] on to the next one. The rules of a stage are in the file that is
-// named after it.
+// named after it, except for paceWeights in pace.go.
 
 // A Stage is a group of rules that run at the same point of the engine's cycle.
 type Stage uint8

@@ -14,13 +14,13 @@ type changeID struct{ kind, key string }
 
 func (a Alert) id() changeID { return changeID{kind: a.Kind, key: a.Key} }
 
-// attempts is that table. It is not saved. It outlasts a reload except for the rejections, because the edit may have
-// corrected the notifier.
+// attempts has a row for each change. It is not saved. It outlasts a reload except for the rejections, because the edit may
+// have corrected the notifier.
 type attempts map[changeID]attempt
 
 // An attempt is what has become of one change so far. The zero value stands for one of which nothing is known.
 type attempt struct {
-	// refusedAt is when its message was last refused, and overloadedAt when that last got 5xx or 429. Only a notifier with
+	// refusedAt is when its message was last refused, and overloadedAt when it last got 5xx or 429. Only a notifier with
 	// batch = 1 sets them. An overload may be a rate limit, whose next slot belongs to a page, so it moves a change back
 	// only within its class of [criticalFirst].
 	refusedAt, overloadedAt time.Time

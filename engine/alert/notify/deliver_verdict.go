@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Each message ends with one verdict, which says how the delivery goes on. It goes on after a failure only if there is
+// Each message ends with one verdict, which says how to continue. After a failure, the delivery continues only if there is
 // evidence that the receiver works, because one that is down or misconfigured must not get every message in every round.
 
 // maxRejectionsInARow ends the splitting of messages for a receiver that seems to accept none. The next rejection counts

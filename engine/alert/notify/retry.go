@@ -74,7 +74,7 @@ func (n *Notifier) longestDelay() time.Duration {
 	return maxRetryDelay
 }
 
-// resends says when the rejected changes that have attempts left are due, and when the probes; see [attempts.isProbe].
+// resends has the due times of the rejected changes that have attempts left, and of the probes; see [attempts.isProbe].
 // Each time is zero if no such change waits.
 type resends struct{ rejectedAt, probesAt time.Time }
 

@@ -10,8 +10,7 @@ import (
 	"luavs/ipvs/hostcheck"
 )
 
-// The kernel's settings decide what becomes of the clients of a server that leaves. An entry hints at them only while they
-// can affect somebody.
+// The kernel's settings decide what becomes of the clients of a server that leaves.
 
 // Hint returns advice for the operator about clients that get no service now, will lose it when the next server leaves,
 // or may reach a different server through other directors. It returns "" if there is nothing to say.

@@ -10,8 +10,8 @@ import (
 	"luavs/ipvs/hostcheck"
 )
 
-// A Reader reads a loop's services from the kernel when they are due: all at each resync, those with drains every
-// second, and others on request. Other programs' services are never read.
+// A Reader reads a loop's services from the kernel when they are due: all at each resync, those with drains up to once a
+// second, and others on request. It requests no other services.
 type Reader struct {
 	Env
 	// Problem says why the last reading failed. It is empty after a success.

@@ -135,7 +135,7 @@ func (t *Table) movePin(decl *model.Service, e *Entry, local ipvs.Destination) e
 	return nil
 }
 
-// PinProblem says why the last attempt to pin or unpin a service has failed. It is empty if none has.
+// PinProblem says why the last attempt to pin or unpin a service has failed. It is empty after a success.
 func (t *Table) PinProblem(key ipvs.ServiceKey) string { return t.pinProblems[key] }
 
 // Forget drops what is known of a service. The kernel is not changed.

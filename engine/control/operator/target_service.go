@@ -16,8 +16,8 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// Close, reopen, add and the lease of a roll look for a virtual server. For any other command, the name of one is an
-// error, because an empty shell variable could then take out a whole site. That error says what to do instead.
+// Close, reopen, add and the lease of a roll look for a virtual server. Other commands reject its name in place of a
+// server's, because an empty shell variable could then take out a whole site. That error says what to do instead.
 
 // wholeServiceTargets returns a target for each virtual server that a command closes or reopens, each once. It fails if
 // the command cannot be carried out for one of its names.

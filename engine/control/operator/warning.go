@@ -15,7 +15,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A command that is allowed is carried out, and its operator is told of each effect that may be unintended.
+// A command that is allowed is carried out, and its operator is warned of effects that may be unintended.
 
 // AdminStateWarnings returns what the operator should know if the command changes the admin states of a server.
 // The server is nil unless it is listed.
@@ -32,8 +32,7 @@ func (c Command) AdminStateWarnings(srv *server.Server, t Target, before, after 
 	return warnings
 }
 
-// WeightWarnings returns what the operator should know who sets the weight of a server. The command that this is about
-// to replace may be nil.
+// WeightWarnings returns the warnings for setting the weight of a server. The old command, which it replaces, may be nil.
 func (c Command) WeightWarnings(t Target, declared int, old *override.Record) (warnings []string) {
 	isLasting := old != nil && old.For == 0
 	if c.For != "" && isLasting {
@@ -64,7 +63,7 @@ func ForceWarnings(srv *server.Server, t Target) []string {
 	return []string{fmt.Sprintf(format, t.ServerLabel(), t.ServiceLabel(), t.Address)}
 }
 
-// ClosureWarnings returns what an operator should know who has closed a service, and perhaps replaced an earlier closure.
+// ClosureWarnings returns the warnings for a closure of a service, which may have replaced an earlier one.
 // The guests are the addresses in rotation that a closure cannot keep out.
 func ClosureWarnings(s *status.ServiceStatus, guests []string, replaced model.AdminState) string {
 	var lines []string

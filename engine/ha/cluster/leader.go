@@ -11,7 +11,7 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// A director runs a job only while the key below leaders/ is on its present lease.
+// In a cluster, a director runs a job only while the key below leaders/ is on its present lease.
 
 // maxJobs is how many jobs a candidate may have. Each has a key for as long as it lives.
 const maxJobs = 1000

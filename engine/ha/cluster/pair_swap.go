@@ -13,7 +13,7 @@ import (
 	"luavs/engine/model/history"
 )
 
-// Peers swap their complete states. Stored values that are large enough to delay a command travel apart, in bulk.
+// Peers swap their complete states. Stored values that are large enough to delay a command are sent separately, in bulk.
 
 // State implements [gossip.Director].
 func (p *pair) State() gossip.State {

@@ -8,13 +8,13 @@
 // In the worker, one loop (loop*.go) owns an instance for each spec (instance*.go). A failover takes these steps:
 //
 //  1. The instance passes the eligibility and the received adverts to a pure state machine (machine*.go).
-//  2. The machine decides to take over, and the instance sends that wish to its holder (holder*.go).
+//  2. The machine decides to take over, and the instance sends that wish to its holder (holder.go).
 //  3. The holder adds the VIPs, announces them to the neighbours, and reports the outcome.
 //  4. The instance advertises, which makes the old master release the VIPs, and reports an event to the daemon.
 //
 // The loop never waits for the kernel, which can take seconds to change an interface. Other goroutines do that: the
 // holders, the syncer, the prober, and the one that watches the interfaces. They reach the host through a network
-// (linux*.go, simulated*.go).
+// (linux*.go, simulated.go).
 //
 // Directors compare what they could serve in packets that precede their adverts (standing.go, instance_standings.go).
 //

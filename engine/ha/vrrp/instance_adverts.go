@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// An instance keeps each valid advert for its next step, and complains of the others. The last packet of each director,
+// An instance keeps each valid advert for its next step, and reports invalid ones. The last packet of each director,
 // which may be a farewell, tells a clean stop from a crash.
 
 // complaintTime is how long a problem with adverts stays open. It also limits how often an invalid one is reported.

@@ -15,8 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The interfaces and their addresses are always read whole through rtnetlink, and read again whenever the kernel reports
-// a change.
+// The interfaces and their addresses are read through rtnetlink, and all are read again when the kernel reports a change.
 
 const (
 	macvlanKind = "macvlan"

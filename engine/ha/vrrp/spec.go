@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// A spec is what a policy declares of one vrrp or announce. Two active specs share neither an address, nor a name, nor an
-// interface and ID.
+// A spec is what a policy declares of one vrrp or announce. [Spec.Conflict] says what two active specs must not share.
 
 // A Spec declares addresses that move together.
 type Spec struct {

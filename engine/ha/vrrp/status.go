@@ -11,8 +11,8 @@ import (
 	"luavs/engine/model/history"
 )
 
-// The status of a spec is the worker's last report, completed with what the daemon knows. It also says through which VIPs
-// the clients of an address arrive.
+// The status of a spec is the worker's last report, completed with what the daemon knows. This file also finds the VIPs
+// through which the clients of an address arrive.
 
 // The states. A master is a director that has the addresses.
 const (

@@ -9,8 +9,8 @@ import (
 	"luavs/ipvs"
 )
 
-// The kernel's sync daemons copy connections between directors, so that they survive a failover. They run for as long as
-// a spec asks for them.
+// The kernel's sync daemons copy connections between directors, so that those survive a failover. The daemons run while a
+// spec requests them.
 
 const (
 	// syncEvery is how often the sync daemons are compared with the wish.

@@ -3,7 +3,7 @@ package evidence
 import "luavs/engine/model/reason"
 
 // Each stage is one question about a server that has failed, and has a type with the facts that its rules may read.
-// [Doubt] and [Respond] concern a server alone, and are asked when it is updated. The others are asked at a decision.
+// [Doubt] and [Respond] concern a server alone, and are asked when it is updated. The others also depend on its service.
 
 // Doubt asks whether a failure of a kind in [model.Doubt] is all that speaks against the server.
 type Doubt struct {
@@ -35,7 +35,7 @@ type Respond struct {
 	MayNotBePrimary bool
 	IsPortClosed    bool
 	// IsOnlyLateOrWrong is true if the checks would be up but for the late or wrong responses that the service's
-	// [model.FailOpenScope] covers. IsUnreached is true if one has had no response at all.
+	// [model.FailOpenScope] covers. IsUnreached is true if a check has had no response at all.
 	IsOnlyLateOrWrong bool
 	IsUnreached       bool
 }

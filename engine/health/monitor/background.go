@@ -13,7 +13,7 @@ import (
 )
 
 // A check that the poller cannot run gets a goroutine. A reload cancels that run unless the check is built in, and a run
-// of a tracked check fails even if it never returns.
+// of a tracked check fails if it does not return in time.
 
 // runInBackground runs a check in a goroutine of its own, and handles the result in the event loop.
 func (s *Set) runInBackground(m *Monitor, target check.Target) {

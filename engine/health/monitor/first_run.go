@@ -8,8 +8,8 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-// The first result decides alone whether a new server gets clients. Its run may therefore come early, and gets a second
-// try if there is no reply.
+// By default, the first result alone decides whether a new server gets clients. Its run may therefore come early, and gets
+// a second try if there is no reply.
 
 // maxEarlyRuns is how many new checks may be ahead of their time. More would undo the spreading of first runs.
 const maxEarlyRuns = 100

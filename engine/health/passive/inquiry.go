@@ -13,7 +13,7 @@ import (
 	"luavs/ipvs/hostcheck"
 )
 
-// A server becomes suspect only if it fails a probe while a peer passes. It stays so until a retest passes.
+// A server becomes suspect only if it fails a probe while a peer passes. A retest that passes clears it.
 
 // maxStepInterval is the longest time between two steps of an inquiry, such as two tests of a suspect.
 const maxStepInterval = 2 * time.Second

@@ -15,8 +15,8 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-// A probe tests a server on demand, as often as its token bucket allows. A run of it counts against the server if it
-// fails or is late, until a later one finds no fault.
+// A probe tests a server on demand, and a token bucket limits how often a [Sign] starts it. A run counts against the server
+// if it fails or is late, until a later one finds no fault.
 
 // reuseWindow is how long after its start a run of a probe is reused instead of starting another. A server that fails
 // in many services at the same time is thus tested only once.

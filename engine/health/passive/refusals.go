@@ -15,7 +15,7 @@ import (
 )
 
 // A server behind NAT refuses a client with a TCP reset that passes through the director. A packet socket with a filter
-// sees those resets, and nothing else.
+// receives only resets that refuse a connection.
 
 // A listener reads at most maxRefusals packets in a row, and then sleeps for refusalDelay. That bounds its cost,
 // whatever clients do.

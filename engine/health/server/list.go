@@ -13,7 +13,7 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// A list answers what concerns the servers of a service together, such as which are up. It identifies them by their
+// A [List] answers questions about all servers of a service, such as which are up. It identifies them by their
 // addresses.
 
 // List holds the servers of a service: the declared ones in their order, followed by the added and listed ones.

@@ -8,8 +8,8 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-// A server that has failed returns late and gradually, if it declares a hold-down and a slow start. A failure that was
-// the director's own is reverted, and costs it neither.
+// A hold-down delays the return of a flapping server, and a slow start makes a return gradual. A failure that was the
+// director's own is reverted, and causes neither.
 
 // recovery tracks the two ways in which a server's return is delayed. A hold-down keeps a flapping server down for a
 // while although its checks pass. A slow start raises the weight of a recovered server gradually.

@@ -11,8 +11,8 @@ import (
 	"luavs/engine/model/problem"
 )
 
-// A warning about unfinished work belongs to the origin of that work, whatever its code, and outlasts reloads and restarts.
-// It ends when later work of that origin is complete, when an operator dismisses it, or when it expires.
+// A warning about unfinished work belongs to the origin of that work, even if its code changes, and outlasts reloads and
+// restarts. It ends when later work of that origin is complete, when an operator dismisses it, or when it expires.
 
 const (
 	// soon is how near the next run of a job must be to make up for an interrupted or lost one.

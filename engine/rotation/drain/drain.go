@@ -12,7 +12,7 @@ import (
 	"luavs/ipvs/plan"
 )
 
-// A drain lasts until its destination has no connection left, or until the deadline that its [Removal] gives it. It is
+// A drain ends when its destination has no connection left, at the latest at the deadline that its [Removal] gives it. It is
 // finished only once the kernel has deleted the destination.
 
 // State says how far the removal of a destination is.

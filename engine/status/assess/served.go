@@ -19,7 +19,7 @@ import (
 )
 
 // Clients are served if a virtual server has healthy servers, most new clients reach those, and the network carries their
-// packets. The first of these links that is missing is its gap.
+// packets. A missing link is a [Gap].
 
 // A Link is one of the things that the clients of a virtual server need.
 type Link int

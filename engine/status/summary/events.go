@@ -11,7 +11,7 @@ import (
 	"luavs/engine/status/phrase"
 )
 
-// People read the event history without the entries that only repeat another.
+// Displays omit the entries of the event history that only repeat another.
 
 // An Event is an entry of the history in words.
 type Event struct {

@@ -14,7 +14,7 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// A machine is an IP address, and is one real server in each of its virtual servers. People see one failure when it goes
+// A machine is an IP address, and may be a real server of many virtual servers. People see one failure when it goes
 // down, so a verdict names or counts machines.
 
 // downServers collects the servers that are down in some rows. The zero value has none.

@@ -74,7 +74,7 @@ func (q Query) selectsRow(r *ServiceSummary, s *status.ServiceStatus) bool {
 }
 
 // finds reports whether a virtual server has Find, as it was typed or as a canonical address. The outline may stand in for
-// its servers. A status keeps its own outline only after it has passed this search, so that one is not read.
+// its servers. s.Outline is not read, because it is set only if there is no search, or [Query.Rejects] has found nothing.
 func (q Query) finds(s *status.ServiceStatus, outline []status.ServerOutline) bool {
 	typed := q.typed()
 	if typed == "" || mentions(s, outline, typed) {
