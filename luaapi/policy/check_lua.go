@@ -22,7 +22,7 @@ import (
 	"luavs/luaapi/modules/stdlib"
 )
 
-// A check can run a Lua function, as its probe or to evaluate a response. An error in that code takes no server down.
+// A check can run a Lua function, as its probe or to evaluate a response. A bug in that code takes no server down.
 
 // readScriptCheck reads check.lua { function(rs) ... end, every = ... }.
 func readScriptCheck(f *args.Fields, c *checkObject) {

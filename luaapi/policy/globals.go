@@ -16,7 +16,7 @@ import (
 )
 
 // One table lists the global names that LuaVS adds to Lua. A policy gets only the modules that it can use, and a surplus
-// argument of any function is reported.
+// argument of a built-in function is reported.
 
 // A global describes a function or a module that LuaVS adds to the global names of Lua.
 type global struct {

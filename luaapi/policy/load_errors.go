@@ -17,7 +17,7 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// Loading continues after an error, so that the user learns of all errors at once, each with its file and line.
+// Loading continues after an invalid declaration, so that one load finds many errors. An uncaught Lua error stops the file.
 
 // A LoadError is one error in a policy file.
 type LoadError struct {

@@ -14,8 +14,7 @@ import (
 	"luavs/luaapi/bind/settings"
 )
 
-// A real server is declared by itself, but its table is read only when a virtual server lists it and provides the
-// defaults.
+// A real server is declared separately, but its table is read only when a virtual server lists it and provides the defaults.
 
 // A serverCollector implements the Lua function real_server, and reads the servers that a virtual server lists. It is
 // part of the [draft].

@@ -16,8 +16,8 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// A remedy goes by what the checks have seen, and when, whatever their schedule is. These functions report the facts about
-// a server, and lib/remedy.lua draws the conclusions.
+// A remedy depends on the results of checks and their age, whatever the schedule. These functions exchange facts about a
+// server with the engine, and lib/remedy.lua draws the conclusions.
 
 // assess implements assess(RS) for lib/remedy.lua. It returns a table with the state and the
 // [model.Assessment] of a real server, or nil if the server no longer exists. All fields of the table come from one

@@ -19,8 +19,8 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// A run of a remedy is a task on the director that is in charge of its case. Its outcome is logged under the title of the
-// remedy.
+// A run of a remedy is a task, which for a shared case starts only on the director in charge. Its outcome is logged under
+// the title of the remedy.
 
 // lead implements lead(REMEDY, VS, f) for a case that only one director may repair. It calls f if this
 // director is in charge of the virtual server VS, which may be nil.

@@ -19,7 +19,7 @@ import (
 )
 
 // These functions read the optional fields of a virtual server that have defaults or forms of their own. Each records an
-// invalid value as a mistake, and returns a usable one anyway.
+// invalid value as an error, and its result may then be invalid too.
 
 const (
 	// defaultObserveTimeout is the default of the field timeout in observe.

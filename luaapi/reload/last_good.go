@@ -25,8 +25,7 @@ import (
 	"luavs/luaapi/policy/follow"
 )
 
-// Each version that becomes active is saved. If a start finds an error, the saved versions take the place of the active
-// ones.
+// Each version that becomes active is saved, unless it is too large. A start that finds an error falls back on these versions.
 
 // recallLastGood reads the last good versions that an earlier run has saved.
 func (s *Set) recallLastGood() {

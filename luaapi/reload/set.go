@@ -14,8 +14,8 @@ import (
 	"luavs/luaapi/policy"
 )
 
-// Only Start, and then the goroutine of Run, changes which policies are active. Signals wake it up, and a callback tells
-// the daemon of the result.
+// Only Start, and then the goroutine of Run, changes which policies are active. A [signal] wakes it up, and a callback
+// notifies the daemon of the result.
 
 // pollInterval is how often the files are compared even if no change was reported. Network file systems and some
 // containers never report one.

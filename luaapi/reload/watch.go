@@ -13,7 +13,7 @@ import (
 	"luavs/internal/files/filewatch"
 )
 
-// A change in the directory of a policy causes a reload. A series of changes causes only one.
+// A change in the directory of a policy causes a reload. A short burst of changes causes only one.
 
 // watchedPaths returns the paths of the policies and of the files that they read.
 func (s *Set) watchedPaths() []string {

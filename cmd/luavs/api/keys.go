@@ -22,7 +22,7 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// The daemon keeps only the hashes of keys. A new API key or a revocation succeeds only once it is on the disk, and a
+// The daemon keeps only the hashes of keys. A new API key or a revocation is confirmed only once it is on disk, and a
 // long-lived key that is about to expire is a problem.
 
 // maxKeys bounds the keys that are valid at once.

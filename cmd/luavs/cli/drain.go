@@ -20,7 +20,7 @@ import (
 	"luavs/engine/status/summary"
 )
 
-// luavs drain, maintenance and force put a mark on servers, which they select by name or by tag. luavs resume ends it.
+// luavs drain, maintenance and force set the administrative state of servers, selected by name or tag. luavs resume clears it.
 
 // markOptions are the options of drain, maintenance, force and resume.
 type markOptions struct {

@@ -19,7 +19,7 @@ import (
 	"luavs/luaapi/reload"
 )
 
-// Commands that only examine policies load them without activating them, and print their mistakes as a compiler would.
+// Commands that only examine policies load them without activating them, and print their errors as a compiler would.
 
 // loadInactive loads policies that will not be activated, and prints their mistakes.
 func loadInactive(paths []string, o policy.Options, env Env) ([]*reload.Policy, error) {

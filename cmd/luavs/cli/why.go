@@ -18,7 +18,7 @@ import (
 	"luavs/engine/status/summary"
 )
 
-// luavs why takes a name for a server, else for a virtual server, else for a VIP, and tells the story of each that has it.
+// luavs why looks a name up among the servers, then the virtual servers, then the VIPs, and explains the state of each match.
 
 // maxWhyEvents is how many of the latest events an explanation has.
 const maxWhyEvents = 20

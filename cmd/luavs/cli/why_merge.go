@@ -10,7 +10,7 @@ import (
 	"luavs/engine/model/history"
 )
 
-// A machine is one server in each of its virtual servers, and on each of its ports. luavs why gives each answer only once.
+// A machine is a separate server in each virtual server and on each port. Except in JSON, luavs why merges equal explanations.
 
 // mergeStories returns the first story with each answer, which then names the virtual servers of the others.
 func mergeStories(stories []serverStory) (merged []serverStory) {

@@ -20,8 +20,8 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// The reply to an operator's command or pause waits until the change is saved and the other directors have it, and warns
-// if that fails.
+// The reply to an operator's command or pause waits briefly for the change to be saved, and warns if that fails. For real
+// servers and pauses, it also waits for replication to the other directors.
 
 // goneForGood is recorded in the event history when an operator ends the wait for a missing director without giving a
 // reason.

@@ -9,8 +9,8 @@ import (
 	"luavs/engine/status"
 )
 
-// The rules report each virtual server by itself. People get each cause once, worst first, without the guesses that a more
-// direct problem explains, and without the hints that they have silenced.
+// The rules examine each virtual server separately. The report lists each cause once, worst first, without the guesses
+// that a more direct problem explains, and without silenced hints.
 
 // Severity says how sure it is that clients suffer.
 type Severity = status.Severity

@@ -12,8 +12,8 @@ import (
 	"luavs/ipvs"
 )
 
-// The clients of a server are judged in groups that share a return path. A group whose clients keep failing raises a fault of
-// its server, and clients that connect again clear it.
+// The clients of a server are evaluated in groups that share a return path. A group whose clients keep failing raises a
+// fault of its server, and clients that connect again clear it.
 
 // enoughStalled is how many half-open connections count as evidence if they cannot be compared with counters.
 const enoughStalled = 3

@@ -14,7 +14,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A sample of the connection table shows whose handshakes are incomplete. Earlier samples add which of those clients retry.
+// A sample of the connection table shows whose handshakes are incomplete. Earlier samples reveal which of those clients retry.
 
 // maxSample is how many entries of the connection table are read. The kernel needs quadratic time to list
 // them, and lists them by hash, so the first ones are a fair sample.

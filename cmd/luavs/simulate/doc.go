@@ -14,8 +14,9 @@
 //	process.go, policy_files.go, kernel.go   a director's daemon, files and table
 //	pair_network.go, holders.go   how the directors of a pair reach each other, and which gets the clients
 //	clients.go              their connections
-//	probes.go               checks and sources that ask the world
-//	world.go, call.go, network.go   servers, and answers to calls
+//	probes.go, track.go, check_code.go   checks and sources that query the world
+//	world.go, call.go, answers.go, network.go   servers, and answers to calls
+//	redact.go               hides the secrets in those calls
 //	timeline.go             what happened
 //	virtual_time.go         the clock
 //

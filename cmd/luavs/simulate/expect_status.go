@@ -14,7 +14,7 @@ import (
 	"luavs/luaapi/bind/object"
 )
 
-// A test can expect problems and metrics, which it sees as the daemon reports them to operators.
+// A test can expect the problems that the daemon reports, and the metrics that a policy declares.
 
 // expectProblem implements t:expect_problem(NAME [, TEXT]).
 func expectProblem(L *lua.LState, t *test) int {

@@ -24,7 +24,7 @@ import (
 	"luavs/luaapi/policy"
 )
 
-// The checks and sources of a policy are replaced by ones that ask the simulated world.
+// The checks and sources of a policy are replaced by ones that query the simulated world.
 
 // lookEvery is how often files are read: nothing may wait for the system to tell of a change.
 const lookEvery = time.Second

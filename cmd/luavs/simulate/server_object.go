@@ -22,8 +22,8 @@ import (
 	"luavs/luaapi/bind/object"
 )
 
-// With the object that t:server returns, a test says how a server behaves, and reads what the daemon makes of it. A step
-// that names something which no policy has used gets a remark.
+// With the object that t:server returns, a test says how a server behaves, and reads its state. A step that names a port
+// or a check that no policy has used gets a remark.
 
 // simulated is what t:server returns: all servers with a name or an address.
 type simulated struct {

@@ -13,8 +13,8 @@ import (
 	"luavs/internal/files/textfile"
 )
 
-// Each of these methods reads one field or the list part of a table. It records an invalid value as a mistake, and returns
-// the default.
+// These methods read the fields and the list part of a table. They record an invalid value as an error, and those that
+// take a default then return it.
 
 // typicalFields is how many fields are read from most tables.
 const typicalFields = 24

@@ -15,7 +15,7 @@ import (
 	"luavs/luaapi/lua/compile"
 )
 
-// A policy may use only the files, variables, addresses and sockets that the operator has allowed.
+// The operator's flags give policies access to programs, directories, environment variables, VIPs and Unix sockets.
 
 // Permissions are the programs, files, variables and sockets that the operator lets policies use.
 // The zero Permissions allow none.

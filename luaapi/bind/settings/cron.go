@@ -17,8 +17,8 @@ import (
 	"luavs/internal/clock/schedule"
 )
 
-// A cron line has the syntax of crontab(5). It is rewritten into the form that the parser takes, and follows the clocks of
-// its time zone.
+// A cron line has the syntax of crontab(5), with extensions. It is rewritten into the form that the parser takes, and
+// follows the clocks of its time zone.
 
 // cronParser takes five fields, or six with seconds first.
 var cronParser = cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor)

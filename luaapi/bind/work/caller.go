@@ -8,8 +8,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A context says to which call its work goes back, such as that of a handler or a policy function, and what that call
-// entitles it to.
+// A context records which call started its work, such as that of a handler or a policy function, and what that work may do.
 
 // A Caller is the call of an event handler to which a job, a timer or a task goes back.
 type Caller struct {

@@ -34,7 +34,7 @@ func CommandKeyOf(command []string) CommandKey {
 
 // String names the command in a warning, which is saved under that name.
 func (k CommandKey) String() string {
-	// The arguments tell commands apart, but may be secret. So much of the hash is too short to reveal them.
+	// The arguments tell commands apart, but may be secret. This prefix of the hash is too short to reveal them.
 	const shownSize = 2
 	return fmt.Sprintf("%s (%x)", k.program, k.hash[:shownSize])
 }

@@ -7,7 +7,8 @@ import (
 	"luavs/luaapi/importer/emit"
 )
 
-// The settings of global_defs, and the other blocks at the top of a file, become code or get a note that says why not.
+// The settings of global_defs, and the other blocks at the top of a file, become code or get a note, unless keepalived
+// keeps them.
 
 // globalDefs writes what becomes of each line of global_defs. If keepalived stays, it keeps all but the settings of
 // virtual servers.

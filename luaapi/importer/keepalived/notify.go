@@ -10,7 +10,7 @@ import (
 	"luavs/luaapi/importer/emit"
 )
 
-// Whom keepalived tells about a change, by script or by mail, LuaVS tells too.
+// The notify scripts and the mail of keepalived are imported. FIFOs, and scripts for events that LuaVS lacks, get a note.
 
 var (
 	notifyWords = []string{"notify_master", "notify_backup", "notify_fault", "notify_stop", "notify"}

@@ -12,7 +12,7 @@ import (
 	"luavs/luaapi/importer/emit"
 )
 
-// Each line of a vrrp_instance becomes a field of a vrrp, or gets a note.
+// A vrrp_instance becomes a vrrp. A line that LuaVS cannot reproduce gets a note.
 
 const (
 	defaultPriority = 100

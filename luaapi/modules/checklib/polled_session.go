@@ -18,7 +18,7 @@ import (
 	"luavs/luaapi/modules/stdlib"
 )
 
-// A session stands between the poller and one run of a probe. The probe gets the same data and reasons as in its policy.
+// A session connects the poller to one run of a probe. The probe gets the same data and errors as in its policy's VM.
 
 // A phase says how far the probe of a session has got.
 type phase uint8

@@ -16,7 +16,7 @@ import (
 	"luavs/luaapi/bind/settings"
 )
 
-// Every kind of check is read into a Spec, which has its probe, its timing, its route and its optional function.
+// Every check other than a group is read into a Spec, which has its probe, its timing, its route and its optional function.
 
 // A Spec is a check as a policy declares it, before it is given to a server.
 type Spec struct {

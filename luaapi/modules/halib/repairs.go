@@ -123,7 +123,7 @@ func (r *Repairs) read() {
 	}
 }
 
-// board names the policy as its store does, which has the attempts of the remedy and tells files of one name apart.
+// board uses the same policy name as the remedy's attempts in the store, which differs even for files with the same name.
 func (r *Repairs) board() cluster.Board[record] {
 	topic := topicPrefix + r.host.PolicyName() + "/" + r.remedy()
 	return cluster.Board[record]{Group: r.host.Candidate.Group, Topic: topic, TTL: recordTTL}

@@ -2,8 +2,8 @@
 // a virtual server in turn. Its steps are in lib/roll.lua, the job around them is in lib/roll, and package rollout has
 // its rules.
 //
-// A [Rolls] validates the rolls of one policy while that loads (rolls.go). It gives each run a lease, and the answers of
-// the rules (rules.go). The lease ends however the run does.
+// A [Rolls] validates the rolls of one policy while that loads. It gives each run a lease, and access to the rules
+// (rules.go). The lease is released however the run ends.
 package rolllib
 
 import (

@@ -17,7 +17,7 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// rules gives one run of a roll job the answers of [rollout.Roll]. The VM lock guards it.
+// rules lets one run of a roll job query a [rollout.Roll]. The VM lock guards it.
 type rules struct {
 	rolls *Rolls
 	roll  rollout.Roll

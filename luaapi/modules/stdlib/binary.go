@@ -20,7 +20,7 @@ const (
 	maxText   = 1 << 16 // size of a string of fixed size in bytes
 )
 
-// An binaryItem describes the format of one value, or padding.
+// A binaryItem describes the format of one value, or padding.
 type binaryItem struct {
 	letter byte // one of i I f d s z c x
 	size   int  // bytes of the number, of the string's length, or of the string

@@ -24,7 +24,7 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// The module dns looks names up, and returns the records in the order in which to try them.
+// The module dns looks names up, and returns SRV and MX records in the order in which to try them.
 
 const maxName = 255 // bytes of a name (RFC 1035, 2.3.4)
 

@@ -23,8 +23,8 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// The module exec runs a program to its end, or starts one that may outlast the call. Each program takes a slot of the
-// policy.
+// The module exec runs a program to its end, or starts one that may outlast the call. Each counts against the policy's
+// limit of processes.
 
 // An ExecResult is the result of a program that has ended.
 type ExecResult struct {

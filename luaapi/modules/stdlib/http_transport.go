@@ -22,7 +22,7 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// Requests with the same settings share a client and its connections. A redirect to another origin gets no credentials.
+// Requests with the same settings share a client. A redirect to another origin gets no credentials.
 
 const (
 	// maxTransports bounds the connection pools, because a script may use a new

@@ -16,7 +16,7 @@ import (
 	"luavs/luaapi/lua/vm"
 )
 
-// Decoding accepts a single JSON value in UTF-8. An error names the line and the column.
+// Decoding accepts a single JSON value in UTF-8. A syntax error names the line and the column.
 
 // byteOrderMark is what Windows programs begin a text with.
 const byteOrderMark = "\ufeff"

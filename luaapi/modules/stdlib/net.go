@@ -20,8 +20,8 @@ import (
 	"luavs/luaapi/bind/settings"
 )
 
-// A connection counts against the policy's limit of sockets, and ends with its task. The kernel probes it while it is
-// idle, and a timeout says if it was still waiting for DNS.
+// A connection counts against the policy's limit of sockets, and closes with its task. Outside health checks, TCP uses
+// keepalives. A timeout says if it was still waiting for DNS.
 
 // socketDialer opens connections for the modules tcp, tls and udp, and counts them.
 type socketDialer struct {

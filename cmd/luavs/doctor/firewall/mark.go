@@ -11,7 +11,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A mark counts as set if the rules could produce it in any order. A write that is not understood may produce any mark.
+// A mark counts as set if the rules could produce it in some order. A write that is not understood may produce any mark.
 
 // A Destination is where marked packets go.
 type Destination struct {

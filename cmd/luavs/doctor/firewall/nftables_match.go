@@ -28,7 +28,7 @@ type nftComparison struct {
 	Right nftValue
 }
 
-// conditions returns that of the comparison, after the one that its header implies.
+// conditions returns the condition of the comparison, preceded by any that its protocol header implies.
 func (c nftComparison) conditions() []condition {
 	isNegated := c.Op == nftDiffers
 	if mask, set := c.testedFlags(); mask != nil {

@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// No program lists every rule correctly. So the rules come from iptables and from nft, and the outline that the kernel gives
-// of each chain says which listing is complete.
+// No program lists every rule correctly. So the rules come from iptables and from nft, and the outline that the kernel
+// gives of each chain says whether iptables has listed it completely.
 
 // A Runner runs a program and returns its output.
 type Runner func(program string, args ...string) ([]byte, error)

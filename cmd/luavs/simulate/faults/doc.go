@@ -21,7 +21,7 @@
 //	pair.go        what a disturbance of a pair changes, compared with a quiet story, and the cure
 //	pair_stories.go, pair_actions.go   its stories, and the calls that count
 //	evaluate.go    whether a fault is the policy's, or only the simulation's
-//	finding.go     the shortest test for a fault
+//	finding.go, shrink.go   the shortest test for a fault
 //	scenario.go    a scenario and its Lua text
 //	outcome.go     what playing it has shown
 //	mocks.go, literal.go   what the policy's own tests provide
