@@ -160,15 +160,16 @@ func (p *process) hooks() *host.SimulationHooks {
 	return &hooks
 }
 
+// A reporter identifies the reports to one check.ttl.
 type reporter struct {
-	request.Report
-	every time.Duration
+	service, server, check string
+	every                  time.Duration
 }
 
 // reportFor sends reports to a check.ttl while its server is well, and the story sends none itself.
 func (p *process) reportFor(r request.Report, every time.Duration) {
 	addr, err := netip.ParseAddrPort(r.Server)
-	if _, begun := p.reporting.LoadOrStore(reporter{r, every}, true); begun || err != nil {
+	if _, begun := p.reporting.LoadOrStore(reporter{r.Service, r.Server, r.Check, every}, true); begun || err != nil {
 		return
 	}
 	p.tasks.Go(func() {
