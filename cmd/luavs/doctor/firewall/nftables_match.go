@@ -143,8 +143,7 @@ type nftCompound struct {
 	nftOperand
 	Set    nftValue
 	Range  []nftValue
-	Or     []nftValue             `json:"|"`
-	Elem   struct{ Val nftValue } // of a set, with options such as a timeout
+	Or     []nftValue `json:"|"`
 	Prefix *struct {
 		Addr string
 		Len  int
