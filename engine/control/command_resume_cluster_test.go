@@ -30,7 +30,7 @@ type clusterMember struct {
 	response atomic.Pointer[checkResponse]
 }
 
-// Check implements [checks.Check].
+// Check implements [check.Check].
 func (m *clusterMember) Check(ctx context.Context, _ check.Target) check.Result {
 	return m.response.Load().await(ctx)
 }

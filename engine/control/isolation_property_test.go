@@ -97,7 +97,7 @@ func (s *randomSite) silence(which func(netip.Addr) bool) { s.isSilent.Store(&wh
 
 func (s *randomSite) setLink(isUp bool) { s.silence(func(netip.Addr) bool { return !isUp }) }
 
-// Check implements [checks.Check]. It times out if the request or the response is lost.
+// Check implements [check.Check]. It times out if the request or the response is lost.
 func (s *randomSite) Check(ctx context.Context, target check.Target) check.Result {
 	machine := target.Addr.Addr()
 	isRequestLost := (*s.isSilent.Load())(machine)

@@ -26,7 +26,7 @@ type unreliableNetwork struct {
 	combinerDelay time.Duration
 }
 
-// Check implements [checks.Check]. It advises the weight 7, or times out while the network is down.
+// Check implements [check.Check]. It advises the weight 7, or times out while the network is down.
 func (n *unreliableNetwork) Check(ctx context.Context, _ check.Target) check.Result {
 	if n.isDown.Load() {
 		<-ctx.Done()

@@ -56,7 +56,7 @@ func (s *scenario) setResult(args []string) error {
 	return nil
 }
 
-// Check implements [checks.Check].
+// Check implements [check.Check].
 func (s *scenario) Check(ctx context.Context, t check.Target) check.Result {
 	// Checks that start together would end in a random order. A few nanoseconds make higher addresses respond first.
 	lastByte := t.Addr.Addr().As16()[15]

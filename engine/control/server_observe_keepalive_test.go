@@ -76,7 +76,7 @@ type hostProbe struct {
 	isHandshake bool
 }
 
-// Check implements [checks.Check]. Its luck depends only on the server and the time, so that two runs of a test give
+// Check implements [check.Check]. Its luck depends only on the server and the time, so that two runs of a test give
 // their scheduled checks the same results.
 func (p hostProbe) Check(ctx context.Context, t check.Target) check.Result {
 	var response hostResponse

@@ -87,7 +87,7 @@ func (p rigProbe) Asks(server netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(server.Addr(), 81)
 }
 
-// Check implements [checks.Check].
+// Check implements [check.Check].
 func (p rigProbe) Check(ctx context.Context, t check.Target) check.Result {
 	p.rig.mu.Lock()
 	response := p.responses[t.Addr.Addr()]

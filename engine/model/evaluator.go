@@ -10,7 +10,7 @@ import (
 
 // An Evaluator is the code of a policy that decides on the response to a built-in check.
 type Evaluator interface {
-	// Evaluate returns the final result of a run that has passed with a [checks.Result.Response]. It may block.
+	// Evaluate returns the final result of a run that has passed with a [check.Result.Response]. It may block.
 	Evaluate(ctx context.Context, t check.Target, passed check.Result) check.Result
 }
 

@@ -92,7 +92,7 @@ func OwnScript(probe check.Check) string {
 // TakesTurns implements [pausable.Script].
 func (c *scriptCheck) TakesTurns() {}
 
-// Check implements [checks.Check].
+// Check implements [check.Check].
 func (c *scriptCheck) Check(ctx context.Context, t check.Target) check.Result {
 	// For check.lua {...}, c.defined is nil and there are no secrets.
 	secrets, err := c.defined.currentSecrets()

@@ -18,22 +18,22 @@ type Vote struct {
 	Down     bool `json:"down,omitempty"`
 	Degraded bool `json:"degraded,omitempty"`
 
-	// Standby, Orphan and Busy are as in [checks.Result].
+	// Standby, Orphan and Busy are as in [check.Result].
 	Standby bool `json:"standby,omitempty"`
 	Orphan  bool `json:"orphan,omitempty"`
 	Busy    bool `json:"busy,omitempty"`
 
-	// ServerError and Broken are as in [checks.Result]. Without them, a director believes the failure.
+	// ServerError and Broken are as in [check.Result]. Without them, a director believes the failure.
 	ServerError bool `json:"server_error,omitempty"`
 	Broken      bool `json:"broken,omitempty"`
 
-	// RunID is as in [checks.Result].
+	// RunID is as in [check.Result].
 	RunID check.RunID `json:"run_id,omitempty"`
 
-	// Contact is as in [checks.Result].
+	// Contact is as in [check.Result].
 	Contact check.Contact `json:"contact,omitempty"`
 
-	// WithdrawnContact is as in [checks.Result].
+	// WithdrawnContact is as in [check.Result].
 	WithdrawnContact check.Contact `json:"withdrawn_contact,omitempty"`
 
 	Advice check.Advice `json:"advice,omitzero"`

@@ -110,7 +110,7 @@ type Monitor struct {
 	// hasLastingRun is true during a run that a reload does not cancel. See [lastingRuns].
 	hasLastingRun bool
 
-	// usesPoller is true if the [checks.Poller] runs the check, which then needs no goroutine.
+	// usesPoller is true if the [poller.Poller] runs the check, which then needs no goroutine.
 	usesPoller bool
 
 	// local is true if the check says nothing about the network. See [Monitor.isLocal].

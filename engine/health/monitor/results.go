@@ -266,7 +266,7 @@ func (m *Monitor) remember(memory evidence.Memory) {
 type runTimes struct {
 	endedAt time.Time
 
-	// took and waited are documented at [checks.Result].
+	// took and waited are documented at [check.Result].
 	took, waited time.Duration
 }
 

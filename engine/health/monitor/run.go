@@ -144,7 +144,7 @@ func (s *Set) startNext(now time.Time) {
 	}
 }
 
-// polling tracks the runs that a set has passed to the engine's [checks.Poller], which runs simple checks on
+// polling tracks the runs that a set has passed to the engine's [poller.Poller], which runs simple checks on
 // non-blocking sockets instead of in a goroutine each.
 type polling struct {
 	// client is the set's handle on the poller. It is nil if there is no poller.

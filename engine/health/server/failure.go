@@ -73,7 +73,7 @@ func failsAs(r check.Result, classes ...failure) bool {
 }
 
 // The rules follow. Each is true for the classes that have an x in its row. Several also use
-// [checks.Result.IsLateOrWrong], which stands for the classes reset, late and wrong, unless the server is a standby or has
+// [check.Result.IsLateOrWrong], which stands for the classes reset, late and wrong, unless the server is a standby or has
 // lost its primary. Such a server must not get clients, however it responds: an r is true only for it, and an o only for
 // other servers.
 //

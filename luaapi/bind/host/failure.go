@@ -25,7 +25,7 @@ type Failure struct {
 	Cause  check.Cause
 	Reason string
 
-	// Killed is as in [checks.Result].
+	// Killed is as in [check.Result].
 	Killed bool
 }
 

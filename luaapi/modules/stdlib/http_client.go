@@ -200,7 +200,7 @@ const (
 )
 
 // isProxyResponse reports whether a proxy has accepted the connection, and has then refused the request or hung up. Such
-// an error has no errno, so [checks.Blame] would take it for a fault of the director.
+// an error has no errno, so [check.Blame] would take it for a fault of the director.
 func isProxyResponse(err *net.OpError) bool {
 	switch err.Op {
 	case socksHandshake:

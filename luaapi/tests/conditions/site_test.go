@@ -203,7 +203,7 @@ var checkResults = map[string]check.Result{
 	"standby":     {Outcome: check.Fail, Cause: check.Verdict, Standby: true},
 }
 
-// Check implements [checks.Check].
+// Check implements [check.Check].
 func (s *site) Check(ctx context.Context, t check.Target) check.Result {
 	const sidePort = 81
 	name := ipvstest.ServerName(t.Addr)
