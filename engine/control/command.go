@@ -142,13 +142,16 @@ func (r *commandRun) execute(ctx context.Context, targets []commandTarget) error
 }
 
 // checkLimits returns an error if taking the targets of one loop out of rotation would leave too few servers, or the
-// store of commands refuses it, or if they must not be forced. It must run in that loop.
+// store of commands refuses it, or if they must not be forced or removed. It must run in that loop.
 func (r *commandRun) checkLimits(l *policyLoop, targets []commandTarget) error {
 	if r.Do == request.DoForce {
 		return checkForce(targets)
 	}
 	if r.Do == request.DoClose {
 		return r.checkClosable(targets)
+	}
+	if r.Do == request.DoRemove {
+		return r.checkRemovable(targets)
 	}
 	if !r.TakesOut() {
 		return nil
@@ -193,6 +196,17 @@ func (r *commandRun) checkClosable(targets []commandTarget) error {
 		if keep.Amount > 0 && len(s.currentSupply().dependable) > 0 {
 			return fmt.Errorf("%w: %s would have no server in rotation, but keep is %v; "+
 				"nothing was changed; to close it anyway, add --keep 0", model.ErrKeep, t.ServiceLabel(), keep)
+		}
+	}
+	return nil
+}
+
+// checkRemovable returns an error if one of the targets was not added by a command. It must run in their loop.
+func (r *commandRun) checkRemovable(targets []commandTarget) error {
+	for _, t := range targets {
+		s := t.service()
+		if err := s.checkRemovable(t.Address); err != nil && !r.isNeedless(s, &t) {
+			return err
 		}
 	}
 	return nil

@@ -131,9 +131,16 @@ func (o *overrides) addMember(s *service, m model.DynamicServer, by override.Aut
 
 // removeMember removes a server that addMember has added.
 func (o *overrides) removeMember(s *service, addr netip.AddrPort, by override.Author) error {
-	k := override.Key{Server: addr, Setting: override.Membership}
-	if s.commands.Get(k) != nil {
-		o.endCommand(s, k, by)
+	if err := s.checkRemovable(addr); err != nil {
+		return err
+	}
+	o.endCommand(s, override.Key{Server: addr, Setting: override.Membership}, by)
+	return nil
+}
+
+// checkRemovable returns an error unless addMember has added a server.
+func (s *service) checkRemovable(addr netip.AddrPort) error {
+	if s.commands.Get(override.Key{Server: addr, Setting: override.Membership}) != nil {
 		return nil
 	}
 	if srv := s.server(addr); srv != nil {

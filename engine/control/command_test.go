@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"luavs/engine/config"
 	"luavs/engine/control/operator"
 	"luavs/engine/control/request"
 	"luavs/engine/model"
@@ -162,5 +164,28 @@ func TestTheEventHistoryKnowsEachStateByANameOfItsOwn(t *testing.T) {
 		}
 		seen[name] = true
 		expectKnownKind(t, name)
+	}
+}
+
+func TestARefusedRemovalChangesNoVirtualServer(t *testing.T) {
+	for _, addedTo := range []string{"web", "shop"} {
+		kernel := ipvs.NewMemory()
+		withEngine(t, kernel, func(t *testing.T, e *Engine) {
+			web, shop := webAndShop()
+			service := &map[string]config.Config{"web": web, "shop": shop}[addedTo].Services[0]
+			service.Servers = service.Servers[1:]
+			mustLoad(t, e, web, shop)
+			addr := ipvstest.RIP(1).String()
+			mustCommand(t, e, request.Command{Do: request.DoAdd, Service: addedTo, Server: addr})
+			advance(time.Second)
+			before := kernel.String()
+
+			_, err := e.Command(t.Context(), request.Command{Do: request.DoRemove, Server: addr}.From("ann"))
+			advance(time.Minute)
+
+			if !strings.Contains(errorText(err), "is declared in the policy file") || kernel.String() != before {
+				t.Errorf("added to %s: want a refusal and no change, but got %v and the table\n%v", addedTo, err, kernel)
+			}
+		})
 	}
 }
