@@ -24,6 +24,7 @@
 // or interface. These are the main ones, by their paths below engine:
 //
 //	control/mirror      the kernel's table: what it holds of each service, when it is read, and how steps reach it
+//	control/request     what operators send, and what they get back
 //	control/operator    which servers an operator's command names, and what it sets on them
 //	control/forecast    what such a command would do
 //	control/readiness   what this director could serve as the master of a VIP
@@ -48,14 +49,14 @@
 // Within this package, the receiver of a method says what it may touch:
 //
 //   - A service changes its own rotation, drains and waits. Of its loop it sees only the serviceEnv.
-//   - A part of the loop, such as kernelWriter, savedState, fileWatches or observing, does one job for all services.
+//   - A part of the loop, such as overrides, kernelWriter, savedState or observing, does one job for all services.
 //     Its fields name what it uses.
 //   - The loop has the cycle, and the work that involves several parts or services.
 //
 // The files are grouped by name:
 //
 //	engine*       the loops of all policies, and which of them owns a service
-//	loop*         one loop: its cycle, its reloads, its saved state and its file watches
+//	loop*         one loop: its cycle, reloads, saved state, file watches, running work and group of directors
 //	service*      one virtual server, what it may use of its loop, and how it comes and goes
 //	server*       servers come, go and change their state
 //	command*      what operators and the policy's code request
@@ -67,7 +68,15 @@
 //	preview*      "luavs plan"
 //
 // A service is a virtual server, a member is a destination in rotation, and an admin state is a drain or a maintenance.
-// Code that changes a service reports that with changeQueue.add, and the next cycle does the rest.
+// Code that changes a service reports that with changeQueue.add, and the next cycle does the rest. A failed check, for
+// example, takes this way:
+//
+//	server_update.go     loop.Checked gives the server its new state, and reports the change
+//	loop_cycle.go        loop.runCycle takes the steps that the change needs
+//	decide.go            loop.requestDecision selects the servers
+//	decide_rotation.go   loop.applyDecision makes them the members, as far as the rules allow
+//	decide_drain.go      service.drainDepartures lets the others finish their connections, if they may
+//	kernel_reconcile.go  loop.reconcile changes the table
 //
 // # Ownership
 //
