@@ -261,7 +261,7 @@ func (s *service) startDrain(d ipvs.Destination, srv *server.Server, now time.Ti
 
 	// The drain of a server with an admin state is logged by recordTransition.
 	if started.State() == drain.Draining && !started.IsTakenOut() {
-		s.env.log.Debug("server draining", "service", s.decl.Name, "server", serverName(srv, d.Addr),
+		s.env.log.Debug("server draining", "service", s.decl.Name, "server", server.NameOrAddr(srv, d.Addr),
 			"reason", started.Why, "deadline", timeText(started.Until))
 	}
 }
@@ -359,7 +359,7 @@ func (s *service) finishDrains(ctx context.Context, work *joblog.Supervisor) {
 	for _, dr := range s.drains.Finish(s.entry.Actual) {
 		addr := dr.Destination.Addr
 		srv := s.roster.Find(addr)
-		s.env.log.Log(ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
+		s.env.log.Log(ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", server.NameOrAddr(srv, addr),
 			"reason", dr.Reason(), "active", dr.Active)
 		if srv != nil && srv.IsTakenOut() {
 			s.recordDrained(srv)
@@ -396,14 +396,6 @@ func (s *service) raiseDrained(d ipvs.Destination, reason string) {
 // lacks it. It may still get clients then. The next poll of the drains will tell.
 func (s *service) hasDoubtfulDrain() bool {
 	return s.entry.MayHaveAdded(s.hasDrain)
-}
-
-// serverName returns the name of a server for the log, or the address if srv is nil.
-func serverName(srv *server.Server, addr netip.AddrPort) string {
-	if srv == nil {
-		return addr.String()
-	}
-	return srv.Name()
 }
 
 // deadlineText says for the log when the remaining connections of a server with an admin state are cut off.

@@ -1,7 +1,6 @@
 package simulate
 
 import (
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -20,10 +19,6 @@ type holding struct {
 
 func (h holding) isHeld() bool    { return !h.since.IsZero() }
 func (h holding) isElected() bool { return h.vip.ID != 0 }
-
-func (h holding) has(ip netip.Addr) bool {
-	return slices.ContainsFunc(h.vip.Addresses, func(a vrrp.Address) bool { return a.Prefix.Addr() == ip })
-}
 
 // noteVIPs reports that the holder of a VIP may have changed. It does not block.
 func (s *site) noteVIPs() {
@@ -138,7 +133,7 @@ func (s *site) describeHolders(described map[string]string) {
 // the first vrrp. The zero key stands for the policy as a whole.
 func (d *director) holdingFor(key ipvs.ServiceKey) (h holding, exists bool) {
 	all := d.currentHoldings()
-	i := slices.IndexFunc(all, func(h holding) bool { return h.has(key.Addr.Addr()) })
+	i := slices.IndexFunc(all, func(h holding) bool { return h.vip.Has(key.Addr.Addr()) })
 	if i < 0 {
 		i = slices.IndexFunc(all, holding.isElected)
 	}

@@ -226,10 +226,7 @@ func (p *Supposition) nameOf(addr netip.AddrPort) string {
 	case p.facts.Decl.IsSorryServer(addr):
 		return "the sorry server " + addr.String()
 	}
-	if srv := p.facts.Roster.Find(addr); srv != nil {
-		return srv.Name()
-	}
-	return addr.String()
+	return server.NameOrAddr(p.facts.Roster.Find(addr), addr)
 }
 
 // openConnections has a sentence for each time that destinations get to finish their connections. It must run in the loop.

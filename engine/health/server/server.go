@@ -211,6 +211,14 @@ func (srv *Server) Declared() *model.Server { return srv.decl }
 // Name returns the name under which the server is shown.
 func (srv *Server) Name() string { return srv.decl.Name }
 
+// NameOrAddr returns the name of the server at a destination, or the address if srv is nil.
+func NameOrAddr(srv *Server, addr netip.AddrPort) string {
+	if srv == nil {
+		return addr.String()
+	}
+	return srv.Name()
+}
+
 // Addr returns the address that identifies the server within its service.
 func (srv *Server) Addr() netip.AddrPort { return srv.decl.Destination.Addr }
 
