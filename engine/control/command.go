@@ -250,8 +250,10 @@ func (r *commandRun) apply(t *commandTarget) error {
 		r.setWeight(s, t)
 	case request.DoForce:
 		r.force(s, t)
-	case request.DoAdd, request.DoRemove:
-		return r.changeMembership(s, t)
+	case request.DoAdd:
+		return r.add(s, t)
+	case request.DoRemove:
+		r.remove(s, t)
 	case request.DoClose:
 		r.close(s, t)
 	case request.DoReopen:
@@ -333,18 +335,19 @@ func (r *commandRun) force(s *service, t *commandTarget) {
 	t.warnings = operator.ForceWarnings(s.server(t.Address), t.Target)
 }
 
-func (r *commandRun) changeMembership(s *service, t *commandTarget) (err error) {
-	if r.Do == request.DoAdd {
-		m := model.DynamicServer{Addr: t.Address, Name: r.Name, Weight: *cmp.Or(r.Weight, new(1))}
-		err = t.loop.overrides.addMember(s, m, r.Author())
-	} else {
-		err = t.loop.overrides.removeMember(s, t.Address, r.Author())
-	}
+func (r *commandRun) add(s *service, t *commandTarget) error {
+	m := model.DynamicServer{Addr: t.Address, Name: r.Name, Weight: *cmp.Or(r.Weight, new(1))}
+	err := t.loop.overrides.addMember(s, m, r.Author())
 	if err != nil {
 		return err
 	}
 	r.record(t, history.Kind(r.Do))
 	return nil
+}
+
+func (r *commandRun) remove(s *service, t *commandTarget) {
+	t.loop.overrides.removeMember(s, t.Address, r.Author())
+	r.record(t, history.Kind(r.Do))
 }
 
 // close closes a whole service with a maintenance of [override.AllServers], which admin_state_closure.go follows.

@@ -129,13 +129,9 @@ func (o *overrides) addMember(s *service, m model.DynamicServer, by override.Aut
 	return nil
 }
 
-// removeMember removes a server that addMember has added.
-func (o *overrides) removeMember(s *service, addr netip.AddrPort, by override.Author) error {
-	if err := s.checkRemovable(addr); err != nil {
-		return err
-	}
+// removeMember removes a server that has passed [service.checkRemovable].
+func (o *overrides) removeMember(s *service, addr netip.AddrPort, by override.Author) {
 	o.endCommand(s, override.Key{Server: addr, Setting: override.Membership}, by)
-	return nil
 }
 
 // checkRemovable returns an error unless addMember has added a server.

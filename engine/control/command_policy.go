@@ -199,7 +199,11 @@ func (c *policyAPI) Add(ctx context.Context, key ipvs.ServiceKey, m model.Dynami
 
 func (c *policyAPI) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
 	return c.command(ctx, key, func(l *loop, s *service) error {
-		return l.overrides.removeMember(s, addr, l.overrides.policyAuthor())
+		if err := s.checkRemovable(addr); err != nil {
+			return err
+		}
+		l.overrides.removeMember(s, addr, l.overrides.policyAuthor())
+		return nil
 	})
 }
 

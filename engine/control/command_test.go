@@ -168,15 +168,29 @@ func TestTheEventHistoryKnowsEachStateByANameOfItsOwn(t *testing.T) {
 }
 
 func TestARefusedRemovalChangesNoVirtualServer(t *testing.T) {
-	for _, addedTo := range []string{"web", "shop"} {
+	// The virtual servers of one policy are visited in their order, but policies in any order.
+	for name, test := range map[string]struct {
+		addedTo     string
+		isOnePolicy bool
+	}{
+		"added to the first virtual server":  {"web", true},
+		"added to the second virtual server": {"shop", true},
+		"added to the first policy":          {"web", false},
+		"added to the second policy":         {"shop", false},
+	} {
 		kernel := ipvs.NewMemory()
 		withEngine(t, kernel, func(t *testing.T, e *Engine) {
 			web, shop := webAndShop()
-			service := &map[string]config.Config{"web": web, "shop": shop}[addedTo].Services[0]
+			service := &map[string]config.Config{"web": web, "shop": shop}[test.addedTo].Services[0]
 			service.Servers = service.Servers[1:]
-			mustLoad(t, e, web, shop)
+			policies := []config.Config{web, shop}
+			if test.isOnePolicy {
+				web.Services = append(web.Services, shop.Services...)
+				policies = []config.Config{web}
+			}
+			mustLoad(t, e, policies...)
 			addr := ipvstest.RIP(1).String()
-			mustCommand(t, e, request.Command{Do: request.DoAdd, Service: addedTo, Server: addr})
+			mustCommand(t, e, request.Command{Do: request.DoAdd, Service: test.addedTo, Server: addr})
 			advance(time.Second)
 			before := kernel.String()
 
@@ -184,7 +198,7 @@ func TestARefusedRemovalChangesNoVirtualServer(t *testing.T) {
 			advance(time.Minute)
 
 			if !strings.Contains(errorText(err), "is declared in the policy file") || kernel.String() != before {
-				t.Errorf("added to %s: want a refusal and no change, but got %v and the table\n%v", addedTo, err, kernel)
+				t.Errorf("%s: want a refusal and no change, but got %v and the table\n%v", name, err, kernel)
 			}
 		})
 	}

@@ -160,7 +160,10 @@ func BenchmarkHalfOfThePool(b *testing.B) {
 			p.unlistHalf()
 			p.changeHalf(func(m model.DynamicServer) error { return p.loop.overrides.addMember(p.service, m, anybody) })
 			p.report(p.half(), check.Pass)
-			p.changeHalf(func(m model.DynamicServer) error { return p.loop.overrides.removeMember(p.service, m.Addr, anybody) })
+			p.changeHalf(func(m model.DynamicServer) error {
+				p.loop.overrides.removeMember(p.service, m.Addr, anybody)
+				return nil
+			})
 			p.list(p.members)
 		}},
 	}
