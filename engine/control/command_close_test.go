@@ -97,15 +97,17 @@ func webAndShop() (web, shop config.Config) {
 }
 
 func TestARefusedCommandForSeveralVirtualServersClosesNone(t *testing.T) {
-	limits := map[string][]string{`unknown virtual server "shop"`: {"web"}}
-	for want, o := range map[string]request.Command{
-		`unknown virtual server "shpo"`: {Do: request.DoClose, Services: []string{"web", "shpo"}},
-		`unknown virtual server "shop"`: {Do: request.DoClose, Services: []string{"web", "shop"}},
-		"keep is 1":                     {Do: request.DoClose, Services: []string{"web", "shop"}},
-		"services: want":                {Do: request.DoClose, Services: []string{"web", ""}},
-		"one or more names":             {Do: request.DoClose, Services: []string{}},
-		"only one of":                   {Do: request.DoClose, Service: "web", Services: []string{"web"}},
-		"only close and reopen":         {Do: request.DoDrain, Server: "a", Services: []string{"web"}},
+	for want, o := range map[string]request.Submission{
+		`unknown virtual server "shpo"`: {Command: request.Command{Do: request.DoClose, Services: []string{"web", "shpo"}}},
+		`unknown virtual server "shop"`: {
+			Command: request.Command{Do: request.DoClose, Services: []string{"web", "shop"}},
+			Within:  []string{"web"},
+		},
+		"keep is 1":             {Command: request.Command{Do: request.DoClose, Services: []string{"web", "shop"}}},
+		"services: want":        {Command: request.Command{Do: request.DoClose, Services: []string{"web", ""}}},
+		"one or more names":     {Command: request.Command{Do: request.DoClose, Services: []string{}}},
+		"only one of":           {Command: request.Command{Do: request.DoClose, Service: "web", Services: []string{"web"}}},
+		"only close and reopen": {Command: request.Command{Do: request.DoDrain, Server: "a", Services: []string{"web"}}},
 	} {
 		kernel := ipvs.NewMemory()
 		withEngine(t, kernel, func(t *testing.T, e *Engine) {
@@ -115,7 +117,7 @@ func TestARefusedCommandForSeveralVirtualServersClosesNone(t *testing.T) {
 			advance(time.Second)
 			before := kernel.String()
 
-			_, err := e.Command(t.Context(), request.Submission{Command: o, Within: limits[want]})
+			_, err := e.Command(t.Context(), o)
 			advance(time.Minute)
 
 			if !strings.Contains(errorText(err), want) || kernel.String() != before {

@@ -16,9 +16,9 @@ import (
 )
 
 // forecastText returns the refusal or the sentences of a forecast.
-func forecastText(t *testing.T, e *Engine, o request.Command, within ...string) string {
+func forecastText(t *testing.T, e *Engine, o request.Submission) string {
 	t.Helper()
-	f, err := e.Forecast(t.Context(), request.Submission{Command: o, Within: within})
+	f, err := e.Forecast(t.Context(), o)
 	must(t, err)
 	text := f.Refusal
 	for _, effect := range f.Effects {
@@ -32,21 +32,20 @@ func TestAForecastChangesNothing(t *testing.T) {
 		mustLoad(t, e, farm(passes))
 		advance(time.Second)
 		before := firstServiceStatus(t, e)
-		limits := map[string][]string{"unknown server": {"other"}}
 
-		for want, o := range map[string]request.Command{
-			"may finish":              {Do: request.DoDrain, Server: "b"},
-			"will be cut within 5m":   {Do: request.DoDrain, Server: "b", Deadline: "5m"},
-			"will be cut immediately": {Do: request.DoMaintenance, Server: "b"},
-			"will go to":              {Do: request.DoForce, Server: "b", For: "1h"},
-			"will be refused":         {Do: request.DoClose, Service: before.Service},
-			"but keep is 9":           {Do: request.DoDrain, Server: "b", Keep: "9"},
-			"is neither drained":      {Do: request.DoResume, Server: "b"},
-			"unknown server":          {Do: request.DoDrain, Server: "b"},
-			"go to 1 of 2 servers: a": {Do: request.DoWeight, Server: "b", Weight: new(0)},
-			"no forecast for remove":  {Do: request.DoRemove, Server: "b"},
+		for want, o := range map[string]request.Submission{
+			"may finish":              {Command: request.Command{Do: request.DoDrain, Server: "b"}},
+			"will be cut within 5m":   {Command: request.Command{Do: request.DoDrain, Server: "b", Deadline: "5m"}},
+			"will be cut immediately": {Command: request.Command{Do: request.DoMaintenance, Server: "b"}},
+			"will go to":              {Command: request.Command{Do: request.DoForce, Server: "b", For: "1h"}},
+			"will be refused":         {Command: request.Command{Do: request.DoClose, Service: before.Service}},
+			"but keep is 9":           {Command: request.Command{Do: request.DoDrain, Server: "b", Keep: "9"}},
+			"is neither drained":      {Command: request.Command{Do: request.DoResume, Server: "b"}},
+			"unknown server":          {Command: request.Command{Do: request.DoDrain, Server: "b"}, Within: []string{"other"}},
+			"go to 1 of 2 servers: a": {Command: request.Command{Do: request.DoWeight, Server: "b", Weight: new(0)}},
+			"no forecast for remove":  {Command: request.Command{Do: request.DoRemove, Server: "b"}},
 		} {
-			if got := forecastText(t, e, o, limits[want]...); !strings.Contains(got, want) {
+			if got := forecastText(t, e, o); !strings.Contains(got, want) {
 				t.Errorf("the forecast of %+v is %q, want %q", o, got, want)
 			}
 		}
@@ -70,7 +69,7 @@ func TestAForecastCallsOnlyAPurePolicyFunction(t *testing.T) {
 			advance(time.Second)
 			calls = 0
 
-			got := forecastText(t, e, request.Command{Do: request.DoDrain, Server: "b"})
+			got := forecastText(t, e, request.Command{Do: request.DoDrain, Server: "b"}.From(""))
 
 			if wasCalled := calls > 0; wasCalled != isPure || !strings.Contains(got, want) {
 				t.Errorf("after %d calls, the forecast is %q, want %q", calls, got, want)

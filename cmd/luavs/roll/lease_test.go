@@ -52,18 +52,17 @@ cron("0 3 1 12 *", { name = "update", timeout = "20s" }, roll { service = pool, 
 
 func TestLeasesThatTheEngineRefuses(t *testing.T) {
 	inWorld(t, 1, withReads, func(w *world) {
-		limits := map[string][]string{"outside the limits of a key": {"reads"}}
-		for name, cmd := range map[string]request.Command{
-			"not of a roll":               {Service: "pool", Owner: "backup"},
-			"with too long a name":        {Service: "pool", Owner: "roll-" + strings.Repeat("x", 60)},
-			"without a virtual server":    {Owner: "roll-1"},
-			"for an unknown one":          {Service: "mail", Owner: "roll-1"},
-			"outside the limits of a key": {Service: "pool", Owner: "roll-1"},
+		for name, cmd := range map[string]request.Submission{
+			"not of a roll":               {Command: request.Command{Service: "pool", Owner: "backup"}},
+			"with too long a name":        {Command: request.Command{Service: "pool", Owner: "roll-" + strings.Repeat("x", 60)}},
+			"without a virtual server":    {Command: request.Command{Owner: "roll-1"}},
+			"for an unknown one":          {Command: request.Command{Service: "mail", Owner: "roll-1"}},
+			"outside the limits of a key": {Command: request.Command{Service: "pool", Owner: "roll-1"}, Within: []string{"reads"}},
 		} {
 			cmd.Do = "claim"
 			e, _ := w.directors[0].parts()
 
-			_, err := e.Command(w.Context(), request.Submission{Command: cmd, Within: limits[name]})
+			_, err := e.Command(w.Context(), cmd)
 
 			if err == nil {
 				w.Errorf("a lease %s was accepted, want an error", name)
