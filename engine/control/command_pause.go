@@ -20,10 +20,6 @@ import (
 
 // Pause carries out a request, and returns the pauses that it has set or ended. If a name is wrong, nothing changes.
 func (e *Engine) Pause(ctx context.Context, r request.Pause) (changed []status.PauseStatus, err error) {
-	if r.Resolve != nil {
-		return e.resolvePauses(ctx, operator.Command{Submission: *r.Resolve})
-	}
-
 	r.Why = textfmt.OneLine(r.Why)
 	r.By = e.signature(r.By)
 	wanted, err := r.Wanted(time.Now())
@@ -126,17 +122,16 @@ func (l *loop) followPauses(now time.Time) {
 	l.windows.Update(now)
 }
 
-// resolvePauses answers [request.Pause.Resolve].
-func (e *Engine) resolvePauses(ctx context.Context, c operator.Command) (meant []status.PauseStatus, err error) {
+// PausesOf returns the pauses that the names of a resume stand for, each under the name that the resume has for it.
+// It changes nothing. A server with something to resume comes before a pause with the same name.
+func (e *Engine) PausesOf(ctx context.Context, resume request.Submission) (meant []status.PauseStatus, err error) {
 	err = e.do(ctx, func(loops loopSet) (err error) {
-		meant, err = pausesOf(ctx, loops, c)
+		meant, err = pausesOf(ctx, loops, operator.Command{Submission: resume})
 		return err
 	})
 	return meant, err
 }
 
-// pausesOf returns the pauses that the names of a resume stand for, each under the name that the resume has for it.
-// A server with something to resume comes before a pause with the same name.
 func pausesOf(ctx context.Context, loops loopSet, c operator.Command) (meant []status.PauseStatus, err error) {
 	all, err := collectPauseTargets(ctx, loops, anyPolicy)
 	if err != nil {

@@ -48,7 +48,7 @@ func (s *Server) command(ctx context.Context, body commandRequest) (CommandReply
 	}
 
 	// Only requests on the admin socket have no key, and only they may change pauses.
-	mayEndPauses := !hasKey && s.Pause != nil && mayNamePauses(cmd)
+	mayEndPauses := !hasKey && s.PausesOf != nil && mayNamePauses(cmd)
 	if mayEndPauses {
 		return s.resume(ctx, cmd)
 	}
@@ -114,8 +114,8 @@ func (s *Server) resume(ctx context.Context, cmd request.Submission) (reply Comm
 
 // resolve divides the names of a resume into those that stand for pauses, and all others.
 func (s *Server) resolve(ctx context.Context, cmd request.Submission) (paused, others []string, err error) {
-	meant, err := s.Pause(ctx, request.Pause{Resolve: &cmd})
-	for _, p := range meant.Pauses {
+	meant, err := s.PausesOf(ctx, cmd)
+	for _, p := range meant {
 		paused = append(paused, p.Name)
 	}
 

@@ -19,6 +19,9 @@ func TestOnlyAPlainResumeOnTheSocketEndsAPause(t *testing.T) {
 		Pause: func(context.Context, request.Pause) (PauseReply, error) {
 			return PauseReply{Pauses: []status.PauseStatus{{Name: "nightly"}}}, nil
 		},
+		PausesOf: func(context.Context, request.Submission) ([]status.PauseStatus, error) {
+			return []status.PauseStatus{{Name: "nightly"}}, nil
+		},
 	}
 	socket := t.Context()
 	api := context.WithValue(socket, callerKey{}, Key{Name: "deploy", Role: RoleOperate})
@@ -57,6 +60,9 @@ func TestTheNameOfAPauseIsNotPassedOnAsACommand(t *testing.T) {
 		Pause: func(_ context.Context, r request.Pause) (PauseReply, error) {
 			ended = append(ended, r.Names...)
 			return PauseReply{Pauses: []status.PauseStatus{{Name: "web"}}}, nil
+		},
+		PausesOf: func(context.Context, request.Submission) ([]status.PauseStatus, error) {
+			return []status.PauseStatus{{Name: "web"}}, nil
 		},
 	}
 

@@ -61,8 +61,11 @@ type Server struct {
 	// CancelWork ends a run of a job, or other work of a policy.
 	CancelWork func(context.Context, request.Job) (model.Work, error)
 
-	// Pause pauses or resumes jobs, remedies, windows or notifiers. If it is nil, a command never ends a pause.
+	// Pause pauses or resumes jobs, remedies, windows or notifiers.
 	Pause func(context.Context, request.Pause) (PauseReply, error)
+
+	// PausesOf returns the pauses that a resume stands for, under its names. If it is nil, a command never ends a pause.
+	PausesOf func(context.Context, request.Submission) ([]status.PauseStatus, error)
 
 	// DismissWarnings ends the warnings about unfinished work and failed handlers.
 	DismissWarnings func(ctx context.Context, policy string) ([]string, error)

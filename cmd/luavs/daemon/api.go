@@ -113,6 +113,7 @@ func (p *process) newAdminServer(collector metricsSource) *api.Server {
 		History:          p.engine.History(),
 		Report:           p.engine.Report,
 		Pause:            p.pause,
+		PausesOf:         p.pausesOf,
 		RunJob:           p.engine.RunJob,
 		CancelWork:       p.engine.CancelWork,
 		DismissWarnings:  p.engine.DismissWarnings,

@@ -16,6 +16,7 @@ import (
 	"luavs/engine/ha/vrrp"
 	"luavs/engine/model"
 	"luavs/engine/model/history"
+	"luavs/engine/status"
 	"luavs/engine/status/phrase"
 	"luavs/internal/textfmt"
 )
@@ -205,10 +206,6 @@ func (p *process) replicationHint(ctx context.Context, records *cluster.Records)
 
 // pause sets or ends pauses, and waits until they are saved and the other directors have them. The reply warns if not.
 func (p *process) pause(ctx context.Context, r request.Pause) (api.PauseReply, error) {
-	if r.Resolve != nil {
-		return p.resolvePauses(ctx, r)
-	}
-
 	verb := "pause"
 	if r.Resume {
 		verb = request.DoResume
@@ -227,11 +224,10 @@ func (p *process) pause(ctx context.Context, r request.Pause) (api.PauseReply, e
 	return api.PauseReply{Pauses: pauses, Warning: phrase.JoinNonEmpty("\n", p.unsavedWarning(), notShared)}, nil
 }
 
-// resolvePauses returns the pauses that a resume stands for. A VIP that has yielded comes before a pause with its name.
-func (p *process) resolvePauses(ctx context.Context, r request.Pause) (api.PauseReply, error) {
-	if p.endsYield(*r.Resolve) {
-		return api.PauseReply{}, nil
+// pausesOf returns the pauses that a resume stands for. A VIP that has yielded comes before a pause with its name.
+func (p *process) pausesOf(ctx context.Context, resume request.Submission) ([]status.PauseStatus, error) {
+	if p.endsYield(resume) {
+		return nil, nil
 	}
-	pauses, err := p.engine.Pause(ctx, r)
-	return api.PauseReply{Pauses: pauses}, err
+	return p.engine.PausesOf(ctx, resume)
 }

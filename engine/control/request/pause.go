@@ -23,10 +23,6 @@ type Pause struct {
 	// Why and By are the reason and the operator, for the status and the event history.
 	Why string `json:"why,omitempty"`
 	By  string `json:"-"`
-
-	// Resolve replaces all other fields, and changes nothing. It asks for the pauses that the names of a resume stand
-	// for. Each result has its name as the resume gives it.
-	Resolve *Submission `json:"-"`
 }
 
 // Wanted validates the request, and returns the pause that it sets, which is nil for a resume.
