@@ -11,8 +11,92 @@ import (
 	"luavs/internal/textfmt"
 )
 
-// The rules of package evidence weigh each result. The monitor then stores and counts it, schedules its next run, and
-// notifies the owner.
+// The rules of package evidence weigh the result of each run that ends. Unless they discard it, the monitor stores and
+// counts it, schedules its next run, and notifies the owner.
+
+// Ready returns a channel that receives a value when [Set.Collect] has results to handle. It is nil without a poller.
+func (s *Set) Ready() <-chan struct{} {
+	if s.polling.client == nil {
+		return nil
+	}
+	return s.polling.client.Ready()
+}
+
+// Collect handles the results of the poller.
+func (s *Set) Collect() {
+	p := &s.polling
+	p.answers = p.client.Answers(p.answers)
+	p.inFlight -= len(p.answers)
+	var evaluations []*evaluation
+	for i := range p.answers {
+		answer := &p.answers[i]
+		next := s.probeEnded(answer.For.(*Monitor), answer.Result, answer.At)
+		if next != nil {
+			evaluations = append(evaluations, next)
+		}
+	}
+	s.evaluate(evaluations...)
+}
+
+// probeEnded ends a run, or else returns the evaluation that continues it, which the caller must pass to [Set.evaluate].
+func (s *Set) probeEnded(m *Monitor, result check.Result, now time.Time) *evaluation {
+	needsEvaluation := result.Response != nil && m.check.Evaluator != nil && !m.stopped
+	if !needsEvaluation {
+		m.hasResponse = false
+		result.Response = nil
+		s.runEnded(m, result, now)
+		return nil
+	}
+
+	s.lasting.end(m)
+	if !m.local {
+		// The response proves that the network works, whatever becomes of the evaluation.
+		s.recordReplyTo(m, now)
+	}
+	m.hasResponse = true
+	size := len(result.Response.Body)
+	if !s.limiter.backlog.hasRoomFor(size) {
+		s.startNext(now)
+		s.Queue.Schedule(m, now)
+		return nil
+	}
+
+	m.hasGoroutine = true
+	s.limiter.backlog.bytes += size
+	return &evaluation{
+		monitor:    m,
+		check:      withTimeout(m.check, m.timeout()),
+		target:     check.Target{Addr: m.addr(), Name: m.servers[0].Declared().Name},
+		startedIn:  s.generation,
+		receivedAt: now,
+		size:       size,
+		result:     result,
+	}
+}
+
+// runEnded starts a waiting run in place of the one that has ended. It then counts the result, unless the result is
+// unreliable, in which case it repeats the run.
+func (s *Set) runEnded(m *Monitor, result check.Result, now time.Time) {
+	s.lasting.end(m)
+	s.Counters.Durations.Add(result.Took)
+	s.startNext(now)
+	if m.stopped {
+		return
+	}
+
+	screened := s.weigh(evidence.Screen, m, result, now)
+	switch screened.Repeat {
+	case evidence.NoRepeat:
+		s.early.end(m, result.Took)
+		s.handleResult(m, result, now)
+	case evidence.AsAtStartup:
+		s.Queue.Schedule(m, m.schedule().First(now))
+	case evidence.AfterWriter, evidence.AtUsualTime:
+		s.Queue.Schedule(m, screened.RepeatAt)
+	case evidence.AsSecondTry:
+		s.scheduleSecondTry(m, result, now)
+	}
+}
 
 // handleResult counts a result, schedules the next run and notifies the owner.
 func (s *Set) handleResult(m *Monitor, result check.Result, now time.Time) {
