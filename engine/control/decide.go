@@ -17,7 +17,8 @@ import (
 )
 
 // A decision says which servers of a service are in rotation, and with which weights. The policy function makes it from
-// a view of the service. Without such a function, all servers that are up are selected.
+// a view of the service. Without such a function, all servers that are up are selected. A decision is applied as far as
+// the rules of package rotation allow.
 
 // requestDecision starts a decision for a service if its inputs have changed. If the policy function is still running,
 // the decision stays pending until it has returned.
@@ -135,6 +136,50 @@ func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision
 	outdated := s.outdatedSince(v)
 	d.Members = plan.Exclude(d.Members, func(a netip.AddrPort) bool { return outdated[a] })
 	l.applyDecision(s, d)
+}
+
+// applyDecision puts the members of a decision in rotation, unless it has to wait for new servers.
+func (l *loop) applyDecision(s *service, d model.Decision) {
+	// A failed or outdated decision does not show what the policy makes of the servers as they are now.
+	isUpToDate := s.decisionError == "" && !s.pending.has(stepDecide)
+	if isUpToDate {
+		mustRepeat := s.doubts.Reconsider(s.facts(), d.Members)
+		if mustRepeat {
+			l.changes.add(s, inputChanged)
+			return
+		}
+	}
+
+	s.recordRemarks(d)
+	s.recordRoles(d)
+	s.exclusive = d.Exclusive
+	facts := s.facts()
+	facts.ExpectsServers = s.awaitReplacements
+	r := rotation.Apply(rotation.Decide, facts, rotation.Rotation{Members: d.Members, Quorum: d.Quorum})
+	s.setMembers(r.Members)
+	s.cutOffUnusable(d.Members)
+	s.failingOpen = d.FailingOpen && !r.Waits()
+	s.recordReplaced(time.Now())
+	l.watchFailOpen(s, d.NotKept, time.Now())
+	if r.Waits() {
+		s.roster.Wait(r.StandIns)
+		s.beginReplacement()
+		return
+	}
+
+	if isUpToDate {
+		s.forgetForces()
+		s.unmarkDrains(time.Now())
+		s.sorryServers.ForgetAfterOutage(s.facts())
+	}
+	s.phase = phaseSettled
+	s.roster.Decided()
+	s.waits.stop(&l.queue)
+	s.updateQuorum(r.Quorum)
+	s.finishReopening()
+	s.recordReason(d.Reason)
+	s.sorryServers.Record(s.facts())
+	l.overrides.retrySpared(s)
 }
 
 // floor returns how many servers, and how much weight, the decision in lastGood wants to keep in rotation; see

@@ -21,7 +21,8 @@ import (
 )
 
 // A destination that leaves the rotation drains: it stays in the kernel with weight 0 until its connections have
-// finished or a deadline has passed. Package drain tracks that. This file starts drains and reports their end.
+// finished or a deadline has passed. Package drain tracks that. This file changes the members, starts
+// the drains that follow from that, and reports their end.
 //
 // The function that starts a drain depends on why the destination leaves:
 //
@@ -32,6 +33,25 @@ import (
 //
 // All but startGraces end in startDrain. In this file, "registry" means the system that a source of service
 // discovery reads, such as Consul. A registry can report a server as failing, independently of the director's checks.
+
+// setMembers puts members in rotation, except those that are taken out, and drains all other destinations. A draining
+// destination that is a member again gets its weight back.
+func (s *service) setMembers(members []ipvs.Destination) {
+	r := rotation.Apply(rotation.Admit, s.facts(), rotation.Rotation{Members: members})
+	s.drainDepartures(r.Departures)
+	s.shortenSorryDrains(r)
+	s.updateGraces(time.Now())
+	s.drains.Cancel(func(addr netip.AddrPort) bool { return plan.Has(r.Members, addr) })
+	// An equal list is not stored, so that old and new views keep sharing one slice.
+	if !slices.Equal(r.Members, s.members) {
+		s.members = r.Members
+	}
+	for _, srv := range s.roster.All() {
+		if srv.IsTakenOut() {
+			s.drainTakenOut(srv, time.Now())
+		}
+	}
+}
 
 // drainDepartures starts the drains of the destinations that leave the rotation.
 func (s *service) drainDepartures(all []rotation.Departure) {
@@ -330,6 +350,27 @@ func (s *service) mustLoseClients(addr netip.AddrPort) bool {
 func (s *service) failsRegistryAndOwnChecks(addr netip.AddrPort) bool {
 	srv := s.server(addr)
 	return srv != nil && srv.FailsInRegistry() && !srv.IsTakenOut() && s.failsOwnChecks(addr)
+}
+
+// cutOffUnusable ends the drains of servers whose remaining connections are of no use, whoever began those drains. That
+// applies to a server that has lost its role, such as a former primary, and to one whose own checks have confirmed a
+// failure that service discovery found first.
+func (s *service) cutOffUnusable(selected []ipvs.Destination) {
+	for _, d := range s.drains.Draining() {
+		addr := d.Destination.Addr
+		srv := s.server(addr)
+		if srv == nil || srv.Health() != model.StateDown {
+			continue
+		}
+		switch {
+		case s.facts().IsDemoted(addr, selected):
+			s.drains.CutOff(addr, "it has lost its role")
+		case s.failsRegistryAndOwnChecks(addr) && s.facts().FinishesRequests(srv):
+			s.drains.EndBy(addr, time.Now().Add(s.facts().TimeToFinish(srv)))
+		case s.failsRegistryAndOwnChecks(addr):
+			s.drains.CutOff(addr, "it is down")
+		}
+	}
 }
 
 // resumeDrain continues a drain that began before the process started.

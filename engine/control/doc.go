@@ -73,9 +73,8 @@
 //
 //	server_update.go     loop.Checked gives the server its new state, and reports the change
 //	loop_cycle.go        loop.runCycle takes the steps that the change needs
-//	decide.go            loop.requestDecision selects the servers
-//	decide_rotation.go   loop.applyDecision makes them the members, as far as the rules allow
-//	decide_drain.go      service.drainDepartures lets the others finish their connections, if they may
+//	decide.go            loop.requestDecision selects the servers, and loop.applyDecision applies the rules to them
+//	decide_drain.go      service.setMembers makes them the members, and lets the others finish if they may
 //	kernel_reconcile.go  loop.reconcile changes the table
 //
 // # Ownership

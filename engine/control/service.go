@@ -60,7 +60,7 @@ type service struct {
 	// failOpenWatch is nil until the first decision with fail_open or a forced server.
 	failOpenWatch *failOpenWatch
 
-	// members holds the destinations that are in rotation, sorted by address; see decide_rotation.go.
+	// members holds the destinations that are in rotation, sorted by address; see setMembers.
 	members []ipvs.Destination
 	// drains holds the destinations that are being removed. It is nil until the first drain.
 	drains *drain.List
