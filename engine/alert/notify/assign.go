@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/netip"
 	"time"
 
 	"luavs/engine/ha/leadership"
@@ -122,10 +121,8 @@ func (resp *responsibility) isJoint(p problem.Problem) bool {
 // isKnownOnlyHere reports whether the other director of a pair cannot see a problem: it concerns a server on this
 // director's loopback interface, or a drain that is not replicated.
 func (resp *responsibility) isKnownOnlyHere(p problem.Problem) bool {
-	// A problem without a real server yields the zero address, which is not a loopback address.
-	server, _ := netip.ParseAddrPort(p.Addr)
 	isLocalDrain := p.Name == problem.RollStopped && !resp.sharesCommands
-	return server.Addr().IsLoopback() || isLocalDrain
+	return p.Machine().IsLoopback() || isLocalDrain
 }
 
 // isResponsibleFor reports whether this director must report a new problem. It must also do so if no director is known

@@ -3,6 +3,7 @@ package problem
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 )
@@ -129,6 +130,12 @@ func (p Problem) Subject() string {
 		return p.Server + " in " + p.ServiceName
 	}
 	return cmp.Or(p.ServiceName, p.VIP, p.Policy, "the director")
+}
+
+// Machine returns the IP address of the real server that has the problem, or the zero Addr.
+func (p Problem) Machine() netip.Addr {
+	addr, _ := netip.ParseAddrPort(p.Addr)
+	return addr.Addr()
 }
 
 // Statement returns the effect and the evidence as a phrase that can follow the subject.

@@ -32,7 +32,7 @@ func (d *downServers) add(all []problem.Problem) {
 		if p.Name != problem.ServerDown {
 			continue
 		}
-		ip := machineOf(p)
+		ip := p.Machine()
 		if d.byReason == nil {
 			d.byReason = map[string][]netip.Addr{}
 		}
@@ -50,12 +50,6 @@ func (d *downServers) add(all []problem.Problem) {
 }
 
 func (d *downServers) areTooManyToName() bool { return len(d.machines) > phrase.MaxReasons }
-
-// machineOf returns the IP address of the real server that has a problem, or the zero Addr.
-func machineOf(p problem.Problem) netip.Addr {
-	addr, _ := netip.ParseAddrPort(p.Addr)
-	return addr.Addr()
-}
 
 // countText counts the servers of a trouble, and also their machines if those are fewer.
 func (d *downServers) countText(t assess.Trouble) string {
@@ -75,12 +69,12 @@ func (d *downServers) sentences(domain phrase.Domain, now time.Time) (texts []st
 	}
 	others := domain.TrimProblems(d.problems)
 	for _, ip := range d.machines {
-		own := slices.DeleteFunc(slices.Clone(others), func(p problem.Problem) bool { return machineOf(p) != ip })
+		own := slices.DeleteFunc(slices.Clone(others), func(p problem.Problem) bool { return p.Machine() != ip })
 		isInOtherService := func(p problem.Problem) bool { return p.ServiceName != own[0].ServiceName }
 		if !ip.IsValid() || !slices.ContainsFunc(own, isInOtherService) {
 			continue
 		}
-		others = slices.DeleteFunc(others, func(p problem.Problem) bool { return machineOf(p) == ip })
+		others = slices.DeleteFunc(others, func(p problem.Problem) bool { return p.Machine() == ip })
 		if text := machineText(ip, own, now); !slices.Contains(texts, text) {
 			texts = append(texts, text)
 			servers += len(own)
