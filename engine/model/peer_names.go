@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"luavs/engine/model/history"
+	"luavs/engine/model/problem"
 )
 
 // PeerNames has the names of the other directors by their addresses. VRRP knows only addresses, and scripts match its
@@ -24,6 +25,14 @@ func (names PeerNames) In(text string) string {
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+// InProblem is [PeerNames.In] for a text that describes a problem. It changes only those about a VIP.
+func (names PeerNames) InProblem(p problem.Problem, text string) string {
+	if p.VIP == "" {
+		return text
+	}
+	return names.In(text)
 }
 
 // InEntry is [PeerNames.In] for an entry of the event history. It changes only those about a vrrp.

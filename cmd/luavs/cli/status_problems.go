@@ -39,9 +39,7 @@ func printProblem(w *page, indent string, p problem.Problem, text string, now ti
 	if w.glance.shows(p) {
 		return
 	}
-	if p.VIP != "" {
-		text = w.peers.In(text)
-	}
+	text = w.peers.InProblem(p, text)
 	lines := []string{text}
 	if p.Name == problem.PolicyRejected {
 		lines = strings.Split(text, "\n") // one for each error

@@ -97,9 +97,7 @@ func (r *report) summaryOf(p problem.Problem) string {
 
 // withPeerNames returns a problem whose evidence names the other directors of its VIP.
 func (r *report) withPeerNames(p problem.Problem) problem.Problem {
-	if p.VIP != "" {
-		p.Evidence = r.peerNames.In(p.Evidence)
-	}
+	p.Evidence = r.peerNames.InProblem(p, p.Evidence)
 	return p
 }
 

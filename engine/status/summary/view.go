@@ -221,9 +221,7 @@ func (o *Summary) namePeers(entries []history.Entry) {
 		lines[i].Note = o.PeerNames.In(l.Note)
 	}
 	for i, g := range o.Open {
-		if g.VIP != "" {
-			o.Open[i].Text = o.PeerNames.In(g.Text)
-			o.Open[i].Evidence = o.PeerNames.In(g.Evidence)
-		}
+		o.Open[i].Text = o.PeerNames.InProblem(g.Problem, g.Text)
+		o.Open[i].Evidence = o.PeerNames.InProblem(g.Problem, g.Evidence)
 	}
 }
