@@ -24,11 +24,6 @@ type Trouble struct {
 	Did     string      `json:"did"`               // what became of them
 }
 
-// TextWithout returns a sentence such as "2 servers down for 4m: connection refused (web1, web2)". The names lack d.
-func (t Trouble) TextWithout(d phrase.Domain, now time.Time) string {
-	return t.What(now) + " (" + d.List(t.Names, t.Count) + ")"
-}
-
 // What describes the trouble without the names, as in "2 servers down for 4m: connection refused".
 func (t Trouble) What(now time.Time) string {
 	g := phrase.ServerGroup{State: t.StateText() + t.AgeText(now) + t.ByText(), Reason: t.Reason, Count: t.Count}

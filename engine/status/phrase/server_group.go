@@ -1,6 +1,9 @@
 package phrase
 
-import "luavs/internal/textfmt"
+import (
+	"luavs/engine/model/history"
+	"luavs/internal/textfmt"
+)
 
 // A Detail is how much a text says. Each level includes the ones before it.
 type Detail int
@@ -49,10 +52,10 @@ func (g ServerGroup) Text(level Detail) string {
 
 // List names the first servers, and counts the rest.
 func (g ServerGroup) List() string {
-	var common DomainFinder
-	if full := common.Domain.List(g.Names, g.Count); len(full) <= maxFullNames {
+	if full := history.List(g.Names, g.Count); len(full) <= maxFullNames {
 		return full
 	}
+	var common DomainFinder
 	for _, name := range g.Names {
 		common.AddName(name)
 	}

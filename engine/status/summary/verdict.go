@@ -138,7 +138,8 @@ func (t *Tally) verdictOn(c assess.Condition, now time.Time) verdict {
 	}
 	if g.count == 1 {
 		for _, trouble := range g.first.Troubles {
-			why = append(why, trouble.TextWithout(t.names.Domain, now))
+			names := t.names.Domain.List(trouble.Names, trouble.Count)
+			why = append(why, trouble.What(now)+" ("+names+")")
 		}
 		outage, isAffected := assess.FirstNamed(g.first.Open, problem.ServiceAffected)
 		if isAffected && g.first.Starting && len(why) == 0 {
