@@ -65,6 +65,7 @@ type Server struct {
 	Pause func(context.Context, request.Pause) (PauseReply, error)
 
 	// PausesOf returns the pauses that a resume stands for, under its names. If it is nil, a command never ends a pause.
+	// Otherwise Pause must be set too.
 	PausesOf func(context.Context, request.Submission) ([]status.PauseStatus, error)
 
 	// DismissWarnings ends the warnings about unfinished work and failed handlers.
