@@ -249,8 +249,10 @@ BUILDS = ^TestExtended(Dist|.*ARealRelease|Ansible$$)
 RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race
 
 # Simulated daemons mostly wait for each other, which is cheapest on one thread, and their heaps are small.
+# They look at their files millions of times. To cache a result, go test would log and repeat each look, which takes
+# minutes and gigabytes, so -count=1 turns that off.
 virtual-time: ## the tests in virtual time or without a clock, with a sample of each search (ALL=1: whole, and the extended ones)
-	@LUAVS_TEST_SAMPLE=$(if $(ALL),,1) GOGC=400 $(GO_TEST) -cpu 1 $(call all_but,$(REAL_TIME))
+	@LUAVS_TEST_SAMPLE=$(if $(ALL),,1) GOGC=400 $(GO_TEST) -count=1 -cpu 1 $(call all_but,$(REAL_TIME))
 
 real-time: ## the tests with real servers, programs and a browser (ALL=1: with the extended ones)
 	@$(GO_TEST) -skip '$(BUILDS)' $(REAL_TIME)
