@@ -209,10 +209,8 @@ func (r *remedies) isVIP(ip netip.Addr) bool {
 		return false
 	}
 	for _, vip := range r.rt.VIPs() {
-		for _, address := range vip.Addresses {
-			if address.Prefix.Addr() == ip {
-				return true
-			}
+		if vip.Has(ip) {
+			return true
 		}
 	}
 	return false
