@@ -77,6 +77,18 @@ func TestExtendedDistFailsOnAVulnerability(t *testing.T) {
 	}
 }
 
+func TestExtendedDistSourcesAreCheckedForVulnerabilities(t *testing.T) {
+	servertest.Extended(t)
+	servertest.Installed(t, "make")
+	database := databaseWithFlaw(t, "net/http", "Client.Do")
+
+	out, err := exec.CommandContext(t.Context(), "make", "-C", "../../../..", "vulnerabilities", "VULNDB="+database).CombinedOutput()
+
+	if err == nil || !strings.Contains(string(out), flawID) {
+		t.Errorf("want a failure that names %s, got %v\n%s", flawID, err, out)
+	}
+}
+
 func TestExtendedDistSaysThatTheDatabaseIsUnavailable(t *testing.T) {
 	servertest.Extended(t)
 	servertest.Installed(t, "make")
