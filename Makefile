@@ -269,8 +269,10 @@ kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
 
 race-all builds: export ALL := 1
 
+# This takes the Go of the packages. The detector of Go 1.26 can crash when two threads fire timers in virtual time, which
+# becomes likely in a run of this length.
 race-all: ## the race detector on the slow and the extended tests too
-	@$(RACE_TEST) $(call all_but,$(BUILDING) $(SEARCHES))
+	@export GOTOOLCHAIN=$(DIST_TOOLCHAIN); $(RACE_TEST) $(call all_but,$(BUILDING) $(SEARCHES))
 
 builds: ## the tests that run make dist or Ansible, or compile the last release
 	@$(GO_TEST) -run '$(BUILDS)' $(BUILDING)
