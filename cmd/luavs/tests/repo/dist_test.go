@@ -80,12 +80,22 @@ func TestExtendedDistFailsOnAVulnerability(t *testing.T) {
 func TestExtendedDistSourcesAreCheckedForVulnerabilities(t *testing.T) {
 	servertest.Extended(t)
 	servertest.Installed(t, "make")
-	database := databaseWithFlaw(t, "net/http", "Client.Do")
 
-	out, err := exec.CommandContext(t.Context(), "make", "-C", "../../../..", "vulnerabilities", "VULNDB="+database).CombinedOutput()
+	out, err := makeVulnerabilities(t, databaseWithFlaw(t, "net/http", "Client.Do"))
 
-	if err == nil || !strings.Contains(string(out), flawID) {
+	if err == nil || !strings.Contains(out, flawID) {
 		t.Errorf("want a failure that names %s, got %v\n%s", flawID, err, out)
+	}
+}
+
+func TestExtendedDistSourcesThatCannotBeCheckedFail(t *testing.T) {
+	servertest.Extended(t)
+	servertest.Installed(t, "make")
+
+	out, err := makeVulnerabilities(t, missingDatabase(t))
+
+	if err == nil || !strings.Contains(out, notChecked) {
+		t.Errorf("want a failure that says %s, got %v\n%s", notChecked, err, out)
 	}
 }
 
@@ -93,7 +103,7 @@ func TestExtendedDistSaysThatTheDatabaseIsUnavailable(t *testing.T) {
 	servertest.Extended(t)
 	servertest.Installed(t, "make")
 
-	out, err := makeDist(t, t.TempDir(), "file://"+filepath.Join(t.TempDir(), "missing"))
+	out, err := makeDist(t, t.TempDir(), missingDatabase(t))
 
 	if err != nil || !strings.Contains(out, notChecked) {
 		t.Errorf("want a build that says %s, got %v\n%s", notChecked, err, out)
@@ -110,6 +120,18 @@ func makeDist(t *testing.T, dir, database string) (string, error) {
 	cmd := exec.CommandContext(t.Context(), "make", "-C", "../../../..", "dist", "ARCHS="+runtime.GOARCH, "DIST="+dir, "VULNDB="+database)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
+}
+
+// makeVulnerabilities runs make vulnerabilities with the URL of a database.
+func makeVulnerabilities(t *testing.T, database string) (string, error) {
+	cmd := exec.CommandContext(t.Context(), "make", "-C", "../../../..", "vulnerabilities", "VULNDB="+database)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// missingDatabase returns the URL of a database that cannot be read.
+func missingDatabase(t *testing.T) string {
+	return "file://" + filepath.Join(t.TempDir(), "missing")
 }
 
 // databaseWithFlaw returns the URL of a database in which one function of the standard library is vulnerable.

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// stagesMakefile has a target whose output is that of go test with one failure among passing tests, one that cannot
-// run, and one with many packages.
+// stagesMakefile has a target whose output is that of go test with one failure among passing tests, and one with many
+// packages.
 const stagesMakefile = `
 first:
 	@echo PASS
@@ -19,8 +19,6 @@ second:
 	@printf -- '--- FAIL: TestDrain (1.00s)\n    drain_test.go:1: refused\nFAIL\nPASS\nFAIL\texample/e2e\t2.0s\n'
 	@exit 1
 third:
-	@echo 'SKIP: there is no database'
-fourth:
 	@printf 'ok  \texample/cached\t(cached)\nok  \texample/slow\t125.3s\n'
 	@for n in 1 2 3 4 5 6 7 8 9; do printf 'ok  \texample/quick%s\t0.%ss\n' $$n $$n; done
 `
@@ -56,12 +54,12 @@ func TestStagesEndWithTheFailedTests(t *testing.T) {
 }
 
 func TestEveryStageRunsAfterAFailure(t *testing.T) {
-	out, err := runStages(t, "second", "first third fourth")
+	out, err := runStages(t, "second", "first third")
 
 	if err == nil {
 		t.Error("the stages succeeded, want a failure")
 	}
-	for _, want := range []string{`second: +FAILED`, `first: +passed`, `third: +SKIP`, `fourth: +passed`, `together: +FAILED`} {
+	for _, want := range []string{`second: +FAILED`, `first: +passed`, `third: +passed`, `together: +FAILED`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("got\n%s\nwant a match for %s", out, want)
 		}
@@ -69,12 +67,12 @@ func TestEveryStageRunsAfterAFailure(t *testing.T) {
 }
 
 func TestStagesNameTheTenSlowestPackages(t *testing.T) {
-	out, _ := runStages(t, "second fourth")
+	out, _ := runStages(t, "second third")
 
 	want := regexp.MustCompile(`The slowest packages:
- +2:05  example/slow \(fourth\)
+ +2:05  example/slow \(third\)
  +0:02  example/e2e \(second\)
-( +0:00  example/quick\d \(fourth\)
+( +0:00  example/quick\d \(third\)
 ){8}
 `)
 	if !want.MatchString(out) {
@@ -82,12 +80,12 @@ func TestStagesNameTheTenSlowestPackages(t *testing.T) {
 	}
 }
 
-func TestAStageThatCannotRunSaysSkip(t *testing.T) {
+func TestStagesPassIfAllTargetsDo(t *testing.T) {
 	out, err := runStages(t, "first third")
 	if err != nil {
 		t.Errorf("the stages failed: %v", err)
 	}
-	for _, want := range []string{`first: +passed in`, `third: +SKIP in`} {
+	for _, want := range []string{`first: +passed in`, `third: +passed in`, `together: +passed in`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("got\n%s\nwant a match for %s", out, want)
 		}
