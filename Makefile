@@ -14,8 +14,8 @@ E2E          := ./cmd/luavs/tests/e2e
 FUZZ_AMOUNT  := 10000x
 VULNDB       := https://vuln.go.dev
 
-# make dist and make go take the newest patch release of this Go, or the one that a full version such as 1.27.5 names. The
-# go command fetches it. go.mod has the oldest Go that works.
+# make dist, make go and the race tests take the newest patch release of this Go, or the one that a full version such as
+# 1.27.5 names. The go command fetches it. go.mod has the oldest Go that works.
 DIST_GO := 1.27
 DIST_TOOLCHAIN = go$(shell PATH='$(PATH)' go -C / list -m -f '{{.Version}}' go@$(DIST_GO))
 
@@ -245,14 +245,17 @@ SEARCHES := ./cmd/luavs/tests/failover ./cmd/luavs/tests/simulation
 # Go, from the commit of a release, or into the packages that Ansible installs.
 BUILDS = ^TestExtended(Dist|.*ARealRelease|Ansible$$)
 
+# Simulated daemons look at their files millions of times. To cache a result, go test would log and repeat each look,
+# which takes minutes and gigabytes, so -count=1 turns that off.
+UNCACHED_TEST = $(GO_TEST) -count=1
+
+# This takes the Go of the packages, because the detector of Go 1.26 can crash when two threads fire timers in virtual time.
 # Without this GORACE, each luavs that a test starts would wait for a second at its end.
-RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race
+RACE_TEST = GOTOOLCHAIN=$(DIST_TOOLCHAIN) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(UNCACHED_TEST) -race
 
 # Simulated daemons mostly wait for each other, which is cheapest on one thread, and their heaps are small.
-# They look at their files millions of times. To cache a result, go test would log and repeat each look, which takes
-# minutes and gigabytes, so -count=1 turns that off.
 virtual-time: ## the tests in virtual time or without a clock, with a sample of each search (ALL=1: whole, and the extended ones)
-	@LUAVS_TEST_SAMPLE=$(if $(ALL),,1) GOGC=400 $(GO_TEST) -count=1 -cpu 1 $(call all_but,$(REAL_TIME))
+	@LUAVS_TEST_SAMPLE=$(if $(ALL),,1) GOGC=400 $(UNCACHED_TEST) -cpu 1 $(call all_but,$(REAL_TIME))
 
 real-time: ## the tests with real servers, programs and a browser (ALL=1: with the extended ones)
 	@$(GO_TEST) -skip '$(BUILDS)' $(REAL_TIME)
@@ -269,10 +272,8 @@ kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
 
 race-all builds: export ALL := 1
 
-# This takes the Go of the packages. The detector of Go 1.26 can crash when two threads fire timers in virtual time, which
-# becomes likely in a run of this length.
 race-all: ## the race detector on the slow and the extended tests too
-	@export GOTOOLCHAIN=$(DIST_TOOLCHAIN); $(RACE_TEST) $(call all_but,$(BUILDING) $(SEARCHES))
+	@$(RACE_TEST) $(call all_but,$(BUILDING) $(SEARCHES))
 
 builds: ## the tests that run make dist or Ansible, or compile the last release
 	@$(GO_TEST) -run '$(BUILDS)' $(BUILDING)
