@@ -52,7 +52,7 @@ func (o *checkOptions) noteAbsent(what string, _ error) error {
 }
 
 func (o *checkOptions) run(paths []string, env Env) error {
-	defer tuneCollector()()
+	defer daemon.TuneCollectorForCommand()()
 	if o.as != "" && len(paths) != 1 {
 		return usagef("check: --as takes one file, as in luavs check --as /etc/luavs/web.lua /tmp/new.lua")
 	}

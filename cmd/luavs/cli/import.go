@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/daemon"
 	"luavs/luaapi/importer"
 	"luavs/luaapi/importer/emit"
 )
@@ -43,7 +44,7 @@ func importCommand() command {
 }
 
 func (o *importOptions) run(paths []string, env Env) error {
-	defer tuneCollector()()
+	defer daemon.TuneCollectorForCommand()()
 	if o.From != "" && !slices.Contains(importer.Formats(), o.From) {
 		return usagef("import: --from %s: expected %s", o.From, strings.Join(importer.Formats(), ", "))
 	}

@@ -126,14 +126,6 @@ func exitCode(err error, w io.Writer) int {
 
 func usagef(format string, args ...any) error { return usageError{fmt.Sprintf(format, args...)} }
 
-// tuneCollector gives a command the daemon's minimum heap, until the returned function is called. Loading and simulating
-// policies makes much garbage and little live memory, so that saves a third of the time.
-func tuneCollector() (stop func()) {
-	ctx, stop := context.WithCancel(context.Background())
-	go new(daemon.GCTuner).Run(ctx)
-	return stop
-}
-
 // A checkedOutput remembers the first write that has failed, so that no command has to check its own. It is safe for
 // concurrent use if its target is.
 type checkedOutput struct {

@@ -70,7 +70,7 @@ func planCommand() command {
 }
 
 func (o *planOptions) run(paths []string, env Env) error {
-	defer tuneCollector()()
+	defer daemon.TuneCollectorForCommand()()
 	simulates := o.outage.Down != nil
 	hasTimes := !o.outage.At.IsZero() || o.outage.For != 0
 	lacksOutage := hasTimes && !simulates

@@ -14,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/daemon"
 	"luavs/cmd/luavs/simulate"
 	"luavs/cmd/luavs/terminal"
 	"luavs/internal/secret"
@@ -54,7 +55,7 @@ func (o *testOptions) run(paths []string, env Env) error {
 	run := testRun{testOptions: o, out: env.Out}
 	secret.Use(secret.Key{}) // when a check runs follows from its name, and so from the key
 
-	defer tuneCollector()()
+	defer daemon.TuneCollectorForCommand()()
 
 	if o.faults {
 		return o.searchFaults(paths, &run, env.Err)

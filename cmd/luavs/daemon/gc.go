@@ -11,6 +11,7 @@ import (
 	"runtime/metrics"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -27,14 +28,33 @@ type GCTuner struct{}
 
 // Run keeps the minimum heap, follows the memory limit and returns unused memory until ctx ends. Call it once.
 func (t *GCTuner) Run(ctx context.Context) {
+	tuneCollector(ctx, memoryLimit(os.DirFS("/")), time.Tick(readLimitEvery))
+}
+
+// TuneCollectorForCommand gives a command the daemon's minimum heap, until the returned function is called. Loading and
+// simulating policies makes much garbage and little live memory, so that saves a third of the time.
+//
+// Meanwhile it reads neither the clock nor a file, because both use the time zone, which a simulation sets.
+func TuneCollectorForCommand() (stop func()) {
+	limit := memoryLimit(os.DirFS("/"))
+	ctx, cancel := context.WithCancel(context.Background())
+	var tuning sync.WaitGroup
+	tuning.Go(func() { tuneCollector(ctx, limit, nil) })
+	return func() {
+		cancel()
+		tuning.Wait()
+	}
+}
+
+// tuneCollector keeps the minimum heap within a memory limit in bytes until ctx ends. At each tick of readLimit, which may
+// be nil, it reads the limit again and returns unused memory.
+func tuneCollector(ctx context.Context, limit int64, readLimit <-chan time.Time) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	before := debug.SetGCPercent(usualPercent)
 	defer debug.SetGCPercent(before)
 	defer followMemoryLimit()
-	readLimit := time.Tick(readLimitEvery)
-	limit := memoryLimit(os.DirFS("/"))
 	collected := nextCollection()
 	var trimmer trimmer
 	for {

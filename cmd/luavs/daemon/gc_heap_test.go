@@ -46,3 +46,19 @@ func TestTheMinimumHeapHoldsUntilTheEnd(t *testing.T) {
 	stop()
 	await("the end", func() bool { return percent() == before && limit() == ofGroup })
 }
+
+func TestACommandLeavesTheCollectorAsItWas(t *testing.T) {
+	t.Setenv("GOGC", "")
+	const before = 50
+	defer debug.SetGCPercent(debug.SetGCPercent(before))
+	percent := func() uint64 { return metric("/gc/gogc:percent") }
+	stop := TuneCollectorForCommand()
+	defer stop()
+	servertest.Await(t, func() error { return servertest.Want(percent() >= usualPercent, "%d percent", percent()) })
+
+	stop()
+
+	if got := percent(); got != before {
+		t.Errorf("got %d percent after the command, want %d", got, before)
+	}
+}
